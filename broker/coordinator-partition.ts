@@ -6,6 +6,7 @@ import { NODE } from '../src/base/principal.ts'
 import { methods } from '../src/rpc/protos.ts'
 import type { BrokerCalls } from './cluster/broker-calls.ts'
 import type { LedPartition } from './coordinator/shard.ts'
+import { DamageError } from './log/damage.ts'
 import { Leadership, type LeadershipNeeds } from './replica/leadership.ts'
 import type { Partition } from './replica/partition.ts'
 
@@ -28,8 +29,15 @@ export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedP
     index, leaderEpoch,
     get logStartOffset() { return log.logStartOffset },
     get logEndOffset() { return log.logEndOffset },
-    read: async (offset) => log.read({
-      offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true }),
+    read: async (offset) => {
+      try {
+        return await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
+      } catch (error) {
+        // The coordinator reads again until the records are repaired.
+        if (error instanceof DamageError) return { bytes: new Uint8Array(0), nextOffset: offset }
+        throw error
+      }
+    },
     append: (batch) => {
       const refused = refusal()
       if (refused !== undefined) return refuseWith(refused)

@@ -1,6 +1,7 @@
 // Composition root of a broker: constructs the parts, connects them, fixes the order of start and stop.
 
 import { sleep } from '../src/base/async.ts'
+import { NODE } from '../src/base/principal.ts'
 import { changedByFiles } from '../src/config/admin-keys.ts'
 import type { BrokerConfig, NodeAddress } from '../src/config/keys.ts'
 import { DataDirectory } from '../src/observe/data-directory.ts'
@@ -8,9 +9,11 @@ import { writeListeners } from '../src/base/listeners.ts'
 import { kafkaListeners, type SecurityProtocol } from '../src/config/kafka-listeners.ts'
 import { forKnownCallers } from '../src/login/callers.ts'
 import type { VisitorFault } from '../src/login/visitors.ts'
+import { partitionOf } from '../src/metadata/image.ts'
 import type { Handler, Listener, Ports, Protection } from '../src/ports.ts'
 import type { ReplicaRequest } from '../src/rpc/messages.ts'
 import { forNodesOnly } from '../src/rpc/node-callers.ts'
+import { methods } from '../src/rpc/protos.ts'
 import { adminCalls, type AdminCalls } from './cluster/admin-calls.ts'
 import { BrokerCalls } from './cluster/broker-calls.ts'
 import { ControllerLink } from './cluster/controller-link.ts'
@@ -37,6 +40,7 @@ import { coordinatorsOf, type Coordinators } from './coordinators.ts'
 import { offsetsTopic } from './group-coordinator.ts'
 import { GroupLagMetrics } from './group-lag.ts'
 import { IsrUpdates } from './replica/isr-updates.ts'
+import { Repairs } from './replica/repairs.ts'
 import { ReplicaManager } from './replica/replica-manager.ts'
 import { securityOf, type Security } from './security.ts'
 import { transactionsTopic } from './transaction-coordinator.ts'
@@ -46,6 +50,7 @@ const PROTECTION: Readonly<Record<SecurityProtocol, Protection>> = {
   PLAINTEXT: 'plain', SASL_PLAINTEXT: 'plain', SSL: 'certified', SASL_SSL: 'encrypted' }
 /** How long a broker without its directory waits for the controller to fence it. */
 const LOST_DIRECTORY_GRACE_MS = 2_000
+const COPY_TIMEOUT_MS = 3_000
 const POLL_MS = 10
 
 export interface BrokerStatus {
@@ -96,6 +101,7 @@ export async function startBroker(
     checkpointIntervalMs: config['log.checkpoint.interval.ms'],
     retentionCheckIntervalMs: config['log.retention.check.interval.ms'],
     minFreeBytes: config['log.min.free.bytes'],
+    scrub: { bytesPerSecond: config['log.scrub.bytes.per.second'], intervalMs: config['log.scrub.interval.ms'] },
     cleaner: {
       cleaning: options.cleaning ?? new SegmentCleaner(ports), intervalMs: config['log.cleaner.backoff.ms'],
       mapBytesMax: config['log.cleaner.dedupe.buffer.size'],
@@ -175,7 +181,9 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     registration: () => ({
       clusterId: config['cluster.id'], brokerId, incarnationId, address, httpAddress: options.httpAddress ?? '',
       kafkaAddress, rack: config.rack, previousBrokerEpoch: logs.previousBrokerEpoch, directoryId: logs.directoryId }),
-    storage: () => ({ full: logs.isFull, replicasMax: logs.logsMax, failedReplicas: failedReplicas.count }),
+    storage: () => ({
+      full: logs.isFull, replicasMax: config['max.replicas'], failedReplicas: failedReplicas.count,
+      damaged: repairs.ranges }),
     onState: (state) => { parts.onState(state) },
     onRefused: (reason) => { ports.die(`the controller refuses this broker: ${reason}`) }
   })
@@ -194,6 +202,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     onLead: (partition) => { coordinators.onLead(partition) }
   })
   const brokerCalls = new BrokerCalls({ network, image, brokerId, brokerEpoch })
+  const repairs = repairsOf(ports, logs, { brokerCalls, brokerId, metadata })
   const security = securityOf(config, ports, metadata)
   const producerIds = new ProducerIdManager({ access: security.access, brokerId, clock, timers, link, brokerEpoch })
   const coordinators: Coordinators = coordinatorsOf(config, ports, {
@@ -206,7 +215,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const internalTopics = new InternalTopics({ brokerId, clock, timers, logger, calls, image }, [
     offsetsTopic(config), transactionsTopic(config)])
   const parts = {
-    visitorFault: security.visitorFault,
+    visitorFault: security.visitorFault, repairs,
     groupLag: new GroupLagMetrics({ clock, timers, metrics: ports.metrics, groups, brokerCalls }),
     metadata, link, brokerCalls, lifecycle, isrUpdates, failedReplicas, replicas, ...coordinators, internalTopics,
     kafka: kafkaListener({
@@ -222,6 +231,19 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
       onUnreachable })
   }
   return parts
+}
+
+function repairsOf(ports: Ports, logs: LogManager,
+  { brokerCalls, brokerId, metadata }: Pick<GrpcParts, 'brokerCalls' | 'brokerId' | 'metadata'>): Repairs {
+  const repairs = new Repairs({
+    ...ports,
+    peersOf: (topicId, index) => (
+      partitionOf(metadata.image, topicId, index)?.replicas.filter((id) => id !== brokerId) ?? []),
+    readCopy: (id, request) => (
+      brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS }))
+  })
+  logs.onDamage = (hosted) => { repairs.add(hosted) }
+  return repairs
 }
 
 interface GrpcParts extends Security, Coordinators {
@@ -296,6 +318,7 @@ async function stop(config: BrokerConfig, parts: Parts, listener: Listener, logs
   const brokerEpoch = parts.lifecycle.brokerEpoch
   parts.isrUpdates.close()
   parts.failedReplicas.close()
+  parts.repairs.close()
   parts.groupLag.close()
   parts.groupShards.close()
   parts.transactionShards.close()

@@ -8,6 +8,7 @@
 //   silent
 
 import type { Clock, Logger, Timer, Timers } from '../src/ports.ts'
+import type { DamagedRange } from '../src/rpc/messages.ts'
 import type { BrokerLimits } from './state/replica-capacity.ts'
 
 /** Interval of the session checks. If one comes later than another interval, this process was stalled. */
@@ -35,9 +36,10 @@ export interface BrokerStorage {
   readonly replicasMax: number
   /** Replicas whose log has failed and is not open again yet. */
   readonly failedReplicas: number
+  readonly damaged: readonly DamagedRange[]
 }
 
-const UNKNOWN_STORAGE: BrokerStorage = { full: false, replicasMax: 0, failedReplicas: 0 }
+const UNKNOWN_STORAGE: BrokerStorage = { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] }
 
 interface Session {
   readonly brokerId: number
@@ -177,6 +179,7 @@ export class BrokerSessions {
       full: this.fullFor(0) }
   }
   failedReplicas(brokerId: number): number { return this.#sessions.get(brokerId)?.storage.failedReplicas ?? 0 }
+  damaged(brokerId: number): readonly DamagedRange[] { return this.#sessions.get(brokerId)?.storage.damaged ?? [] }
   /** Brokers whose volume was full at some time within the last so many ms. */
   fullWithin(ms: number): readonly number[] {
     return [...this.#sessions.values()].filter(({ lastFullMs }) => this.#nowMs() - lastFullMs <= ms)

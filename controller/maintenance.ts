@@ -42,6 +42,9 @@ export class Maintenance {
       fullFor: (ms) => this.sessions.fullFor(ms),
       fullWithin: (ms) => this.sessions.fullWithin(ms),
       leaveFullBrokers: (full, notTo) => { submit({ kind: 'leaveFullBrokers', full, notTo }) },
+      damaged: () => [...needs.controller().image.brokers.keys()].flatMap((brokerId) => (
+        this.sessions.damaged(brokerId).map(({ partition, topic }) => ({ brokerId, topic, partition })))),
+      leaveDamagedReplicas: (damaged) => { submit({ kind: 'leaveDamagedReplicas', damaged }) },
       rebalance: (brokers, max) => { submit({ kind: 'rebalanceLeaders', brokers, max }) } })
   }
 

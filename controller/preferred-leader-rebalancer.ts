@@ -1,8 +1,9 @@
 // Moves leaderships back to preferred leaders that were unfenced for long enough, and away from brokers whose volume is
-// full. Its state exists only on the active controller.
+// full or whose replica is damaged. Its state exists only on the active controller.
 
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Timer, Timers } from '../src/ports.ts'
+import type { DamagedReplica } from './state/damaged-replicas.ts'
 
 /** Most leaderships moved by one command. The others follow at the next check. */
 const MOVES_MAX = 500
@@ -28,12 +29,16 @@ export interface RebalancerNeeds {
   rebalance(brokers: readonly number[], max: number): void
   /** Moves the leaderships of the `full` brokers to others, but to none of `notTo`. */
   leaveFullBrokers(full: readonly number[], notTo: readonly number[]): void
+  damaged(): readonly DamagedReplica[]
+  leaveDamagedReplicas(damaged: readonly DamagedReplica[]): void
 }
 
 export class PreferredLeaderRebalancer {
   readonly #needs: RebalancerNeeds
   /** Broker id → epoch of its registration, and since when this controller has seen it unfenced. */
   readonly #unfencedSince = new Map<number, { readonly epoch: number; readonly atMs: number }>()
+  /** Topics in which every preferred leader leads: nothing is to do until they change. */
+  #balanced: MetadataImage['topics'] | undefined
   #timer: Timer | undefined
   #fullTimer: Timer | undefined
 
@@ -61,6 +66,8 @@ export class PreferredLeaderRebalancer {
       this.#scheduleFullCheck()
       const full = this.#needs.fullFor(FULL_MS)
       if (full.length > 0) this.#needs.leaveFullBrokers(full, this.#needs.fullWithin(SPACE_MS))
+      const damaged = this.#needs.damaged()
+      if (damaged.length > 0) this.#needs.leaveDamagedReplicas(damaged)
     })
   }
 
@@ -74,13 +81,18 @@ export class PreferredLeaderRebalancer {
   #rebalance(): void {
     const nowMs = this.#needs.clock.monotonicMs()
     const ready: number[] = []
-    const full = this.#needs.fullFor(0)
-    for (const { id, epoch, fenced, draining } of this.#needs.image().brokers.values()) {
+    const image = this.#needs.image()
+    const unfit = new Set([...this.#needs.fullFor(0), ...this.#needs.damaged().map(({ brokerId }) => brokerId)])
+    for (const { id, epoch, fenced, draining } of image.brokers.values()) {
       const known = this.#unfencedSince.get(id)
-      if (fenced || draining || full.includes(id)) this.#unfencedSince.delete(id)
+      if (fenced || draining || unfit.has(id)) this.#unfencedSince.delete(id)
       else if (known?.epoch !== epoch) this.#unfencedSince.set(id, { epoch, atMs: nowMs })
       else if (nowMs - known.atMs >= this.#needs.delayMs) ready.push(id)
     }
-    if (ready.length > 0) this.#needs.rebalance(ready, MOVES_MAX)
+    if (ready.length === 0 || image.topics === this.#balanced) return
+    const isBalanced = [...image.topics.values()].every(({ partitions }) => (
+      partitions.every(({ leader, replicas }) => leader === replicas[0])))
+    if (isBalanced) this.#balanced = image.topics
+    else this.#needs.rebalance(ready, MOVES_MAX)
   }
 }

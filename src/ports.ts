@@ -53,6 +53,8 @@ export interface Disk {
    * DiskError, EEXIST when the file exists.
    */
   createNow(path: string): DiskFile
+  /** Opens a file that exists, synchronously: an append or a small read may need a file that was closed while cold. */
+  openNow(path: string): DiskFile
   /** Names in `dir`, sorted by code unit, without `.` and `..`. */
   list(dir: string): Promise<readonly string[]>
   exists(path: string): Promise<boolean>

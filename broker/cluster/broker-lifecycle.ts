@@ -29,7 +29,7 @@ export interface BrokerLifecycleNeeds {
   /** The registration to send; `previousBrokerEpoch` is known only after a clean stop. */
   registration(): RegisterBrokerRequest
   /** State of the data directory, for each heartbeat. */
-  storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas'>
+  storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged'>
   onState(state: BrokerState): void
   /** A refusal that no retry can change: another cluster's id, or another broker with the same node.id. */
   onRefused(reason: string): void

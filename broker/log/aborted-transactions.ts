@@ -56,10 +56,10 @@ export class AbortedTransactions {
   // ---- files ------------------------------------------------------------------------------------------------
 
   /** Replaces everything by what the files have of [start, end); they keep nothing else. Rejects with DiskError. */
-  async load(needs: AbortedNeeds, start: number, end: number): Promise<void> {
+  async load(needs: AbortedNeeds, start: number, end: number, names?: readonly string[]): Promise<void> {
     this.#all = []
     const { disk } = needs
-    for (const base of await basesOf(needs)) {
+    for (const base of await basesOf(needs, names)) {
       const path = pathOf(needs, base)
       const { entries, problem } = decodeAborted(await readSmallBytes(disk, path) ?? new Uint8Array(0))
       if (problem !== undefined) {
@@ -101,7 +101,7 @@ function pathOf({ dir }: AbortedPlace, base: number): string {
   return `${dir}/${offsetFileName(base, TXN_INDEX_SUFFIX)}`
 }
 
-async function basesOf({ dir, disk }: AbortedPlace): Promise<readonly number[]> {
-  return (await disk.list(dir)).map(parseOffsetFileName).filter((file) => file?.suffix === TXN_INDEX_SUFFIX)
+async function basesOf({ dir, disk }: AbortedPlace, names?: readonly string[]): Promise<readonly number[]> {
+  return (names ?? await disk.list(dir)).map(parseOffsetFileName).filter((file) => file?.suffix === TXN_INDEX_SUFFIX)
     .map((file) => file!.offset).sort((a, b) => a - b)
 }

@@ -37,73 +37,74 @@ export class HeaderWindow {
     }
     return this.#find(position)
   }
-
-  /** As `now`, off the caller's turn when the file must be read. */
-  async later(position: number): Promise<number> {
-    if (this.#find(position) < 0) {
-      this.#length = await this.#file.read(this.bytes, position)
-      this.#from = position
-    }
-    return this.#find(position)
-  }
 }
 
-export interface FullScan {
-  /** Where the last sound batch ends. */
-  readonly endPosition: number
-  /** What is wrong behind it; undefined at the end of the file, before preallocation, and when the caller ended it. */
+/** A place between two batches: its position in the file, and the offset after the batch before it. */
+export interface Boundary { readonly position: number; readonly offset: number }
+
+export interface ScanRequest {
+  /** Default: the start of the file. */
+  readonly from?: Boundary
+  /** Where the batches are known to end. Without it they end with the file, or before its preallocation. */
+  readonly endPosition?: number
+  /** One more check, for a batch that has passed the others. */
+  fault?(bytes: Uint8Array, at: number, before: Boundary): string | undefined
+  /** Gets each sound batch with its position in the file; the bytes are its own during the call only. */
+  batch?(bytes: Uint8Array, at: number, position: number): void
+  /** Awaited after each chunk of `bytes`. False ends the scan. */
+  chunkDone?(bytes: number): Promise<boolean>
+}
+
+export interface Scanned {
+  /** Behind the last sound batch. */
+  readonly end: Boundary
+  /** What is wrong there; undefined at the end of the batches, and when the caller ended the scan. */
   readonly reason: string | undefined
 }
 
 /**
- * Reads the file from its start in chunks of at most 1 MiB (or one larger batch) and checks every batch: length,
- * checksum, offsets that rise from `segmentBase`, and leader epochs that do not fall. `on.batch` gets each sound one
- * with its position in the file; the bytes are its own during the call only. Ends at the first that is not sound.
- * Rejects with DiskError.
+ * Reads the file in chunks of at most 1 MiB (or one larger batch) and checks every batch: length, checksum, offsets
+ * that rise from `segmentBase`, and leader epochs that do not fall. Ends at the first that is not sound. Rejects with
+ * DiskError.
  */
-export async function scanAllBatches(file: DiskFile, segmentBase: number, on: {
-  batch(bytes: Uint8Array, at: number, position: number): void
-  /** Awaited after each chunk of `bytes`. False ends the scan. */
-  chunkDone?(bytes: number): Promise<boolean>
-}): Promise<FullScan> {
-  const fileBytes = file.size()
-  let buffer = new Uint8Array(Math.min(CHUNK_BYTES, fileBytes))
-  let position = 0
-  let nextOffset = segmentBase
+export async function scanBatches(file: DiskFile, segmentBase: number, request: ScanRequest): Promise<Scanned> {
+  const fileBytes = request.endPosition ?? file.size()
+  let end = request.from ?? { position: 0, offset: segmentBase }
+  let buffer = new Uint8Array(Math.min(CHUNK_BYTES, fileBytes - end.position))
   let epoch = -1
-  while (position < fileBytes) {
-    const got = await file.read(buffer, position)
+  while (end.position < fileBytes) {
+    const got = Math.min(await file.read(buffer, end.position), fileBytes - end.position)
     let at = 0
     while (at < got) {
-      const left = fileBytes - position - at
+      const left = fileBytes - end.position
       // The rest of this header, and below of this batch, comes with the next chunk.
       if (got - at < Math.min(BATCH_HEADER_BYTES, left)) break
       const frame = frameFault(buffer, at, left)
       if (frame === undefined && batchBytes(buffer, at) > got - at) break
       const reason = frame !== undefined ? frame.problem
-        : checkBatch(buffer, at, got) ?? offsetFault(buffer, at, { nextOffset, segmentBase })
-          ?? epochFault(partitionLeaderEpoch(buffer, at), epoch)
-          ?? (position + at + batchBytes(buffer, at) > FILE_BYTES_MAX
-            ? `position ${position + at} is beyond 32 bits` : undefined)
-      if (reason !== undefined) return endOfScan(file, position + at, reason)
-      on.batch(buffer, at, position + at)
-      nextOffset = lastOffset(buffer, at) + 1
+        : checkBatch(buffer, at, got) ?? offsetFault(buffer, at, { nextOffset: end.offset, segmentBase })
+          ?? epochFault(partitionLeaderEpoch(buffer, at), epoch) ?? request.fault?.(buffer, at, end)
+          ?? (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX ? 'it is beyond 32 bits' : undefined)
+      if (reason !== undefined) {
+        const isWhole = request.endPosition === undefined && isPreallocationAt(file, end.position)
+        return { end, reason: isWhole ? undefined : `at position ${end.position}: ${reason}` }
+      }
+      request.batch?.(buffer, at, end.position)
+      end = { position: end.position + batchBytes(buffer, at), offset: lastOffset(buffer, at) + 1 }
       epoch = Math.max(epoch, partitionLeaderEpoch(buffer, at))
       at += batchBytes(buffer, at)
     }
     if (at === 0) {
-      if (got < buffer.length) return { endPosition: position, reason: `at position ${position}: the file ended early` }
+      if (got < buffer.length) return { end, reason: `at position ${end.position}: the file ended early` }
       buffer = new Uint8Array(batchBytes(buffer, 0))
     }
-    position += at
-    if (on.chunkDone !== undefined && !await on.chunkDone(at)) break
+    if (request.chunkDone !== undefined && !await request.chunkDone(at)) break
   }
-  return { endPosition: position, reason: undefined }
+  return { end, reason: undefined }
 }
 
-async function endOfScan(file: DiskFile, position: number, reason: string): Promise<FullScan> {
+function isPreallocationAt(file: DiskFile, position: number): boolean {
   const rest = new Uint8Array(Math.min(file.size() - position, PREALLOCATION_BYTES_MAX + 1))
-  await file.read(rest, position)
-  const isWhole = isPreallocation(rest, file.size())
-  return { endPosition: position, reason: isWhole ? undefined : `at position ${position}: ${reason}` }
+  file.readNow(rest, position)
+  return isPreallocation(rest, file.size())
 }

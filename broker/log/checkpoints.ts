@@ -21,98 +21,105 @@ export interface LogOffsets {
 
 export interface PartitionOffsets extends LogOffsets { readonly topic: string; readonly partition: number }
 
-export const NO_OFFSETS: LogOffsets = {
+const NO_OFFSETS: LogOffsets = {
   recoveryPoint: 0, logStartOffset: 0, highWatermark: 0, cleanedOffset: -1 }
+
+/** In the order in which they are written. */
+const FILES = [
+  ['logStartOffset', LOG_STARTS_FILE], ['recoveryPoint', RECOVERY_POINTS_FILE],
+  ['highWatermark', HIGH_WATERMARKS_FILE], ['cleanedOffset', CLEANED_OFFSETS_FILE]] as const
 
 export class Checkpoints {
   readonly #disk: Disk
   readonly #dir: string
-  /** By directory name: the offsets that the last process saved for partitions whose log this one has not opened. */
-  readonly #previous: Map<string, PartitionOffsets>
-  /** Every partition that a file on disk may name, and the upper bound of its recovery point there. */
-  #recoveryPointMax: Map<string, number>
-  /** Content of the file on disk; its old content while it is being replaced. */
-  #logStarts: ReadonlyMap<string, number>
-  /** Content of each file on disk; absent = unknown. */
-  readonly #written = new Map<string, string>()
+  /** By directory name: what the next `write` saves. */
+  readonly #offsets: Map<string, PartitionOffsets>
+  /** Every partition that a file on disk may name: the upper bound of its recovery point there, and its log start. */
+  readonly #onDisk: Map<string, Pick<LogOffsets, 'recoveryPoint' | 'logStartOffset'>>
+  /** The partitions and the files that have changed since the last `write`. */
+  readonly #changed = new Set<string>()
+  readonly #staleFiles = new Set<string>(FILES.map(([, file]) => file))
 
-  private constructor(disk: Disk, dir: string, previous: Map<string, PartitionOffsets>) {
+  private constructor(disk: Disk, dir: string, offsets: Map<string, PartitionOffsets>) {
     this.#disk = disk
     this.#dir = dir
-    this.#previous = previous
-    this.#recoveryPointMax = new Map([...previous].map(([name, { recoveryPoint }]) => [name, recoveryPoint]))
-    this.#logStarts = new Map([...previous].map(([name, { logStartOffset }]) => [name, logStartOffset]))
+    this.#offsets = offsets
+    this.#onDisk = new Map(offsets)
   }
 
   /** Ignores a damaged file: logs are then scanned from their start. Rejects with DiskError. */
   static async load(disk: Disk, dir: string, logger: Logger): Promise<Checkpoints> {
-    const previous = new Map<string, PartitionOffsets>()
-    const take = async (file: string, key: keyof LogOffsets) => {
+    const offsets = new Map<string, { -readonly [Key in keyof PartitionOffsets]: PartitionOffsets[Key] }>()
+    for (const [key, file] of FILES) {
       for (const { topic, partition, offset } of await readOffsets(disk, dir, file, logger)) {
         const name = partitionDirName(topic, partition)
-        previous.set(name, { ...NO_OFFSETS, ...previous.get(name), topic, partition, [key]: offset })
+        const entry = offsets.get(name) ?? { topic, partition, ...NO_OFFSETS }
+        entry[key] = offset
+        offsets.set(name, entry)
       }
     }
-    await take(RECOVERY_POINTS_FILE, 'recoveryPoint')
-    await take(LOG_STARTS_FILE, 'logStartOffset')
-    await take(HIGH_WATERMARKS_FILE, 'highWatermark')
-    await take(CLEANED_OFFSETS_FILE, 'cleanedOffset')
-    return new Checkpoints(disk, dir, previous)
+    return new Checkpoints(disk, dir, offsets)
   }
 
-  /** The offsets that the last process saved for a partition; zeros when it saved none. */
-  previous(name: string): LogOffsets { return this.#previous.get(name) ?? NO_OFFSETS }
+  /** The offsets of a partition as they were loaded or set; zeros when it has none. */
+  get(name: string): LogOffsets { return this.#offsets.get(name) ?? NO_OFFSETS }
 
-  /** Drops the previous offsets of a partition: it is open now, or they are void. The next `write` omits them. */
-  forget(name: string): void { this.#previous.delete(name) }
+  /** With undefined the next `write` omits the partition. */
+  set(name: string, offsets: PartitionOffsets | undefined): void {
+    const before = this.#offsets.get(name)
+    const stale = FILES.filter(([key]) => before?.[key] !== offsets?.[key])
+    if (stale.length === 0) return
+    for (const [, file] of stale) this.#staleFiles.add(file)
+    this.#changed.add(name)
+    if (offsets === undefined) this.#offsets.delete(name)
+    else this.#offsets.set(name, offsets)
+  }
 
-  /** Drops the previous offsets of every partition that is not `wanted`. */
+  /** Drops the offsets of every partition that is not `wanted`. */
   retainOnly(wanted: (topic: string, partition: number) => boolean): void {
-    for (const [name, { topic, partition }] of this.#previous) {
-      if (!wanted(topic, partition)) this.#previous.delete(name)
+    for (const [name, { topic, partition }] of this.#offsets) {
+      if (!wanted(topic, partition)) this.set(name, undefined)
     }
   }
 
   /** False when no file on disk names the partition. */
-  isOnDisk(name: string): boolean { return this.#recoveryPointMax.has(name) }
+  isOnDisk(name: string): boolean { return this.#onDisk.has(name) }
 
   /** Upper bound of the recovery point of the partition that may be on disk. */
-  recoveryPointMax(name: string): number { return this.#recoveryPointMax.get(name) ?? 0 }
+  recoveryPointMax(name: string): number { return this.#onDisk.get(name)?.recoveryPoint ?? 0 }
 
   /** Start of the partition's log as the file on disk has it. */
-  logStartOffset(name: string): number { return this.#logStarts.get(name) ?? 0 }
+  logStartOffset(name: string): number { return this.#onDisk.get(name)?.logStartOffset ?? 0 }
 
-  /**
-   * Saves the offsets of the open logs and the previous offsets of the others. Skips a file whose content stays the
-   * same. Resolves when all is durable. One call at a time. Rejects with DiskError.
-   */
-  async write(open: readonly PartitionOffsets[]): Promise<void> {
-    const entries = [...open, ...this.#previous.values()]
-    const text = (key: keyof LogOffsets, of: readonly PartitionOffsets[] = entries) => encodeOffsets(
-      of.map((entry) => ({ topic: entry.topic, partition: entry.partition, offset: entry[key] })))
-    const after = new Map<string, number>()
-    for (const { topic, partition, recoveryPoint } of entries) {
-      const name = partitionDirName(topic, partition)
-      after.set(name, recoveryPoint)
-      this.#recoveryPointMax.set(name, Math.max(this.recoveryPointMax(name), recoveryPoint))
+  /** Writes the files that have changed. Resolves when all is durable. One call at a time. Rejects with DiskError. */
+  async write(): Promise<void> {
+    const files = FILES.filter(([, file]) => this.#staleFiles.delete(file))
+    if (files.length === 0) return
+    const entries = [...this.#offsets.values()]
+    const changed = Array.from(this.#changed, (name) => ({ name, offsets: this.#offsets.get(name) }))
+    for (const { name, offsets = NO_OFFSETS } of changed) {
+      this.#onDisk.set(name, {
+        recoveryPoint: Math.max(this.recoveryPointMax(name), offsets.recoveryPoint),
+        logStartOffset: Math.min(this.logStartOffset(name), offsets.logStartOffset) })
     }
-    const logStarts = new Map(entries.map(({ topic, partition, logStartOffset }) => (
-      [partitionDirName(topic, partition), logStartOffset])))
-    await this.#replace(LOG_STARTS_FILE, text('logStartOffset'))
-    this.#logStarts = logStarts
-    await this.#replace(RECOVERY_POINTS_FILE, text('recoveryPoint'))
-    await this.#replace(HIGH_WATERMARKS_FILE, text('highWatermark'))
-    await this.#replace(
-      CLEANED_OFFSETS_FILE, text('cleanedOffset', entries.filter(({ cleanedOffset }) => cleanedOffset >= 0)))
-    this.#recoveryPointMax = after
+    try {
+      for (const [key, file] of files) {
+        await writeSmallFile(this.#disk, `${this.#dir}/${file}`, encodeOffsets(entriesOf(entries, key)))
+      }
+    } catch (error) {
+      for (const [, file] of files) this.#staleFiles.add(file)
+      throw error
+    }
+    for (const { name, offsets } of changed) {
+      if (offsets === undefined) this.#onDisk.delete(name)
+      else this.#onDisk.set(name, offsets)
+      if (offsets === this.#offsets.get(name)) this.#changed.delete(name)
+    }
   }
+}
 
-  async #replace(file: string, text: string): Promise<void> {
-    if (this.#written.get(file) === text) return
-    this.#written.delete(file)
-    await writeSmallFile(this.#disk, `${this.#dir}/${file}`, text)
-    this.#written.set(file, text)
-  }
+function* entriesOf(all: readonly PartitionOffsets[], key: keyof LogOffsets): Iterable<OffsetEntry> {
+  for (const { partition, topic, [key]: offset } of all) if (offset >= 0) yield { topic, partition, offset }
 }
 
 async function readOffsets(disk: Disk, dir: string, file: string, logger: Logger): Promise<readonly OffsetEntry[]> {

@@ -1,10 +1,11 @@
-// Writes the segment that compaction puts in place of others.
+// Writes the segment that compaction or a repair puts in place of others.
 
 import { assert } from '../../src/base/assert.ts'
 import { DiskError, type Disk } from '../../src/ports.ts'
 import {
   CLEANED_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, offsetFileName, TIME_INDEX_SUFFIX
 } from '../../src/storage/file-names.ts'
+import { FilePool } from './file-pool.ts'
 import { Segment } from './segment.ts'
 
 /** Batches are written together: a write costs a few microseconds, however small. */
@@ -37,7 +38,7 @@ export class CleanedSegment {
     this.#disk = disk
     this.#place = place
     this.#segment = Segment.createNow({
-      disk, dir: place.dir, baseOffset: place.segments[0]!, suffix: CLEANED_SUFFIX,
+      files: new FilePool(disk), dir: place.dir, baseOffset: place.segments[0]!, suffix: CLEANED_SUFFIX,
       indexIntervalBytes: place.indexIntervalBytes, preallocates: false })
   }
 
@@ -49,7 +50,7 @@ export class CleanedSegment {
     return new CleanedSegment(disk, place)
   }
 
-  /** Adds a whole batch. Its bytes are copied. Throws DiskError. */
+  /** Adds whole batches. Their bytes are copied. Throws DiskError. */
   add(batch: Uint8Array): void {
     if (this.#buffered + batch.length > BUFFER_BYTES) this.#flush()
     if (batch.length > BUFFER_BYTES) {

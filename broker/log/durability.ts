@@ -2,10 +2,8 @@
 // start the checkpoint has.
 
 import { DiskError, type Disk, type Logger } from '../../src/ports.ts'
-import type { AbortedTransactions } from './aborted-transactions.ts'
-import type { EpochFile } from './epoch-file.ts'
 import type { LogState } from './log-state.ts'
-import { writeSnapshot } from './producer-snapshots.ts'
+import { removeSnapshots, writeSnapshot } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { SegmentList } from './segment-list.ts'
 import type { Segment } from './segment.ts'
@@ -24,16 +22,15 @@ export interface DurabilityNeeds {
 
 interface SealedSegment {
   readonly segment: Segment
-  /** Snapshot of the producer state at the end of the segment. */
-  readonly snapshot: Uint8Array
-  readonly aborted: AbortedTransactions
+  /** Snapshot of the producer state at the end of the segment; undefined when that state is not complete. */
+  readonly snapshot: Uint8Array | undefined
 }
 
 export class Durability {
   readonly #needs: DurabilityNeeds
   readonly #state: LogState
   readonly #segments: SegmentList
-  readonly #epochFile: EpochFile
+  readonly #producers: ProducerState
   #flushedOffset: number
   #savedLogStart: number
   /** Sealed and not yet synced. */
@@ -41,12 +38,12 @@ export class Durability {
   #isDirectoryDirty = false
 
   /** Everything that is in `segments` now must be durable. */
-  constructor(needs: DurabilityNeeds, state: LogState, segments: SegmentList, epochFile: EpochFile,
+  constructor(needs: DurabilityNeeds, state: LogState, segments: SegmentList, producers: ProducerState,
     savedLogStart: number) {
     this.#needs = needs
     this.#state = state
     this.#segments = segments
-    this.#epochFile = epochFile
+    this.#producers = producers
     this.#flushedOffset = segments.active.nextOffset
     this.#savedLogStart = savedLogStart
   }
@@ -56,9 +53,9 @@ export class Durability {
   /** After any crash the log starts here or later. */
   get savedLogStart(): number { return this.#savedLogStart }
 
-  /** The next flush makes `segment` and its successor's directory entry durable, and then saves `producers`. */
-  sealed(segment: Segment, producers: ProducerState): void {
-    this.#unsynced.push({ segment, snapshot: producers.snapshot(), aborted: producers.aborted })
+  /** The next flush makes `segment` and its successor's directory entry durable, and then saves the producers. */
+  sealed(segment: Segment): void {
+    this.#unsynced.push({ segment, snapshot: this.#snapshot() })
     this.#isDirectoryDirty = true
   }
 
@@ -71,12 +68,31 @@ export class Durability {
     this.#flushedOffset = Math.max(this.#flushedOffset, end)
     onFlushed()
     // Only now that the batches are durable: after a power loss other batches may take their offsets.
-    for (const { aborted, segment, snapshot } of sealed) {
-      await this.#state.attempt(async () => {
-        await aborted.save(this.#needs, segment.baseOffset, segment.nextOffset)
-        await writeSnapshot(this.#needs, segment.nextOffset, snapshot)
-      })
-    }
+    for (const { segment, snapshot } of sealed) await this.#saveProducers(segment, segment.nextOffset, snapshot)
+  }
+
+  /** As `flush`; then saves the producers at `end`, in the place of earlier snapshots within the active segment. */
+  async flushWithProducers(end: number, onFlushed: () => void): Promise<void> {
+    const { active } = this.#segments
+    const before = this.#producers.snapshotOffset
+    const snapshot = before === end ? undefined : this.#snapshot()
+    await this.flush(end, onFlushed)
+    await this.#saveProducers(active, end, snapshot)
+    if (snapshot === undefined || before <= active.baseOffset) return
+    await this.#state.attempt(async () => {
+      await removeSnapshots(this.#needs, (offset) => offset > active.baseOffset && offset < end)
+    })
+  }
+
+  #snapshot(): Uint8Array | undefined { return this.#producers.isComplete ? this.#producers.snapshot() : undefined }
+
+  async #saveProducers({ baseOffset }: Segment, end: number, snapshot: Uint8Array | undefined): Promise<void> {
+    if (snapshot === undefined) return
+    await this.#state.attempt(async () => {
+      await this.#producers.aborted.save(this.#needs, baseOffset, end)
+      await writeSnapshot(this.#needs, end, snapshot)
+      this.#producers.snapshotOffset = end
+    })
   }
 
   async #sync(sealed: readonly SealedSegment[]): Promise<void> {
@@ -87,8 +103,6 @@ export class Durability {
       await this.#needs.disk.syncDir(this.#needs.dir)
     }
     await active.sync()
-    // Recovery rebuilds epochs only from batches after the recovery point: save them before it may rise.
-    await this.#epochFile.save()
   }
 
   /**

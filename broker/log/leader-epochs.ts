@@ -56,7 +56,14 @@ export class LeaderEpochs {
 
   /** The epoch of the record at `offset`; -1 when it is before all known epochs. */
   epochAt(offset: number): number {
-    return this.#entries.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1
+    let low = 0
+    let high = this.#entries.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#entries[middle]!.startOffset <= offset) low = middle + 1
+      else high = middle
+    }
+    return low === 0 ? -1 : this.#entries[low - 1]!.epoch
   }
 
   /** Call it when the log has been truncated to `offset`. Returns true when the list changed. */

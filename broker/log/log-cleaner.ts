@@ -5,14 +5,13 @@ import { backoffMs } from '../../src/base/async.ts'
 import {
   DiskError, type Clock, type Logger, type Metrics, type Random, type Timer, type Timers
 } from '../../src/ports.ts'
+import type { HostedLog } from './hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
 import type { PartitionLog } from './partition-log.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
 
 const PAUSE_MAX_MS = 600_000
 const FAILING = 'weir_log_cleaner_failing'
-
-interface NamedLog { readonly topic: string; readonly partition: number; readonly log: PartitionLog }
 
 export interface LogCleanerNeeds {
   readonly clock: Clock
@@ -23,11 +22,14 @@ export interface LogCleanerNeeds {
   readonly cleaning: SegmentCleaning
   /** log.cleaner.backoff.ms */
   readonly intervalMs: number
-  logs(): Iterable<NamedLog>
+  /** Those that may need compaction. */
+  logs(): Iterable<HostedLog>
+  /** Looks for the damage that a pass has met. */
+  scrub(hosted: HostedLog): void
   limits(): PassLimits
 }
 
-interface Failure extends NamedLog { readonly attempts: number; readonly retryMs: number }
+interface Failure extends HostedLog { readonly attempts: number; readonly retryMs: number }
 
 export class LogCleaner {
   readonly #needs: LogCleanerNeeds
@@ -67,15 +69,15 @@ export class LogCleaner {
     this.#needs.cleaning.end()
   }
 
-  #dirtiest(except: ReadonlySet<PartitionLog>): NamedLog | undefined {
+  #dirtiest(except: ReadonlySet<PartitionLog>): HostedLog | undefined {
     if (this.#closed) return undefined
-    let dirtiest: NamedLog | undefined
+    let dirtiest: HostedLog | undefined
     let ratio = 0
     for (const one of this.#needs.logs()) {
       const { log } = one
       const range = log.offline || except.has(log) ? undefined : log.compaction.range
       const isLater = (this.#failures.get(log)?.retryMs ?? 0) > this.#needs.clock.monotonicMs()
-      if (range?.isDue !== true || range.dirtyRatio <= ratio || isLater) continue
+      if (range?.isDue !== true || range.dirtyRatio <= ratio || isLater || log.damage.length > 0) continue
       dirtiest = one
       ratio = range.dirtyRatio
     }
@@ -83,7 +85,7 @@ export class LogCleaner {
   }
 
   /** Resolves with false when the pass was aborted. */
-  async #clean(one: NamedLog): Promise<boolean> {
+  async #clean(one: HostedLog): Promise<boolean> {
     const startMs = this.#needs.clock.monotonicMs()
     try {
       const result = await one.log.compaction.run(this.#needs.cleaning, this.#needs.limits())
@@ -95,14 +97,14 @@ export class LogCleaner {
     return true
   }
 
-  #succeeded({ log, partition, topic }: NamedLog, result: PassResult, durationMs: number): void {
+  #succeeded({ log, partition, topic }: HostedLog, result: PassResult, durationMs: number): void {
     const { logger, metrics } = this.#needs
     if (this.#failures.delete(log)) metrics.gauge(FAILING, undefined, { topic, partition: String(partition) })
     metrics.count('weir_log_compacted_bytes_total', result.bytesBefore)
     logger.info('log compacted', { topic, partition, ...result, durationMs: Math.round(durationMs) })
   }
 
-  #failed(one: NamedLog, error: unknown): void {
+  #failed(one: HostedLog, error: unknown): void {
     const { clock, intervalMs, logger, metrics, random } = this.#needs
     const { log, partition, topic } = one
     const attempts = (this.#failures.get(log)?.attempts ?? 0) + 1
@@ -112,6 +114,7 @@ export class LogCleaner {
     metrics.gauge(FAILING, 1, { topic, partition: String(partition) })
     const fields = { topic, partition, attempts, retryInMs: Math.round(pauseMs) }
     if (error instanceof DiskError) {
+      if (error.code === 'EBADMSG') this.#needs.scrub(one)
       logger.warn('compaction failed: the log stays as it is for now', {
         ...fields, code: error.code, path: error.path, reason: error.message })
     } else {

@@ -4,6 +4,7 @@
 import type { Clock, Logger } from '../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../src/storage/file-names.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'
+import type { FilePool } from './file-pool.ts'
 import type { LogConfig } from './log-config.ts'
 import { removeOldSnapshots } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
@@ -16,6 +17,9 @@ export interface LogCompactionNeeds extends SegmentListNeeds {
   readonly partition: number
   readonly clock: Clock
   readonly logger: Logger
+  readonly files: FilePool
+  /** The offsets, segments or configuration of the log have changed. */
+  onChange(): void
 }
 
 /** What compaction sees of the log. */
@@ -52,13 +56,14 @@ export interface PassResult {
   readonly bytesAfter: number
 }
 
+/** When each segment was first looked at, monotonic ms. */
+const firstSeenMs = new WeakMap<Segment, number>()
+
 export class LogCompaction {
   readonly #needs: LogCompactionNeeds
   readonly #log: CompactedLog
   readonly #segments: SegmentList
   readonly #producers: ProducerState
-  /** When each segment was first looked at, monotonic ms. */
-  readonly #seenMs = new WeakMap<Segment, number>()
   #cleanedOffset: number
   #pass: AbortController | undefined
   #failure = ''
@@ -77,6 +82,15 @@ export class LogCompaction {
   get cleanedOffset(): number { return this.#cleanedOffset }
   /** True while a pass is under way. */
   get isRunning(): boolean { return this.#pass !== undefined }
+
+  /** False when no pass can become due unless the log changes. */
+  get hasWork(): boolean {
+    const { compaction } = this.#log.config()
+    if (compaction === undefined) return this.isRunning
+    const { active, all } = this.#segments
+    return this.isRunning || (all.length > 1 && this.#cleanedOffset < active.baseOffset)
+      || (active.sizeBytes > 0 && compaction.maxLagMs < Number.MAX_SAFE_INTEGER)
+  }
 
   /** Undefined when the topic is not compacted. */
   get progress(): CompactionProgress | undefined {
@@ -110,8 +124,8 @@ export class LogCompaction {
   /** Clocks of producers and of this machine may be wrong: a segment is at least as old as the time it was seen. */
   #ageOf(segment: Segment, timestamp: number): number {
     const nowMs = this.#needs.clock.monotonicMs()
-    const seenMs = this.#seenMs.get(segment) ?? nowMs
-    this.#seenMs.set(segment, seenMs)
+    const seenMs = firstSeenMs.get(segment) ?? nowMs
+    firstSeenMs.set(segment, seenMs)
     return Math.max(this.#needs.clock.wallMs() - timestamp, nowMs - seenMs)
   }
 
@@ -172,6 +186,7 @@ export class LogCompaction {
     await this.#log.runExclusive(async () => {
       signal.throwIfAborted()
       this.#cleanedOffset = endOffset
+      this.#needs.onChange()
       // Retention, which removes the others, may never remove a segment of this log.
       await removeOldSnapshots(this.#needs, endOffset)
     })
@@ -183,27 +198,45 @@ export class LogCompaction {
   /** Resolves with the size of the segment that takes the place of the group. */
   async #rewrite(
     group: readonly Segment[], cleaning: SegmentCleaning, limits: PassLimits, signal: AbortSignal): Promise<number> {
-    const { clock, dir, disk } = this.#needs
-    const { compaction, fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
+    const { clock, dir } = this.#needs
+    const { compaction, indexIntervalBytes } = this.#log.config()
     const endOffset = group.at(-1)!.nextOffset
-    const { baseOffset } = group[0]!
     await cleaning.rewrite({
       dir, segments: group.map((segment) => segment.baseOffset), endOffset, indexIntervalBytes, ...limits,
       aborted: this.#producers.aborted.within(0, endOffset),
       producerEnds: this.#producers.lastOffsets.filter((offset) => offset < endOffset),
       deleteRetentionMs: compaction?.deleteRetentionMs ?? 0, nowMs: clock.wallMs()
     }, signal)
+    const sizeBytes = await this.replace(group, () => !signal.aborted)
+    signal.throwIfAborted()
+    return sizeBytes
+  }
+
+  /** Runs `act` in the place of a pass, since both write files of the same names. Does nothing during a pass. */
+  async insteadOfPass(act: () => Promise<void>): Promise<void> {
+    if (this.isRunning) return this.abort()
+    this.#pass = new AbortController()
+    try {
+      await act()
+    } finally {
+      this.#pass = undefined
+    }
+  }
+
+  /** Puts a `CleanedSegment` in the place of the group if it `isWanted`, else removes it. Resolves with its size. */
+  async replace(group: readonly Segment[], isWanted: () => boolean): Promise<number> {
+    const { dir, files } = this.#needs
+    const { fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
     const cleaned = await Segment.open({
-      disk, dir, baseOffset, suffix: CLEANED_SUFFIX, indexIntervalBytes, preallocates: false })
+      files, dir, baseOffset: group[0]!.baseOffset, suffix: CLEANED_SUFFIX, indexIntervalBytes, preallocates: false })
     let isReplaced = false
     await this.#log.runExclusive(async () => {
       // Retention may have removed some of the old segments meanwhile.
-      if (signal.aborted || !this.#segments.includes(group)) return
+      if (!isWanted() || !this.#segments.includes(group)) return
       isReplaced = true
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)
     })
     if (!isReplaced) await cleaned.remove()
-    signal.throwIfAborted()
     return cleaned.sizeBytes
   }
 }

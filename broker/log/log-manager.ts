@@ -1,33 +1,34 @@
 // All partition logs of one broker in one data directory: opens, creates and deletes them, keeps the checkpoints, runs
-// retention and compaction, and owns the directory's lock, identity and clean-shutdown file.
+// retention, compaction and the scrub, and owns the directory's lock, identity and clean-shutdown file.
 
 import { assert } from '../../src/base/assert.ts'
-import { noop, SerialQueue } from '../../src/base/async.ts'
+import { forEachYielding, noop, SerialQueue } from '../../src/base/async.ts'
 import {
   DiskError, type Clock, type Disk, type DiskLock, type Logger, type Metrics, type Random, type Timer, type Timers
 } from '../../src/ports.ts'
-import {
-  LOG_SUFFIX, parseOffsetFileName, parsePartitionDir, partitionDirName, suffixedDirName
-} from '../../src/storage/file-names.ts'
-import {
-  decodePartitionMetadata, encodePartitionMetadata, PARTITION_METADATA_FILE
-} from '../../src/storage/properties.ts'
-import { createSmallFile, readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
-import { Checkpoints, NO_OFFSETS } from './checkpoints.ts'
-import { DirectorySync } from './directory-sync.ts'
-import { FileBudget } from './file-budget.ts'
+import { parsePartitionDir, partitionDirName } from '../../src/storage/file-names.ts'
+import type { LogSummary } from '../../src/storage/log-summaries.ts'
+import { Checkpoints } from './checkpoints.ts'
+import { segmentFilesWithin } from './file-budget.ts'
+import { FilePool } from './file-pool.ts'
 import { Flusher } from './flusher.ts'
 import { FreeSpace } from './free-space.ts'
+import { LOGS_AT_ONCE, type HostedLog } from './hosted-log.ts'
 import { claimDirectory, lockDirectory, takeCleanShutdown, writeCleanShutdown } from './identity.ts'
 import { LogCleaner } from './log-cleaner.ts'
 import type { LogConfig } from './log-config.ts'
+import { LogScrubber, type ScrubSettings } from './log-scrubber.ts'
+import { LogUpkeep } from './log-upkeep.ts'
+import { PartitionDirs } from './partition-dirs.ts'
 import { PartitionLog, type PartitionLogNeeds } from './partition-log.ts'
-import { createLog, loadLog, type LoadHints } from './recovery.ts'
+import { createLog, loadLog, summarizedLog, type LoadedLog, type LoadHints } from './recovery.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
+import { takeSummaries, writeSummaries } from './summary-file.ts'
 import { TailBudget } from './tail-cache.ts'
 
 const SPACE_CHECK_MS = 1_000
-const FILE_CHECK_ROUNDS = 10
+/** A file that was not used for this long, or at most twice as long, is closed. */
+const COLD_MS = 60_000
 
 export interface LogManagerOptions {
   readonly dir: string
@@ -45,6 +46,7 @@ export interface LogManagerOptions {
   readonly retentionCheckIntervalMs: number
   /** log.min.free.bytes */
   readonly minFreeBytes: number
+  readonly scrub: ScrubSettings
   readonly cleaner: {
     readonly cleaning: SegmentCleaning
     /** log.cleaner.backoff.ms */
@@ -64,50 +66,53 @@ interface Claim {
   readonly config: LogConfig
 }
 
-interface Hosted {
-  readonly topic: string
-  readonly partition: number
-  readonly topicId: string
-  readonly name: string
-  readonly log: PartitionLog
-}
-
 interface Opened {
   readonly lock: DiskLock
   readonly directoryId: string
   readonly previousBrokerEpoch: number
   readonly checkpoints: Checkpoints
   readonly space: FreeSpace
+  /** Of the logs that are not open yet, by directory name. */
+  readonly summaries: Map<string, LogSummary>
 }
 
 export class LogManager {
   readonly #options: LogManagerOptions
   readonly #opened: Opened
-  readonly #hosted = new Map<string, Map<number, Hosted>>()
+  /** By directory name. */
+  readonly #hosted = new Map<string, HostedLog>()
+  /** Logs that have changed since the last checkpoint. */
+  readonly #unsaved = new Set<HostedLog>()
   readonly #flusher: Flusher
   readonly #tailBudget: TailBudget
   /** Checkpoint files, one writer at a time. */
   readonly #checkpointing = new SerialQueue()
-  readonly #files: FileBudget
-  readonly #directorySync: DirectorySync
+  readonly #files: FilePool
+  readonly #dirs: PartitionDirs
+  readonly #upkeep: LogUpkeep
+  readonly #scrubber: LogScrubber
   readonly #cleaner: LogCleaner
   readonly #timers = new Set<Timer>()
-  /** The last opening or deletion of each partition, by topic id and partition. */
+  /** The last opening or deletion of each partition, by directory name. */
   readonly #busy = new Map<string, Promise<void>>()
   /** Names of directories whose log could not be opened: a clean shutdown no longer vouches for them. */
   readonly #suspect = new Set<string>()
-  #fileCheck = 0
   #closed = false
+  /** Called when a log has damaged records, perhaps several times for the same ones. */
+  onDamage: ((hosted: HostedLog) => void) | undefined
 
   private constructor(options: LogManagerOptions, opened: Opened) {
     this.#options = options
     this.#opened = opened
     this.#flusher = new Flusher(options.flushConcurrency, (run) => { options.timers.soon(run) })
-    this.#files = new FileBudget(options.disk.openFilesMax())
-    this.#directorySync = new DirectorySync(options.disk, options.dir)
+    this.#files = new FilePool(options.disk, segmentFilesWithin(options.disk.openFilesMax()))
+    this.#dirs = new PartitionDirs(options)
+    this.#upkeep = new LogUpkeep(options)
+    this.#scrubber = new LogScrubber({ ...options, ...options.scrub })
     this.#tailBudget = new TailBudget(options.tailCacheBytes)
     this.#cleaner = new LogCleaner({
-      ...options, ...options.cleaner, logs: () => this.#all(),
+      ...options, ...options.cleaner, logs: () => this.#upkeep.compactable(),
+      scrub: (hosted) => { this.#scrubber.add(hosted) },
       limits: () => ({
         mapBytesMax: options.cleaner.mapBytesMax, ioBytesPerSecond: options.cleaner.ioBytesPerSecond,
         minFreeBytes: opened.space.reservedBytes }) })
@@ -127,20 +132,22 @@ export class LogManager {
       // The start itself has to write, and may need the reserve on a full volume.
       await space.measure()
       const previousBrokerEpoch = await takeCleanShutdown(disk, dir)
-      for (const name of await disk.list(dir)) {
+      const names = new Set(await disk.list(dir))
+      const summaries = await takeSummaries(options, previousBrokerEpoch, names)
+      for (const name of names) {
         if (parsePartitionDir(name)?.suffix === 'delete') await disk.remove(`${dir}/${name}`)
       }
       // Also directories that a killed process made a moment ago must survive a power loss from now on.
       await disk.syncDir(dir)
       const checkpoints = await Checkpoints.load(disk, dir, options.logger)
-      const manager = new LogManager(options, { lock, directoryId, previousBrokerEpoch, checkpoints, space })
+      const manager = new LogManager(options, { lock, directoryId, previousBrokerEpoch, checkpoints, space, summaries })
       manager.#every(options.checkpointIntervalMs, () => manager.checkpoint())
-      manager.#every(options.retentionCheckIntervalMs, () => manager.#applyRetention())
+      manager.#every(options.retentionCheckIntervalMs, () => manager.#upkeep.applyRetention())
+      manager.#every(COLD_MS, () => Promise.resolve(manager.#files.closeCold()))
       manager.#every(SPACE_CHECK_MS, async () => {
-        manager.#countFiles()
         await space.measure()
-        if (space.isFull) await manager.#applyRetention()
-        await manager.#checkFiles()
+        if (space.isFull) await manager.#upkeep.applyRetention()
+        await manager.#upkeep.checkFiles()
       })
       return manager
     } catch (error) {
@@ -156,45 +163,26 @@ export class LogManager {
   /** True while no records are accepted for lack of space. */
   get isFull(): boolean { return this.#opened.space.isFull }
 
-  /** How many logs fit the limit on open files, counting those that are open; 0 = the limit is unknown. */
-  get logsMax(): number { return this.#files.logsMax }
-
-  #countFiles(): void { this.#files.count(Array.from(this.#all(), ({ log }) => log)) }
-
-  /** Notices deleted partition directories at once, and deleted segments within FILE_CHECK_ROUNDS calls. */
-  async #checkFiles(): Promise<void> {
-    const hosted = [...this.#all()]
-    const names = new Set(await this.#options.disk.list(this.#options.dir))
-    const round = this.#fileCheck++ % FILE_CHECK_ROUNDS
-    for (const [index, { name, log }] of hosted.entries()) {
-      if (!names.has(name) || index % FILE_CHECK_ROUNDS === round) await log.checkFiles()
-    }
-  }
-
-  async #applyRetention(): Promise<void> {
-    for (const { log } of [...this.#all()]) await log.applyRetention()
-  }
-
   /**
    * The log of a partition, created when there is none. One that is offline is closed and recovered from its files, as
    * after a crash. A directory of another topic id of that name is set aside. Rejects with DiskError; it may be tried
    * again.
    */
-  open(of: Claim): Promise<PartitionLog> { return this.#serialize(of, () => this.#open(of)) }
+  open(of: Claim): Promise<PartitionLog> {
+    const name = partitionDirName(of.topic, of.partition)
+    return this.#serialize(name, () => this.#open(of, name))
+  }
 
-  async #open(of: Claim): Promise<PartitionLog> {
+  async #open(of: Claim, name: string): Promise<PartitionLog> {
     if (this.#closed) throw new DiskError('ESHUTDOWN', this.#options.dir, `${this.#options.dir} is closed`)
-    const known = this.#hosted.get(of.topicId)?.get(of.partition)
+    const known = this.#hosted.get(name)
+    assert(known === undefined || known.topicId === of.topicId, () => `${name} is deleted before it is opened anew`)
     if (known !== undefined && !known.log.offline) {
       await this.#lowerRecoveryPoint(known)
       return known.log
     }
-    const name = partitionDirName(of.topic, of.partition)
-    for (const other of this.#all()) {
-      assert(other === known || other.name !== name, () => `${name} is deleted before it is opened anew`)
-    }
     try {
-      const hosted = await this.#load(of, name, known?.log)
+      const hosted = await this.#host(of, name, known)
       // Recovery may have found less than the recovery point on disk promises.
       await this.#lowerRecoveryPoint(hosted)
       this.#suspect.delete(name)
@@ -206,162 +194,138 @@ export class LogManager {
   }
 
   /** `failed`: the log that had these files open and went offline. */
-  async #load(of: Claim, name: string, failed: PartitionLog | undefined): Promise<Hosted> {
-    const dir = `${this.#options.dir}/${name}`
-    await failed?.abandon()
-    if (failed?.isLost === true) await this.#beginAnew(of, name)
-    const hints = failed === undefined || failed.isLost ? await this.#claim(dir, name, of) : durableOffsets(failed)
+  async #host(of: Claim, name: string, failed: HostedLog | undefined): Promise<HostedLog> {
     const { disk, clock, timers, logger, metrics } = this.#options
+    const { partition, topic, topicId } = of
+    await failed?.log.abandon()
+    if (failed?.log.isLost === true) {
+      // Its replica has left the ISR: it gets all records from the leader again.
+      this.#drop(failed)
+      await this.#dirs.setAside(name, { reason: 'some of its files were deleted' })
+    }
     const needs: PartitionLogNeeds = {
-      topic: of.topic, partition: of.partition, dir, disk, clock, timers, logger, metrics,
-      flusher: this.#flusher, tailBudget: this.#tailBudget, space: this.#opened.space,
-      files: this.#files,
+      topic, partition, dir: `${this.#options.dir}/${name}`, disk, clock, timers, logger, metrics,
+      flusher: this.#flusher, tailBudget: this.#tailBudget, space: this.#opened.space, files: this.#files,
       lowerRecoveryPoint: () => this.#lowerRecoveryPoint(hosted),
-      saveLogStart: () => this.#saveLogStart(hosted) }
-    const log = new PartitionLog(needs, of.config, hints === undefined
-      ? await createLog(needs, of.config) : await loadLog(needs, of.config, hints))
-    const hosted: Hosted = { topic: of.topic, partition: of.partition, topicId: of.topicId, name, log }
-    let byIndex = this.#hosted.get(of.topicId)
-    if (byIndex === undefined) this.#hosted.set(of.topicId, byIndex = new Map<number, Hosted>())
-    byIndex.set(of.partition, hosted)
-    this.#opened.checkpoints.forget(name)
+      saveLogStart: () => this.#saveLogStart(hosted),
+      onChange: () => { this.#changed(hosted) },
+      onDamage: () => { this.onDamage?.(hosted) } }
+    const log = new PartitionLog(needs, of.config, failed?.log.isLost === false
+      ? await loadLog(needs, of.config, durableOffsets(failed.log)) : await this.#load(of, name, needs))
+    const hosted: HostedLog = { topic, partition, topicId, name, log }
+    if (failed !== undefined) this.#drop(failed)
+    this.#hosted.set(name, hosted)
+    this.#changed(hosted)
+    this.#scrubber.add(hosted)
+    if (log.damage.length > 0) needs.onDamage()
     return hosted
   }
 
-  /** Files of a log are gone, and its replica has left the ISR: it gets all records from the leader again. */
-  async #beginAnew({ topicId, partition }: Claim, name: string): Promise<void> {
-    this.#hosted.get(topicId)?.delete(partition)
-    const { disk, dir } = this.#options
-    if (await disk.exists(`${dir}/${name}`)) await this.#setAside(name, { reason: 'some of its files were deleted' })
+  async #load({ config, topicId }: Claim, name: string, needs: PartitionLogNeeds): Promise<LoadedLog> {
+    const { checkpoints, previousBrokerEpoch, summaries } = this.#opened
+    const summary = summaries.get(name)
+    summaries.delete(name)
+    const known = summary?.topicId === topicId
+      ? summarizedLog(needs, config, checkpoints.get(name), summary) : undefined
+    if (known !== undefined) return known
+    const claimed = await this.#dirs.claim(name, topicId, () => {
+      checkpoints.set(name, undefined)
+      return this.#checkpointUntil(() => !checkpoints.isOnDisk(name))
+    })
+    if (claimed === 'new') return createLog(needs, config)
+    const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && !this.#suspect.has(name)
+    return loadLog(needs, config, { clean, ...checkpoints.get(name) })
   }
 
-  /**
-   * Makes the directory this topic's. Its checkpointed offsets are void when it belonged to another one before.
-   * Undefined when the directory is new.
-   */
-  async #claim(dir: string, name: string, of: Claim): Promise<LoadHints | undefined> {
-    const { disk, logger } = this.#options
-    const { checkpoints, previousBrokerEpoch } = this.#opened
-    const path = `${dir}/${PARTITION_METADATA_FILE}`
-    if (!await disk.exists(dir)) {
-      await this.#forgetOffsets(name)
-      await disk.makeDir(dir)
-      await createSmallFile(disk, path, encodePartitionMetadata(of.topicId))
-      await this.#directorySync.sync()
-      return undefined
-    }
-    const files = await disk.list(dir)
-    const text = await readSmallFile(disk, path)
-    const owner = decodePartitionMetadata(text ?? '')
-    if (owner === of.topicId) {
-      return { clean: previousBrokerEpoch >= 0 && !this.#suspect.has(name), ...checkpoints.previous(name) }
-    }
-    const isOurs = owner === undefined && files.some((file) => parseOffsetFileName(file)?.suffix === LOG_SUFFIX)
-    if (isOurs) {
-      // The file is written before the first batch, so it was lost. To begin anew would lose a replica that others
-      // count on.
-      logger.error('partition.metadata is missing or garbled: the log is taken to be of this topic', {
-        dir, topicId: of.topicId })
-    } else {
-      // A directory without an owner and without a log was being created when the process died.
-      if (owner !== undefined) await this.#setAside(name, { reason: 'it belongs to another topic id', owner })
-      await this.#forgetOffsets(name)
-      await disk.makeDir(dir)
-    }
-    await writeSmallFile(disk, path, encodePartitionMetadata(of.topicId))
-    await disk.syncDir(this.#options.dir)
-    return { clean: false, ...(isOurs ? checkpoints.previous(name) : NO_OFFSETS) }
+  #changed(hosted: HostedLog): void {
+    if (this.#hosted.get(hosted.name) !== hosted) return
+    this.#unsaved.add(hosted)
+    this.#upkeep.changed(hosted)
   }
 
-  async #forgetOffsets(name: string): Promise<void> {
-    const { checkpoints } = this.#opened
-    checkpoints.forget(name)
-    if (checkpoints.isOnDisk(name)) await this.checkpoint()
+  #drop(hosted: HostedLog): void {
+    this.#hosted.delete(hosted.name)
+    this.#unsaved.delete(hosted)
+    this.#upkeep.remove(hosted)
+    this.#scrubber.remove(hosted)
+    this.#opened.checkpoints.set(hosted.name, undefined)
   }
 
   /**
    * Removes a partition and its files; unknown ones are no error. With `keepRecords` the directory is set aside if
    * there are any. Rejects with DiskError.
    */
-  delete(topicId: string, partition: number, keepRecords = false): Promise<void> {
-    return this.#serialize({ topicId, partition }, async () => {
-      const byIndex = this.#hosted.get(topicId)
-      const hosted = byIndex?.get(partition)
-      if (byIndex === undefined || hosted === undefined) return
-      byIndex.delete(partition)
-      if (byIndex.size === 0) this.#hosted.delete(topicId)
+  delete({ partition, topic, topicId }: Omit<Claim, 'config'>, keepRecords = false): Promise<void> {
+    const name = partitionDirName(topic, partition)
+    return this.#serialize(name, async () => {
+      const hosted = this.#hosted.get(name)
+      if (hosted?.topicId !== topicId) return
+      this.#drop(hosted)
       await hosted.log.abandon()
-      const { disk, dir } = this.#options
-      if (keepRecords && hosted.log.logStartOffset < hosted.log.logEndOffset) {
-        await this.#setAside(hosted.name, { reason: 'its topic is replaced', owner: topicId })
-        return disk.syncDir(dir)
-      }
-      const doomed = `${dir}/${suffixedDirName(hosted.topic, partition, topicId, 'delete')}`
-      await disk.rename(`${dir}/${hosted.name}`, doomed)
-      await disk.syncDir(dir)
-      await disk.remove(doomed)
+      await (keepRecords && hosted.log.logStartOffset < hosted.log.logEndOffset
+        ? this.#dirs.setAside(name, { reason: 'its topic is replaced', owner: topicId })
+        : this.#dirs.remove(name, topicId))
     })
   }
 
   /** Runs one opening or deletion of a partition at a time. */
-  #serialize<T>({ topicId, partition }: { readonly topicId: string; readonly partition: number },
-    act: () => Promise<T>): Promise<T> {
-    const key = `${topicId}-${partition}`
-    const result = (this.#busy.get(key) ?? Promise.resolve()).then(act)
+  #serialize<T>(name: string, act: () => Promise<T>): Promise<T> {
+    const result = (this.#busy.get(name) ?? Promise.resolve()).then(act)
     const settled = result.then(noop, noop)
-    this.#busy.set(key, settled)
-    void settled.then(() => { if (this.#busy.get(key) === settled) this.#busy.delete(key) })
+    this.#busy.set(name, settled)
+    void settled.then(() => { if (this.#busy.get(name) === settled) this.#busy.delete(name) })
     return result
   }
 
   /** Sets aside the directories of partitions that are not `expected` here: kept for a person to look at. */
   async setAsideStrays(expected: (topic: string, partition: number) => boolean): Promise<void> {
     this.#opened.checkpoints.retainOnly(expected)
-    for (const name of await this.#partitionDirs()) {
+    for (const name of await this.#dirs.list()) {
       const { topic, partition } = parsePartitionDir(name)!
-      if (!expected(topic, partition)) await this.#setAside(name, { reason: 'it is not assigned to this broker' })
+      if (expected(topic, partition)) continue
+      this.#opened.summaries.delete(name)
+      await this.#dirs.setAside(name, { reason: 'it is not assigned to this broker' })
     }
-    await this.#options.disk.syncDir(this.#options.dir)
-  }
-
-  /** Directories in use. */
-  async #partitionDirs(): Promise<readonly string[]> {
-    const names = await this.#options.disk.list(this.#options.dir)
-    return names.filter((name) => {
-      const found = parsePartitionDir(name)
-      return found !== undefined && found.suffix === undefined
-    })
-  }
-
-  async #setAside(name: string, why: { readonly reason: string; readonly owner?: string | undefined }): Promise<void> {
-    const { disk, dir, logger, random } = this.#options
-    const { topic, partition } = parsePartitionDir(name)!
-    const aside = suffixedDirName(topic, partition, random.id(), 'stray')
-    logger.warn('partition directory set aside', { name, aside, ...why })
-    await disk.rename(`${dir}/${name}`, `${dir}/${aside}`)
   }
 
   // ---- checkpoints ----------------------------------------------------------------------------------------
 
   /** Writes recovery points, log starts and high watermarks, if they moved. Rejects with DiskError. */
-  checkpoint(): Promise<void> { return this.#checkpointing.run(() => this.#writeCheckpoints()) }
+  async checkpoint(): Promise<void> {
+    const unprepared = [...this.#unsaved].filter(({ log }) => log.needsPreparation)
+    // Two at a time leave most of the thread pool to the flushes that producers wait for.
+    await forEachYielding(this.#options.timers, unprepared, 2, ({ log }) => log.prepareCheckpoint())
+    if (!this.#closed) await this.#checkpointing.run(() => this.#writeCheckpoints())
+  }
 
   async #writeCheckpoints(): Promise<void> {
-    const logs = [...this.#all()]
-    const offsets = logs.map(({ topic, partition, log }) => ({
-      topic, partition, recoveryPoint: log.flushedOffset, logStartOffset: log.logStartOffset,
-      highWatermark: log.highWatermark, cleanedOffset: log.compaction.cleanedOffset }))
-    await this.#opened.checkpoints.write(offsets)
-    for (const [index, { log }] of logs.entries()) log.logStartSaved(offsets[index]!.logStartOffset)
+    const { checkpoints } = this.#opened
+    const logs = [...this.#unsaved]
+    for (const hosted of logs) {
+      const { log, name, partition, topic } = hosted
+      if (!log.needsPreparation) this.#unsaved.delete(hosted)
+      checkpoints.set(name, {
+        topic, partition, recoveryPoint: log.recoveryPoint, logStartOffset: log.logStartOffset,
+        highWatermark: log.highWatermark, cleanedOffset: log.compaction.cleanedOffset })
+    }
+    try {
+      await checkpoints.write()
+    } catch (error) {
+      for (const hosted of logs) this.#changed(hosted)
+      throw error
+    }
+    for (const { log, name } of logs) log.logStartSaved(checkpoints.logStartOffset(name))
   }
 
   /** See PartitionLogNeeds. */
-  #lowerRecoveryPoint({ name, log }: Hosted): Promise<void> {
+  #lowerRecoveryPoint(hosted: HostedLog): Promise<void> {
+    const { log, name } = hosted
+    this.#changed(hosted)
     return this.#checkpointUntil(() => this.#opened.checkpoints.recoveryPointMax(name) <= log.flushedOffset)
   }
 
   /** See PartitionLogNeeds. */
-  #saveLogStart({ name, log }: Hosted): Promise<void> {
+  #saveLogStart({ name, log }: HostedLog): Promise<void> {
     const offset = log.logStartOffset
     return this.#checkpointUntil(() => this.#opened.checkpoints.logStartOffset(name) >= offset)
   }
@@ -370,10 +334,6 @@ export class LogManager {
   async #checkpointUntil(isOnDisk: () => boolean): Promise<void> {
     if (isOnDisk()) return
     await this.#checkpointing.run(async () => { if (!isOnDisk()) await this.#writeCheckpoints() })
-  }
-
-  *#all(): Iterable<Hosted> {
-    for (const byIndex of this.#hosted.values()) yield* byIndex.values()
   }
 
   #every(intervalMs: number, act: () => Promise<void>): void {
@@ -396,12 +356,17 @@ export class LogManager {
     if (this.#closed) return
     this.#closed = true
     for (const timer of this.#timers) this.#options.timers.cancel(timer)
+    this.#scrubber.close()
     await this.#cleaner.close()
     await Promise.all(this.#busy.values())
-    const clean = await Promise.all([...this.#all()].map(({ log }) => log.close()))
+    let isClean = true
+    await forEachYielding(this.#options.timers, [...this.#hosted.values()], LOGS_AT_ONCE, async ({ log }) => {
+      if (!await log.close()) isClean = false
+    })
     try {
-      await this.checkpoint()
-      if (brokerEpoch !== undefined && brokerEpoch >= 0 && clean.every(Boolean) && await this.#othersAreClean()) {
+      await this.#checkpointing.run(() => this.#writeCheckpoints())
+      if (brokerEpoch !== undefined && brokerEpoch >= 0 && isClean && await this.#othersAreClean()) {
+        await writeSummaries(this.#options, brokerEpoch, this.#hosted.values())
         await writeCleanShutdown(this.#options.disk, this.#options.dir, brokerEpoch)
       }
     } catch (error) {
@@ -416,13 +381,12 @@ export class LogManager {
   async #othersAreClean(): Promise<boolean> {
     if (this.#suspect.size > 0) return false
     if (this.#opened.previousBrokerEpoch >= 0) return true
-    const hosted = new Set([...this.#all()].map(({ name }) => name))
-    return (await this.#partitionDirs()).every((name) => hosted.has(name))
+    return (await this.#dirs.list()).every((name) => this.#hosted.has(name))
   }
 }
 
 function durableOffsets(log: PartitionLog): LoadHints {
   return {
-    clean: false, recoveryPoint: log.flushedOffset, logStartOffset: log.savedLogStart,
+    clean: false, recoveryPoint: log.recoveryPoint, logStartOffset: log.savedLogStart,
     highWatermark: log.highWatermark, cleanedOffset: log.compaction.cleanedOffset }
 }

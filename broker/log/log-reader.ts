@@ -1,6 +1,7 @@
 // Reads a partition log: batches from an offset on, out of the tail cache or a segment, and records by their timestamp.
 
 import { DiskError, type Logger } from '../../src/ports.ts'
+import { DamageError, type KnownEpochs } from './damage.ts'
 import type { TimestampOffset } from './index-file.ts'
 import type { LogState } from './log-state.ts'
 import type { SegmentList } from './segment-list.ts'
@@ -10,14 +11,16 @@ import type { TailCache } from './tail-cache.ts'
 
 const NOTHING = new Uint8Array(0)
 
-/** The offsets of the log as they are now. */
-interface LogBounds { readonly logStartOffset: number; readonly logEndOffset: number }
+/** The offsets and leader epochs of the log as they are now. */
+interface LogBounds extends KnownEpochs { readonly logStartOffset: number; readonly logEndOffset: number }
 
 export interface LogReaderNeeds {
   readonly topic: string
   readonly partition: number
   readonly dir: string
   readonly logger: Logger
+  /** The log has damaged records, perhaps new ones. */
+  onDamage(): void
 }
 
 export class LogReader {
@@ -36,21 +39,23 @@ export class LogReader {
   }
 
   /** See `PartitionLog.read`. */
-  read(wanted: SegmentReadRequest): SegmentRead | Promise<SegmentRead> {
+  read(wanted: SegmentReadRequest, usesCache = true): SegmentRead | Promise<SegmentRead> {
     const endOffset = Math.min(wanted.endOffset, this.#log.logEndOffset)
     const nothing = { bytes: NOTHING, nextOffset: wanted.offset }
     if (wanted.offset >= endOffset || this.#state.isOffline) return nothing
     const request = { ...wanted, endOffset }
-    const cached = this.#tail.read(request)
+    const cached = usesCache ? this.#tail.read(request) : undefined
     if (cached !== undefined) return cached
     const segment = this.#segments.find(wanted.offset)
-    const read = segment.read(request)
+    const read = segment.read(request, this.#log)
     if (!(read instanceof Promise)) return read
     return read.catch((error: unknown) => {
       this.#readFailed(segment, error)
       return nothing
-    })
+    }).finally(() => { this.#reportDamage(segment) })
   }
+
+  #reportDamage(segment: Segment): void { if (segment.damage.length > 0) this.#needs.onDamage() }
 
   /** An error in a segment that has left the log meanwhile does not count. */
   #readFailed(segment: Segment, error: unknown): void {
@@ -58,7 +63,7 @@ export class LogReader {
     else if (!(error instanceof DiskError)) throw error
   }
 
-  /** The first record with this or a later timestamp. Rejects with DiskError; the log is offline then. */
+  /** The first record with this or a later timestamp. Rejects with DamageError or DiskError. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampOffset | undefined> {
     const { dir } = this.#needs
     if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)
@@ -74,6 +79,7 @@ export class LogReader {
     try {
       return await segment.offsetForTimestamp(timestamp, this.#log.logStartOffset)
     } catch (error) {
+      if (error instanceof DamageError) throw error
       if (!(error instanceof DiskError)) {
         this.#needs.logger.error('a batch cannot be searched for a timestamp', {
           topic: this.#needs.topic, partition: this.#needs.partition, timestamp, reason: (error as Error).message })
@@ -82,6 +88,8 @@ export class LogReader {
       this.#readFailed(segment, error)
       if (this.#state.isOffline) throw error
       return undefined
+    } finally {
+      this.#reportDamage(segment)
     }
   }
 }

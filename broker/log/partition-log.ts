@@ -3,48 +3,51 @@
 //   logStartOffset <= highWatermark <= logEndOffset,  flushedOffset <= logEndOffset
 //
 // Its segments are in segment-list.ts, reads in log-reader.ts, syncs in durability.ts, compaction in log-compaction.ts,
-// errors in log-state.ts.
+// repairs in segment-repair.ts, errors in log-state.ts.
 
 import { assert } from '../../src/base/assert.ts'
-import { SerialQueue } from '../../src/base/async.ts'
+import { noop, SerialQueue } from '../../src/base/async.ts'
 import { ok, refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
-import type { Clock, Metrics, Timers } from '../../src/ports.ts'
+import { DiskError, type Metrics } from '../../src/ports.ts'
 import {
   baseOffset, batchBytes, checkBatch, lastOffset, lastOffsetDelta, maxTimestamp, offsetWithin, partitionLeaderEpoch,
   setBaseOffset, setLeaderEpoch, setLogAppendTime
 } from '../../src/records/batch.ts'
+import { encodeAborted } from '../../src/storage/aborted-index.ts'
+import { RELATIVE_OFFSET_MAX } from '../../src/storage/index-format.ts'
+import type { LogSummary } from '../../src/storage/log-summaries.ts'
+import type { Damage } from './damage.ts'
 import { Durability, type DurabilityNeeds } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
-import type { FileBudget } from './file-budget.ts'
+import { STALE } from './file-pool.ts'
 import type { Flusher } from './flusher.ts'
 import type { FreeSpace } from './free-space.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
-import { LogCompaction } from './log-compaction.ts'
+import { LogCompaction, type LogCompactionNeeds } from './log-compaction.ts'
 import type { LogConfig } from './log-config.ts'
-import { LogReader } from './log-reader.ts'
+import { LogReader, type LogReaderNeeds } from './log-reader.ts'
 import { LogState } from './log-state.ts'
-import { removeOldSnapshots, removeSnapshots, writeSnapshot } from './producer-snapshots.ts'
+import { removeOldSnapshots, removeSnapshots } from './producer-snapshots.ts'
 import type { AbortedTransactions } from './aborted-transactions.ts'
 import type { OpenTransactions } from './open-transactions.ts'
 import type { ActiveProducer, ProducerState, ProducerView } from './producer-state.ts'
-import { reloadProducers, type LoadedLog } from './recovery.ts'
+import { reloadProducers, segmentPlace, type LoadedLog } from './recovery.ts'
 import { segmentsToDelete } from './retention.ts'
 import { SegmentList } from './segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from './segment-reader.ts'
-import { rollOf } from './segment-roll.ts'
+import { SegmentRepair, type FetchCopy } from './segment-repair.ts'
+import { mustRoll } from './segment-roll.ts'
 import { Segment } from './segment.ts'
 import { TailCache, type TailBudget } from './tail-cache.ts'
 
-const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
+/** After so many bytes a checkpoint saves the producers, too: recovery reads the batches after their snapshot. */
+const SNAPSHOT_BYTES = 16 * 1024 * 1024
 
-export interface PartitionLogNeeds extends DurabilityNeeds {
-  readonly clock: Clock
-  readonly timers: Timers
+export interface PartitionLogNeeds extends DurabilityNeeds, LogCompactionNeeds, LogReaderNeeds {
   readonly metrics: Metrics
   readonly flusher: Flusher
   readonly tailBudget: TailBudget
-  readonly files: Pick<FileBudget, 'allowsSegment' | 'segmentBegun'>
-  readonly space: Pick<FreeSpace, 'isFull' | 'takesReplicas' | 'written' | 'refusal'>
+  readonly space: Pick<FreeSpace, 'isFull' | 'takesReplicas' | 'written' | 'refusal' | 'reservedBytes'>
 }
 
 /** `logAppendTimeMs` -1 unless the topic stamps appends. A duplicate gets what the first append got. */
@@ -72,6 +75,7 @@ export class PartitionLog {
   #logStartOffset: number
   #logEndOffset: number
   #highWatermark: number
+  #bytesSinceSnapshot = 0
   #closing: Promise<boolean> | undefined
   /** Called when `flushedOffset` has risen. The partition sets this and the next three. */
   onFlushed: (() => void) | undefined
@@ -91,11 +95,11 @@ export class PartitionLog {
       this.compaction.abort()
       this.onOffline?.()
     })
-    this.#segments = new SegmentList(needs, loaded.segments)
+    this.#segments = new SegmentList(needs, loaded.segments, loaded.isUnconfirmed)
     this.#epochs = loaded.epochs
-    this.#epochFile = new EpochFile(needs.disk, needs.dir, loaded.epochs)
+    this.#epochFile = new EpochFile(needs, loaded.epochs)
     this.#producers = loaded.producers
-    this.#durability = new Durability(needs, this.#state, this.#segments, this.#epochFile, loaded.logStartOffset)
+    this.#durability = new Durability(needs, this.#state, this.#segments, this.#producers, loaded.logStartOffset)
     this.#reader = new LogReader(needs, this, this.#state, this.#segments, this.#tail)
     this.compaction = new LogCompaction(needs, {
       config: () => this.#config, stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
@@ -111,12 +115,16 @@ export class PartitionLog {
   get logEndOffset(): number { return this.#logEndOffset }
   /** Everything before it is on disk. */
   get flushedOffset(): number { return this.#durability.flushedOffset }
+  /** Everything before it is on disk with its leader epochs: recovery need not read it. */
+  get recoveryPoint(): number { return Math.min(this.flushedOffset, this.#epochFile.savedEnd) }
   get highWatermark(): number { return this.#highWatermark }
   /** Every transaction with a record before it is over: at most the high watermark. */
-  get lastStableOffset(): number { return this.#producers.transactions.stableBefore(this.#highWatermark) }
+  get lastStableOffset(): number { return this.#producers.stableBefore(this.#highWatermark) }
   /** Leader epoch of the last batch or of the current leadership; -1 with an empty history. */
   get lastLeaderEpoch(): number { return this.#epochs.latest?.epoch ?? -1 }
   get offline(): boolean { return this.#state.isOffline }
+  /** False when it is offline or closed. */
+  get isOpen(): boolean { return this.#state.isOpen }
   /** True when the log is offline because some of its files are missing. */
   get isLost(): boolean { return this.#state.isLost }
   /** False while the disk is too full for batches from the leader. */
@@ -134,6 +142,7 @@ export class PartitionLog {
   setConfig(config: LogConfig): void {
     this.#config = config
     this.compaction.configChanged()
+    this.#needs.onChange()
     if (config.flushMode === 'sync' && this.flushedOffset < this.#logEndOffset) this.#needs.flusher.request(this)
   }
 
@@ -141,6 +150,7 @@ export class PartitionLog {
     assert(offset >= this.#highWatermark && offset <= this.#logEndOffset,
       () => `high watermark ${offset} lies in [${this.#highWatermark}, ${this.#logEndOffset}]`)
     this.#highWatermark = offset
+    this.#needs.onChange()
   }
 
   // ---- append ---------------------------------------------------------------------------------------------
@@ -221,17 +231,18 @@ export class PartitionLog {
   #write(bytes: Uint8Array, at: number, length: number): void {
     const first = offsetWithin(bytes, at, this.#logEndOffset)
     const next = lastOffset(bytes, at) + 1
-    const roll = rollOf(this.#segments.active,
-      { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1 }, this.#config)
-    if (roll === 'now' || (roll === 'due' && this.#needs.files.allowsSegment)) this.#roll()
-    const epoch = partitionLeaderEpoch(bytes, at)
-    if (this.#epochs.assign(epoch, first)) this.#epochFile.changed()
+    const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1 }
+    if (mustRoll(this.#segments.active, batch, this.#config)) this.#roll()
+    const beginsEpoch = this.#epochs.assign(partitionLeaderEpoch(bytes, at), first)
+      || this.#epochs.latest?.startOffset === this.#logEndOffset
+    if (beginsEpoch) this.#epochFile.changed(this.#logEndOffset)
     const { active } = this.#segments
     const { fileBytes } = active
     active.append(bytes, at, length)
     this.#needs.space.written(active.fileBytes - fileBytes)
     this.#producers.update(bytes, at, this.#needs.clock.wallMs())
     this.#logEndOffset = next
+    this.#bytesSinceSnapshot += length
   }
 
   #appended(): void {
@@ -246,41 +257,62 @@ export class PartitionLog {
     const sealed = this.#segments.active
     sealed.sealIndexes()
     this.#segments.roll(this.#createSegment(this.#logEndOffset))
-    this.#needs.files.segmentBegun()
-    this.#durability.sealed(sealed, this.#producers)
+    this.#durability.sealed(sealed)
+    this.#bytesSinceSnapshot = 0
     this.#needs.flusher.request(this)
   }
 
-  #createSegment(offset: number): Segment {
-    return Segment.createNow({
-      disk: this.#needs.disk, dir: this.#needs.dir, baseOffset: offset,
-      indexIntervalBytes: this.#config.indexIntervalBytes, preallocates: this.#config.flushMode === 'sync' })
-  }
+  #createSegment(offset: number): Segment { return Segment.createNow(segmentPlace(this.#needs, this.#config, offset)) }
 
   // ---- durability -----------------------------------------------------------------------------------------
 
   /** For the flusher. Everything appended before the call is durable when it resolves, unless the log went offline. */
   async flushNow(): Promise<void> {
-    if (!this.#state.isClosed) await this.#exclusive.run(() => this.#flush())
+    if (this.#state.isClosed) return
+    await this.#exclusive.run(() => this.#durability.flush(this.#logEndOffset, () => { this.#flushed() }))
   }
 
-  #flush(): Promise<void> { return this.#durability.flush(this.#logEndOffset, () => this.onFlushed?.()) }
+  #flushed(): void {
+    this.#needs.onChange()
+    this.onFlushed?.()
+  }
+
+  /** True when `prepareCheckpoint` has something to do. */
+  get needsPreparation(): boolean { return this.isOpen && (this.#epochFile.isStale || this.#isSnapshotDue) }
+  get #isSnapshotDue(): boolean {
+    return this.#bytesSinceSnapshot >= SNAPSHOT_BYTES && this.#config.flushMode === 'sync'
+  }
+
+  /** Saves what spares recovery the batches that are flushed: leader epochs, now and then producers and indexes. */
+  prepareCheckpoint(): Promise<void> {
+    return this.#runExclusive(async () => {
+      await this.#saveEpochs()
+      if (!this.#isSnapshotDue) return
+      await this.#flushWithProducers()
+      await this.#state.attempt(() => this.#segments.active.syncIndexes())
+    })
+  }
+
+  async #saveEpochs(): Promise<void> {
+    await this.#epochFile.save(this.#logEndOffset)
+    this.#needs.onChange()
+  }
+
+  #flushWithProducers(): Promise<void> {
+    this.#bytesSinceSnapshot = 0
+    return this.#durability.flushWithProducers(this.#logEndOffset, () => { this.#flushed() })
+  }
 
   /** Takes the log offline when somebody has deleted its directory or one of its segments. */
   checkFiles(): Promise<void> { return this.#runExclusive(() => this.#segments.checkFiles()) }
 
   // ---- leader epochs --------------------------------------------------------------------------------------
 
-  /**
-   * Starts a leader epoch at the log end offset. It is durable when it resolves: followers will ask where it began. In
-   * a log that never had a record nobody can diverge from it; there the first flush saves it.
-   */
-  async beginEpoch(epoch: number): Promise<void> {
-    if (!this.#state.isOpen) return
-    if (this.#epochs.assign(epoch, this.#logEndOffset)) this.#epochFile.changed()
-    if (this.#logEndOffset === 0) return
-    await this.#state.attempt(() => this.#epochFile.save())
-  }
+  /** Starts a leader epoch at the log end offset. It need not be durable: a restarted broker leads in a later one. */
+  beginEpoch(epoch: number): void { if (this.#state.isOpen) this.#epochs.assign(epoch, this.#logEndOffset) }
+
+  /** The leader epoch of the record at `offset`; -1 when it is not known. */
+  epochAt(offset: number): number { return this.#epochs.epochAt(offset) }
 
   /** Where `epoch`, or the largest smaller one there is, ends in this log; undefined when it cannot be known. */
   endOffsetFor(epoch: number): { readonly epoch: number; readonly endOffset: number } | undefined {
@@ -294,13 +326,16 @@ export class PartitionLog {
     return this.#runExclusive(async () => {
       if (offset < this.#logEndOffset) await this.#truncate(offset)
       // An epoch that starts at the end and has no records may contradict the leader's history.
-      else if (this.#epochs.truncateFromEnd(this.#logEndOffset)) this.#epochFile.changed()
-      await this.#epochFile.save()
+      else this.#epochs.truncateFromEnd(this.#logEndOffset)
+      await this.#saveEpochs()
     })
   }
 
   async #truncate(offset: number): Promise<void> {
     assert(offset >= this.#logStartOffset, () => `truncation to ${offset} below log start ${this.#logStartOffset}`)
+    // Finds damage at the cut, where `endBefore` would believe a wrong header or fail.
+    const probe = this.#reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
+    if (probe instanceof Promise) await probe.catch(noop)
     const end = this.#segments.endBefore(offset)
     this.#tail.truncateTo(end)
     this.#logEndOffset = end
@@ -310,13 +345,15 @@ export class PartitionLog {
     this.compaction.truncatedTo(end)
     await this.#durability.lowerTo(end)
     // Durably, before other batches take the offsets of the removed ones.
-    await removeSnapshots(this.#needs, (at) => at > end)
+    const snapshots = await removeSnapshots(this.#needs, (at) => at > end)
     await this.#producers.aborted.truncateTo(this.#needs, end)
     await this.#needs.disk.syncDir(this.#needs.dir)
     await this.#segments.truncateTo(end)
     this.#durability.segmentsRemoved()
     if (this.#epochs.truncateFromEnd(end)) this.#epochFile.changed()
-    await reloadProducers(this.#needs, this.#segments.all, this.#producers, end)
+    await reloadProducers(
+      this.#needs, { segments: this.#segments.all, snapshots, logStartOffset: this.#logStartOffset }, this.#producers)
+    if (this.damage.length > 0) this.#needs.onDamage()
     this.#needs.flusher.request(this)
   }
 
@@ -327,7 +364,7 @@ export class PartitionLog {
       // Epochs first: without a file recovery reads them from whatever batches a crash leaves.
       this.#epochs.clear()
       this.#epochFile.changed()
-      await this.#epochFile.save()
+      await this.#saveEpochs()
       this.#tail.clear()
       const first = this.#createSegment(offset)
       this.#logStartOffset = offset
@@ -341,6 +378,7 @@ export class PartitionLog {
       await this.#producers.aborted.truncateTo(this.#needs, 0)
       await this.#needs.disk.syncDir(this.#needs.dir)
       this.#durability.restartedAt(offset)
+      this.#needs.onChange()
     })
   }
 
@@ -355,11 +393,12 @@ export class PartitionLog {
 
   /**
    * Returns at once what is in memory or a small read away, else a promise. A file that cannot be read takes the log
-   * offline. The result is empty then, as it is when the log is offline or closed.
+   * offline. The result is empty then, as it is when the log is offline or closed. Batches from a file are checked:
+   * a read ends before damaged ones, and rejects with DamageError when it begins there.
    */
   read(wanted: ReadRequest): LogRead | Promise<LogRead> { return this.#reader.read(wanted) }
 
-  /** The first record with this or a later timestamp. Rejects with DiskError; the log is offline then. */
+  /** The first record with this or a later timestamp. Rejects with DamageError or DiskError. */
   async offsetForTimestamp(timestamp: number): Promise<{
     readonly offset: number; readonly timestamp: number; readonly leaderEpoch: number } | undefined> {
     const found = await this.#reader.offsetForTimestamp(timestamp)
@@ -370,6 +409,47 @@ export class PartitionLog {
   offsetOfMaxTimestamp(): ReturnType<PartitionLog['offsetForTimestamp']> {
     const largest = this.#segments.all.reduce((max, { largestTimestamp }) => Math.max(max, largestTimestamp), -1)
     return largest < 0 ? Promise.resolve(undefined) : this.offsetForTimestamp(largest)
+  }
+
+  // ---- damage ---------------------------------------------------------------------------------------------
+
+  /** The damaged records that reads and recovery have found, ordered by offset. */
+  get damage(): readonly Damage[] {
+    return this.#segments.all.flatMap(({ damage }) => damage.filter(({ to }) => to.offset > this.#logStartOffset))
+  }
+
+  /** As `read`, always from the files. At the start of a segment it checks the indexes, which recovery rebuilds. */
+  async scrub(wanted: ReadRequest): Promise<LogRead> {
+    await this.#runExclusive(async () => {
+      const segment = this.#segments.find(wanted.offset)
+      const isAtStart = wanted.offset === Math.max(segment.baseOffset, this.#logStartOffset)
+      const fault = isAtStart ? await segment.indexFault() : undefined
+      if (fault !== undefined) throw new DiskError(STALE, this.#needs.dir, fault)
+    })
+    return this.#reader.read(wanted, false)
+  }
+
+  /** See `SegmentRepair.run`. */
+  async repair(damage: Damage, fetch: FetchCopy): Promise<void> {
+    const segment = this.#segments.find(damage.from.offset)
+    if (!segment.damage.includes(damage)) return
+    const { dir, files, space } = this.#needs
+    const runExclusive = (act: () => Promise<void> | void) => (
+      this.#runExclusive(async () => { if (this.#segments.all.includes(segment)) await act() }))
+    await new SegmentRepair(segment, {
+      files, epochs: this.#epochs, logStartOffset: this.#logStartOffset, compaction: this.compaction, runExclusive,
+      place: { dir, indexIntervalBytes: this.#config.indexIntervalBytes, minFreeBytes: space.reservedBytes },
+      seal: async () => {
+        await runExclusive(() => { if (segment === this.#segments.active) this.#roll() })
+        await this.flushNow()
+      }
+    }, fetch).run(damage)
+  }
+
+  /** Call it when no damage is left. If the state of the producers lacks these batches, recovery must read them. */
+  damageGone(): void {
+    if (this.#producers.isComplete || !this.isOpen) return
+    this.#state.fail(new DiskError(STALE, this.#needs.dir, 'it is opened again to read the repaired batches'))
   }
 
   // ---- retention ------------------------------------------------------------------------------------------
@@ -384,6 +464,7 @@ export class PartitionLog {
     this.#logStartOffset = offset
     this.#highWatermark = Math.max(this.#highWatermark, offset)
     if (this.#epochs.truncateFromStart(offset)) this.#epochFile.changed()
+    this.#needs.onChange()
     this.onStartMoved?.()
   }
 
@@ -415,12 +496,21 @@ export class PartitionLog {
     })
   }
 
+  /** When `applyRetention` may next have work unless the log changes, by the wall clock; Infinity for never. */
+  get expiryMs(): number {
+    if (this.#segments.hasRetired) return 0
+    const { producerIdExpirationMs, retentionMs } = this.#config
+    const { largestTimestamp } = this.#segments.all[0]!
+    return Math.min(retentionMs < 0 || largestTimestamp < 0 ? Infinity : largestTimestamp + retentionMs,
+      this.#producers.oldestSeenMs + producerIdExpirationMs)
+  }
+
   /**
    * Seals the active segment when its first record has waited for longer than max.compaction.lag.ms, since only sealed
    * ones are compacted. Appends do the same: this is for a log that gets none.
    */
   sealOverdue(): void {
-    if (!this.#state.isOpen || !this.compaction.isActiveOverdue || !this.#needs.files.allowsSegment) return
+    if (!this.#state.isOpen || !this.compaction.isActiveOverdue) return
     try {
       this.#roll()
     } catch (error) {
@@ -449,15 +539,21 @@ export class PartitionLog {
    */
   close(): Promise<boolean> {
     return this.#close(async () => {
-      await this.#flush()
+      await this.#flushWithProducers()
       await this.#state.attempt(async () => {
-        await this.#producers.aborted.save(this.#needs, this.#segments.active.baseOffset, this.#logEndOffset)
-        await writeSnapshot(this.#needs, this.#logEndOffset, this.#producers.snapshot())
+        await this.#saveEpochs()
         await this.#segments.active.seal()
         await this.#segments.removeRetired()
       })
       return !this.#state.isOffline
     })
+  }
+
+  /** True to the files after a clean `close`. Undefined when the next start has to look at them. */
+  get summary(): Omit<LogSummary, 'topicId'> | undefined {
+    return !this.#producers.isComplete ? undefined : {
+      segments: this.#segments.all.map(({ summary }) => summary), epochs: this.#epochs.entries,
+      producers: this.#producers.snapshot(), aborted: encodeAborted(this.#producers.aborted.within(0, Infinity)) }
   }
 
   /** Closes the files as they are, for a log whose directory is about to be removed. */

@@ -24,30 +24,34 @@ export function writeSnapshot(place: SnapshotPlace, offset: number, bytes: Uint8
   return writeSmallFile(place.disk, pathOf(place, offset), bytes)
 }
 
-/** Offsets of the snapshots there are, rising. Rejects with DiskError. */
-async function snapshotOffsets({ disk, dir }: SnapshotPlace): Promise<readonly number[]> {
-  return (await disk.list(dir)).map(parseOffsetFileName).filter((file) => file?.suffix === SNAPSHOT_SUFFIX)
+/** Offsets of the snapshots among the files `names`, rising. */
+function snapshotOffsets(names: readonly string[]): readonly number[] {
+  return names.map(parseOffsetFileName).filter((file) => file?.suffix === SNAPSHOT_SUFFIX)
     .map((file) => file!.offset).sort((a, b) => a - b)
 }
 
-/** Rejects with DiskError. */
-export async function removeSnapshots(place: SnapshotPlace, goes: (offset: number) => boolean): Promise<void> {
-  for (const offset of await snapshotOffsets(place)) if (goes(offset)) await place.disk.remove(pathOf(place, offset))
+/** Resolves with the offsets of those that stay. `names`: the files of the log, if known. Rejects with DiskError. */
+export async function removeSnapshots(
+  place: SnapshotPlace, goes: (offset: number) => boolean, names?: readonly string[]): Promise<readonly number[]> {
+  const offsets = snapshotOffsets(names ?? await place.disk.list(place.dir))
+  for (const offset of offsets) if (goes(offset)) await place.disk.remove(pathOf(place, offset))
+  return offsets.filter((offset) => !goes(offset))
 }
 
 /** Removes those before `offset`, but for the newest of them: the state of producers that write no more. */
 export async function removeOldSnapshots(place: SnapshotPlace, offset: number): Promise<void> {
-  const newest = (await snapshotOffsets(place)).findLast((one) => one < offset)
+  const newest = snapshotOffsets(await place.disk.list(place.dir)).findLast((one) => one < offset)
   if (newest !== undefined) await removeSnapshots(place, (one) => one < newest)
 }
 
 /**
- * Replaces `producers` by the newest readable snapshot, or by nothing; unreadable ones are removed. Returns the
- * snapshot's offset, 0 without one. Rejects with DiskError.
+ * Replaces `producers` by the newest readable snapshot of `offsets`, or by nothing; unreadable ones are removed.
+ * Returns the snapshot's offset, 0 without one. Rejects with DiskError.
  */
-export async function loadSnapshot(needs: SnapshotNeeds, producers: ProducerState): Promise<number> {
+export async function loadSnapshot(
+  needs: SnapshotNeeds, producers: ProducerState, offsets: readonly number[]): Promise<number> {
   producers.clear()
-  for (const offset of (await snapshotOffsets(needs)).toReversed()) {
+  for (const offset of offsets.toReversed()) {
     const path = pathOf(needs, offset)
     const bytes = await readSmallBytes(needs.disk, path)
     const wrong = bytes === undefined ? 'it is gone' : producers.load(bytes, needs.clock.wallMs())

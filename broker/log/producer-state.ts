@@ -76,9 +76,13 @@ export class ProducerState {
   /** Least recently seen first. */
   readonly #producers = new Map<number, Producer>()
   /** By producer id. */
-  readonly #awaited = new Map<number, AwaitedBatch>()
+  #awaited: Map<number, AwaitedBatch> | undefined
   readonly transactions = new OpenTransactions()
   readonly aborted = new AbortedTransactions()
+  /** Offset of the newest snapshot file; 0 without one. */
+  snapshotOffset = 0
+  /** From here on it is not known how transactions ended, since a replay left out damaged batches. */
+  #unknownFrom: number | undefined
 
   /** `maxProducers` (>= 1): beyond it the producer that has been silent longest is forgotten. */
   constructor(maxProducers = PRODUCERS_MAX) {
@@ -86,6 +90,26 @@ export class ProducerState {
   }
 
   get count(): number { return this.#producers.size }
+
+  /** False when a replay has left out damaged batches: this state must not be saved. */
+  get isComplete(): boolean { return this.#unknownFrom === undefined }
+
+  /** When the producer that has been silent longest was seen; Infinity without any. */
+  get oldestSeenMs(): number {
+    const [oldest] = this.#producers.values()
+    return oldest?.lastSeenMs ?? Infinity
+  }
+
+  /** A replay goes on behind damaged batches that begin at `offset`. */
+  missed(offset: number): void { this.#unknownFrom ??= Math.min(offset, this.transactions.firstOffset) }
+
+  /** How far committed records may be read, when everything before `highWatermark` is replicated. */
+  stableBefore(highWatermark: number): number {
+    const stable = this.transactions.stableBefore(highWatermark)
+    if (this.#unknownFrom === undefined) return stable
+    const hasMarkers = [...this.#producers.values()].some((one) => one.coordinatorEpoch !== NO_COORDINATOR_EPOCH)
+    return hasMarkers ? Math.min(stable, this.#unknownFrom) : stable
+  }
 
   /** Those who may go on writing, longest silent first. */
   get active(): readonly ActiveProducer[] {
@@ -119,7 +143,7 @@ export class ProducerState {
     const known = this.#producers.get(id)
     const epoch = producerEpoch(bytes, at)
     if (known === undefined) {
-      const awaited = this.#awaited.get(id)
+      const awaited = this.#awaited?.get(id)
       const isBehind = awaited !== undefined && awaited.epoch === epoch && awaited.sequence < first
       return isBehind && nowMs <= awaited.untilMs ? outOfOrder(id, first, awaited.sequence) : APPEND
     }
@@ -167,6 +191,7 @@ export class ProducerState {
     if (id < 0 || this.#producers.has(id)) return
     const epoch = producerEpoch(bytes, at)
     const sequence = baseSequence(bytes, at)
+    this.#awaited ??= new Map()
     const before = this.#awaited.get(id)
     const first = before?.epoch === epoch ? Math.min(before.sequence, sequence) : sequence
     this.#awaited.delete(id)
@@ -206,7 +231,7 @@ export class ProducerState {
           offsetDelta, timestamp: maxTimestamp(bytes, at) })
       }
     }
-    if (known === undefined) this.#awaited.delete(id)
+    if (known === undefined) this.#awaited?.delete(id)
     else this.#producers.delete(id)
     this.#add(id, producer)
   }
@@ -238,8 +263,10 @@ export class ProducerState {
   }
 
   clear(): void {
+    this.snapshotOffset = 0
+    this.#unknownFrom = undefined
     this.#producers.clear()
-    this.#awaited.clear()
+    this.#awaited = undefined
     this.transactions.clear()
   }
 

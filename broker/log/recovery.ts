@@ -1,16 +1,21 @@
-// Opens the files of one partition log. After a clean shutdown it trusts them. Otherwise it scans every segment from
+// Opens the files of one partition log. After a clean shutdown it trusts them. Otherwise it scans the batches from
 // the recovery point on: it cuts a torn tail, rebuilds indexes, leader epochs and producer state, and syncs what it
-// found before the log is used.
+// found before the log is used. Damage before the recovery point is not cut: it waits for its repair.
 //
 // src/storage/batch-format.ts says which offsets may be missing.
 
 import type { Clock, Disk, Logger, Metrics } from '../../src/ports.ts'
 import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
+import { decodeAborted } from '../../src/storage/aborted-index.ts'
 import { decodeEpochs, encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import {
   INDEX_SUFFIX, isLeftover, LOG_SUFFIX, offsetFileName, parseOffsetFileName, TIME_INDEX_SUFFIX
 } from '../../src/storage/file-names.ts'
+import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
+import type { LogOffsets } from './checkpoints.ts'
+import { DamageError, type Damage } from './damage.ts'
+import type { FilePool } from './file-pool.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import type { LogConfig } from './log-config.ts'
 import { ProducerState } from './producer-state.ts'
@@ -19,26 +24,23 @@ import { finishReplacements } from './segment-replacement.ts'
 import { Segment, type SegmentPlace } from './segment.ts'
 
 const REPLAY_BYTES = 1024 * 1024
+const UNSYNCED = 'a crash may have torn it'
 
 export interface LoadNeeds {
   readonly topic: string
   readonly partition: number
   readonly dir: string
   readonly disk: Disk
+  readonly files: FilePool
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: Metrics
 }
 
-export interface LoadHints {
+/** The offsets are from the checkpoints of the data directory. */
+export interface LoadHints extends LogOffsets {
   /** True after a clean shutdown: no scan is needed. */
   readonly clean: boolean
-  /** From the checkpoints of the data directory; 0 when they do not name this log. */
-  readonly recoveryPoint: number
-  readonly logStartOffset: number
-  readonly highWatermark: number
-  /** -1 = never compacted. */
-  readonly cleanedOffset: number
 }
 
 export interface LoadedLog {
@@ -50,6 +52,8 @@ export interface LoadedLog {
   readonly highWatermark: number
   /** Everything before it is compacted; -1 = never. */
   readonly cleanedOffset: number
+  /** True when nobody has looked at its files yet. */
+  readonly isUnconfirmed?: boolean
 }
 
 /** Everything it returns is durable. Rejects with DiskError only, and then leaves no file open. */
@@ -77,26 +81,45 @@ export async function createLog(needs: LoadNeeds, config: LogConfig): Promise<Lo
     highWatermark: 0, cleanedOffset: -1 }
 }
 
-function segmentPlace({ disk, dir }: LoadNeeds, config: LogConfig, offset: number): SegmentPlace {
+/** The log as a clean shutdown left it, without I/O. Undefined when the summary does not fit the checkpoints. */
+export function summarizedLog(
+  needs: LoadNeeds, config: LogConfig, offsets: LogOffsets, summary: LogSummary): LoadedLog | undefined {
+  const { cleanedOffset, highWatermark, logStartOffset, recoveryPoint: end } = offsets
+  const producers = new ProducerState()
+  if (summary.segments.at(-1)?.nextOffset !== end || logStartOffset < summary.segments[0]!.baseOffset
+    || logStartOffset > end || producers.load(summary.producers, needs.clock.wallMs()) !== undefined) return undefined
+  producers.snapshotOffset = end
+  for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
+  const epochs = new LeaderEpochs(summary.epochs)
+  epochs.truncateFromEnd(end)
+  const segments = summary.segments.map((one) => Segment.summarized(segmentPlace(needs, config, one.baseOffset), one))
+  return { segments, epochs, producers, logStartOffset, highWatermark, cleanedOffset, isUnconfirmed: true }
+}
+
+export function segmentPlace({ files, dir }: LoadNeeds, config: LogConfig, offset: number): SegmentPlace {
   return {
-    disk, dir, baseOffset: offset, indexIntervalBytes: config.indexIntervalBytes,
+    files, dir, baseOffset: offset, indexIntervalBytes: config.indexIntervalBytes,
     preallocates: config.flushMode === 'sync' }
 }
 
 async function load(
   needs: LoadNeeds, config: LogConfig, hints: LoadHints, opened: Segment[]): Promise<LoadedLog> {
-  const bases = await tidyDirectory(needs)
+  const names = await finishReplacements(needs.disk, needs.dir, await needs.disk.list(needs.dir))
+  const bases = await tidyDirectory(needs, names)
   const place = (offset: number) => segmentPlace(needs, config, offset)
   const { epochs, onDisk } = await loadEpochs(needs)
-  for (const base of bases) opened.push(await Segment.open(place(base)))
+  for (const [index, base] of bases.entries()) {
+    const isTail = !hints.clean && (bases[index + 1] ?? Infinity) >= hints.recoveryPoint
+    opened.push(await Segment.open(place(base), isTail ? UNSYNCED : undefined))
+  }
   let segments = await recoverSegments(needs, opened, epochs, hints)
   const end = segments.at(-1)?.nextOffset ?? 0
   // These belong to batches that never reached the disk.
-  await removeSnapshots(needs, (offset) => offset > end)
+  let snapshots = await removeSnapshots(needs, (offset) => offset > end, names)
   if (!hints.clean || segments.length < opened.length) await needs.disk.syncDir(needs.dir)
   if (segments.length === 0 || end < hints.logStartOffset) {
     for (const segment of segments) await segment.remove()
-    await removeSnapshots(needs, () => true)
+    snapshots = await removeSnapshots(needs, () => true)
     segments = [Segment.createNow(place(hints.logStartOffset))]
     opened.push(...segments)
     epochs.clear()
@@ -111,19 +134,15 @@ async function load(
     await writeSmallFile(needs.disk, `${needs.dir}/${EPOCH_FILE}`, epochText)
   }
   const producers = new ProducerState()
-  await producers.aborted.load(needs, logStartOffset, logEndOffset)
-  await reloadProducers(needs, segments, producers, logEndOffset)
+  await producers.aborted.load(needs, logStartOffset, logEndOffset, names)
+  await reloadProducers(needs, { segments, snapshots, logStartOffset }, producers)
   // A truncation lowers only the recovery point at once: what was appended after it is not compacted.
   const cleanedOffset = Math.min(hints.cleanedOffset, hints.recoveryPoint, logEndOffset)
   return { segments, epochs, producers, logStartOffset, highWatermark: hints.highWatermark, cleanedOffset }
 }
 
-/**
- * Finishes what a crash interrupted: replacements of segments, deletions, indexes without a log. Resolves with the base
- * offsets of the segments.
- */
-async function tidyDirectory(needs: LoadNeeds): Promise<readonly number[]> {
-  const names = await finishReplacements(needs.disk, needs.dir, await needs.disk.list(needs.dir))
+/** Removes what a crash left: unfinished files, indexes without a log. Resolves with the segments' base offsets. */
+async function tidyDirectory(needs: LoadNeeds, names: readonly string[]): Promise<readonly number[]> {
   const files = names.map(parseOffsetFileName).filter((file) => file !== undefined)
   const bases = new Set(files.filter(({ suffix }) => suffix === LOG_SUFFIX).map(({ offset }) => offset))
   for (const name of names) {
@@ -150,16 +169,18 @@ async function loadEpochs(
 
 interface Cut { readonly truncatedBytes: number; readonly reason: string }
 
-/** Scans the segments that may be damaged. The first bad batch, or a gap between two segments, ends the log. */
+/** Scans the segments that may be damaged. The first torn batch, or a gap between two segments, ends the log. */
 async function recoverSegments(
   needs: LoadNeeds, segments: readonly Segment[], epochs: LeaderEpochs, hints: LoadHints): Promise<Segment[]> {
   const sound: Segment[] = []
   // The epoch file may have been truncated at a log start offset that no checkpoint has.
   const start = Math.max(hints.logStartOffset, segments[0]?.baseOffset ?? 0)
-  let readsEpochs = (epochs.entries[0]?.startOffset ?? Infinity) > start
-  if (readsEpochs) epochs.clear()
+  const readsEpochs = (epochs.entries[0]?.startOffset ?? Infinity) > start
+  // From here on epochs are read from the batches.
+  const epochsEnd = readsEpochs ? 0 : hints.clean ? Infinity : hints.recoveryPoint
+  epochs.truncateFromEnd(epochsEnd)
   const assign = (bytes: Uint8Array, at: number) => {
-    epochs.assign(partitionLeaderEpoch(bytes, at), baseOffset(bytes, at))
+    if (lastOffset(bytes, at) >= epochsEnd) epochs.assign(partitionLeaderEpoch(bytes, at), baseOffset(bytes, at))
   }
   let cut: Cut | undefined
   for (const [index, segment] of segments.entries()) {
@@ -170,16 +191,15 @@ async function recoverSegments(
         : `the segment at ${segment.baseOffset} begins before offset ${previousEnd}` }
       break
     }
-    const isTail = !hints.clean && (segments[index + 1]?.baseOffset ?? Infinity) > hints.recoveryPoint
     sound.push(segment)
-    if (segment.needsRecovery === undefined && !isTail) {
-      if (readsEpochs) await replay(segment, segment.baseOffset, segment.nextOffset, assign)
+    const nextSegment = segments[index + 1]?.baseOffset
+    if (segment.needsRecovery === undefined && segment.nextOffset === (nextSegment ?? hints.recoveryPoint)) {
+      if (readsEpochs) await replay(segment, segment.baseOffset, assign)
       continue
     }
-    // From here on epochs are read from the batches.
-    if (!readsEpochs) epochs.truncateFromEnd(segment.baseOffset)
-    readsEpochs = true
-    const { truncatedBytes, reason } = await segment.recover(assign, hints.recoveryPoint)
+    const { truncatedBytes, reason } = await segment.recover({
+      recoveryPoint: hints.recoveryPoint, nextSegment, onBatch: assign, epochs: readsEpochs ? undefined : epochs,
+      skipsDurable: segment.needsRecovery === UNSYNCED && !readsEpochs })
     if (reason === undefined) continue
     cut = { truncatedBytes, reason }
     break
@@ -211,35 +231,38 @@ function report(needs: LoadNeeds, hints: LoadHints, found: {
 }
 
 /**
- * Rebuilds the producer state at `end`, the log end offset, from the newest readable snapshot and the batches after it.
- * There must be no snapshot after `end`. The producers count as seen now, since the timestamps in batches are the
- * clients' and may be of any time.
+ * Rebuilds the producer state at the log end from the newest readable one of `snapshots`, none of which is behind it,
+ * and the batches after that. The producers count as seen now, since the timestamps in batches are the clients' and may
+ * be of any time.
  */
-export async function reloadProducers(
-  needs: Omit<LoadNeeds, 'metrics'>, segments: readonly Segment[],
-  producers: ProducerState, end: number): Promise<void> {
-  let from = await loadSnapshot(needs, producers)
+export async function reloadProducers(needs: LoadNeeds, log: {
+  readonly segments: readonly Segment[]; readonly snapshots: readonly number[]; readonly logStartOffset: number
+}, producers: ProducerState): Promise<void> {
+  const from = await loadSnapshot(needs, producers, log.snapshots)
+  producers.snapshotOffset = from
   const nowMs = needs.clock.wallMs()
-  for (const segment of segments) {
+  for (const segment of log.segments) {
     if (segment.nextOffset <= from) continue
-    await replay(segment, Math.max(from, segment.baseOffset), Math.min(end, segment.nextOffset), (bytes, at) => {
-      producers.update(bytes, at, nowMs)
-    })
-    from = segment.nextOffset
+    await replay(segment, Math.max(from, segment.baseOffset), (bytes, at) => { producers.update(bytes, at, nowMs) },
+      (damage) => { if (damage.to.offset > log.logStartOffset) producers.missed(damage.from.offset) })
   }
 }
 
-/** Calls `each` for every batch of one segment in [from, end). */
-async function replay(
-  segment: Segment, from: number, end: number, each: (bytes: Uint8Array, at: number) => void): Promise<void> {
-  let offset = from
-  while (offset < end) {
-    const { bytes, nextOffset } = await segment.read({
-      offset, endOffset: end, maxBytes: REPLAY_BYTES, atLeastOneBatch: true })
-    if (bytes.length === 0) return
-    for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
-      if (lastOffset(bytes, at) >= from) each(bytes, at)
+/** Calls `each` for every sound batch of one segment from `from` on, and `skipped` for the others. */
+async function replay(segment: Segment, from: number, each: (bytes: Uint8Array, at: number) => void,
+  skipped?: (damage: Damage) => void): Promise<void> {
+  const endOffset = segment.nextOffset
+  for (let offset = from; offset < endOffset;) {
+    try {
+      const { bytes, nextOffset } = await segment.read(
+        { offset, endOffset, maxBytes: REPLAY_BYTES, atLeastOneBatch: true })
+      if (bytes.length === 0) return
+      for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) each(bytes, at)
+      offset = nextOffset
+    } catch (error) {
+      if (!(error instanceof DamageError)) throw error
+      skipped?.(error.damage)
+      offset = error.damage.to.offset
     }
-    offset = nextOffset
   }
 }

@@ -19,6 +19,8 @@ export class RetiredSegments {
     this.#needs = needs
   }
 
+  get isEmpty(): boolean { return this.#waiting.size === 0 }
+
   /** The new names are durable when it resolves. Rejects with DiskError when the files cannot be renamed. */
   async retire(segments: readonly Segment[], delayMs: number): Promise<void> {
     for (const segment of segments) {

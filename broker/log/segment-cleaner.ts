@@ -11,7 +11,7 @@ import { RecordWalk } from '../../src/records/record-walk.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../src/storage/file-names.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { AbortedBatches } from './aborted-batches.ts'
-import { scanAllBatches } from './batch-scan.ts'
+import { scanBatches, type ScanRequest } from './batch-scan.ts'
 import { BatchRetention } from './batch-retention.ts'
 import { CleanedSegment } from './cleaned-segment.ts'
 import { IoPace } from './io-pace.ts'
@@ -130,11 +130,11 @@ export class SegmentCleaner implements SegmentCleaning {
   end(): void { this.#map = undefined }
 
   /** A batch that is damaged, or has records that cannot be read, rejects with EBADMSG. */
-  async #scan(dir: string, segmentBase: number, on: Parameters<typeof scanAllBatches>[2]): Promise<void> {
+  async #scan(dir: string, segmentBase: number, on: ScanRequest): Promise<void> {
     const path = `${dir}/${offsetFileName(segmentBase, LOG_SUFFIX)}`
     const file = await this.#ports.disk.open(path, { create: false })
     try {
-      const { reason } = await scanAllBatches(file, segmentBase, on)
+      const { reason } = await scanBatches(file, segmentBase, on)
       if (reason !== undefined) throw new DiskError('EBADMSG', path, `${path} is damaged ${reason}`)
     } catch (error) {
       if (!(error instanceof WeirError)) throw error

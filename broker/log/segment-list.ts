@@ -5,7 +5,8 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { DiskError, type Disk, type Logger, type Timers } from '../../src/ports.ts'
-import { replacementFileName } from '../../src/storage/file-names.ts'
+import { LOG_SUFFIX, parseOffsetFileName, replacementFileName } from '../../src/storage/file-names.ts'
+import { STALE } from './file-pool.ts'
 import { RetiredSegments } from './retired-segments.ts'
 import type { Segment } from './segment.ts'
 
@@ -19,19 +20,21 @@ export interface SegmentListNeeds {
 export class SegmentList {
   readonly #needs: SegmentListNeeds
   readonly #segments: Segment[]
-  readonly #retired: RetiredSegments
+  #retired: RetiredSegments | undefined
+  #isUnconfirmed: boolean
 
-  /** `segments`: at least one. */
-  constructor(needs: SegmentListNeeds, segments: readonly Segment[]) {
+  /** `segments`: at least one. `isUnconfirmed`: they come from a summary, and nobody has looked at their files. */
+  constructor(needs: SegmentListNeeds, segments: readonly Segment[], isUnconfirmed = false) {
     this.#needs = needs
     this.#segments = [...segments]
-    this.#retired = new RetiredSegments(needs)
+    this.#isUnconfirmed = isUnconfirmed
   }
 
   get all(): readonly Segment[] { return this.#segments }
   get active(): Segment { return this.#segments[this.#segments.length - 1]! }
   get sizeBytes(): number { return this.#segments.reduce((sum, segment) => sum + segment.sizeBytes, 0) }
   get isEmpty(): boolean { return this.#segments.length === 1 && this.active.sizeBytes === 0 }
+  get hasRetired(): boolean { return this.#retired?.isEmpty === false }
 
   /** The segment with the batch that contains `offset`, or with the first batch after it. */
   find(offset: number): Segment {
@@ -70,7 +73,12 @@ export class SegmentList {
   /** Retires the first `count` segments, not the active one. Their files are removed after `deleteDelayMs`. */
   async retire(count: number, deleteDelayMs: number): Promise<void> {
     assert(count < this.#segments.length, 'the active segment stays')
-    await this.#retired.retire(this.#segments.splice(0, count), deleteDelayMs)
+    await this.#retire(this.#segments.splice(0, count), deleteDelayMs)
+  }
+
+  #retire(segments: readonly Segment[], deleteDelayMs: number): Promise<void> {
+    this.#retired ??= new RetiredSegments(this.#needs)
+    return this.#retired.retire(segments, deleteDelayMs)
   }
 
   /** True when `sealed` are segments of this list, one after the other, and the active one is not among them. */
@@ -100,26 +108,41 @@ export class SegmentList {
       throw error
     }
     this.#segments.splice(this.#segments.indexOf(old[0]!), old.length, cleaned)
-    await this.#retired.retire(old, deleteDelayMs)
+    await this.#retire(old, deleteDelayMs)
     await cleaned.takeName()
     await disk.syncDir(dir)
   }
 
-  /** Rejects with DiskError ENOENT when somebody has deleted the directory or one of the .log files. */
+  /**
+   * Rejects with DiskError: ENOENT when somebody has deleted the directory or one of the .log files, `STALE` when the
+   * files were changed while no process had them.
+   */
   async checkFiles(): Promise<void> {
     const { dir, disk } = this.#needs
     const paths = this.#segments.map((segment) => segment.files()[0]!)
     const names = new Set(await disk.list(dir))
+    if (this.#isUnconfirmed) this.#confirm(names)
     const gone = paths.find((path) => !names.has(path.slice(dir.length + 1)))
     if (gone !== undefined) throw new DiskError('ENOENT', gone, `${gone} was deleted while the log was in use`)
   }
 
+  #confirm(names: ReadonlySet<string>): void {
+    const bases = new Set(this.#segments.map(({ baseOffset }) => baseOffset))
+    for (const name of names) {
+      const file = parseOffsetFileName(name)
+      if (file?.suffix !== LOG_SUFFIX || bases.has(file.offset)) continue
+      throw new DiskError(STALE, this.#needs.dir, `${this.#needs.dir}/${name} was not there at the last stop`)
+    }
+    for (const segment of this.#segments) segment.confirmFiles()
+    this.#isUnconfirmed = false
+  }
+
   /** Removes the files of retired segments now. */
-  removeRetired(): Promise<void> { return this.#retired.removeNow() }
+  async removeRetired(): Promise<void> { await this.#retired?.removeNow() }
 
   /** Closes all files as they are. */
   async close(): Promise<void> {
-    await this.#retired.close()
+    await this.#retired?.close()
     for (const segment of this.#segments) {
       try {
         await segment.close()

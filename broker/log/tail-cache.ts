@@ -3,7 +3,8 @@
 
 import { assert } from '../../src/base/assert.ts'
 
-const CHUNK_BYTES_MIN = 16 * 1024
+/** Small, since thousands of logs may have one little batch each. */
+const CHUNK_BYTES_MIN = 1024
 const CHUNK_BYTES_MAX = 256 * 1024
 const KEPT_BYTES_MIN = 16 * 1024
 const KEPT_PARTS_MAX = 4

@@ -63,9 +63,10 @@ export class IsrUpdates {
 
   async #send(): Promise<void> {
     while (this.#waiting.size > 0 && !this.#closed) {
-      const batch = [...this.#waiting.values()].filter(isCurrent).slice(0, BATCH_MAX)
+      const batch: Proposal[] = []
       for (const [partition, proposal] of this.#waiting) {
-        if (batch.includes(proposal) || !isCurrent(proposal)) this.#waiting.delete(partition)
+        this.#waiting.delete(partition)
+        if (isCurrent(proposal) && batch.push(proposal) === BATCH_MAX) break
       }
       const again = batch.length > 0 ? await this.#request(batch) : []
       if (again.length === 0) continue

@@ -27,6 +27,8 @@ export interface PartitionLeaderNeeds {
   readonly clock: Clock
   readonly logger: Logger
   readonly waiterLimit: WaiterLimit
+  /** The leaders whose ISR may have to change as time passes. They add and remove themselves. */
+  readonly unsettled: Set<PartitionLeader>
   /** Most requests that may wait in one partition. */
   readonly parkedMax: number
   /** replica.lag.time.max.ms */
@@ -97,12 +99,14 @@ export class PartitionLeader {
   get mayWait(): boolean { return !this.#produces.isFull }
 
   start(): void {
+    this.#needs.unsettled.add(this)
     this.advanceHighWatermark()
     this.#expandIsr()
   }
 
   /** This replica stops leading: all waiting requests get `code`. */
   resign(code: number): void {
+    this.#needs.unsettled.delete(this)
     this.#proposedIsr = undefined
     this.#followers.clear()
     this.#produces.fail(code)
@@ -119,8 +123,7 @@ export class PartitionLeader {
     for (const id of this.#followers.keys()) {
       if (!replicas.includes(id)) this.#followers.delete(id)
     }
-    this.advanceHighWatermark()
-    this.#expandIsr()
+    this.start()
   }
 
   // ---- records --------------------------------------------------------------------------------------------
@@ -138,6 +141,7 @@ export class PartitionLeader {
       for (const follower of this.#followers.values()) {
         if (follower.ackOffset === endBefore) follower.lastCaughtUpMs = nowMs
       }
+      this.#needs.unsettled.add(this)
       watchers.appended()
       this.advanceHighWatermark()
     }
@@ -223,6 +227,7 @@ export class PartitionLeader {
         topic, partition: index, replica: ack.replicaId, offset: ack.offset, leaderEnd })
       return
     }
+    this.#needs.unsettled.add(this)
     recordAck(follower, { offset: ack.offset, logStartOffset: ack.logStartOffset, leaderEnd, nowMs })
     if (!image.isr.includes(follower.id)) this.#expandIsr()
     this.advanceHighWatermark()
@@ -244,11 +249,19 @@ export class PartitionLeader {
       nowMs: this.#needs.clock.monotonicMs(), lagMaxMs: this.#needs.lagMaxMs })
     if (late.length === 0) {
       this.#expandIsr()
+      if (this.#isSettled) this.#needs.unsettled.delete(this)
       return
     }
     this.#needs.logger.warn('followers lag: asks to shrink the ISR', {
       topic, partition: index, late: late.join(','), isr: isr.join(',') })
     this.#propose(isr.filter((id) => !late.includes(id)))
+  }
+
+  /** All members have all records, and no other follower has subscribed: time alone changes nothing. */
+  get #isSettled(): boolean {
+    const { image: { isr }, log } = this.#partition
+    return this.#proposedIsr === undefined && [...this.#followers.values()].every(({ ackOffset, id }) => (
+      isr.includes(id) ? ackOffset === log.logEndOffset : ackOffset < 0))
   }
 
   /** The controller refused the proposal. The next acknowledgement or check proposes again. */

@@ -4,6 +4,8 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Logger } from '../../src/ports.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
+import { DamageError } from '../log/damage.ts'
+import { damageFault } from './damage-fault.ts'
 import { findReadable, type LookupNeeds, type ReadScope, type Wanted } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
@@ -69,6 +71,7 @@ export async function readPartition(needs: ReadNeeds, from: ReadFrom, limits: Re
   try {
     return await read(needs, from, limits)
   } catch (error) {
+    if (error instanceof DamageError) return refused(from, damageFault(from.topic, from.partition, error))
     needs.logger.error('a read failed in a way nobody expected', {
       topic: from.topic, partition: from.partition, offset: from.offset,
       error: error instanceof Error ? error.stack ?? error.message : String(error) })
@@ -98,7 +101,13 @@ async function read(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promi
       borrows })
     if (got instanceof Promise) {
       hasWaited = true
-      got = await got
+      try {
+        got = await got
+      } catch (error) {
+        // The reader gets the records before the damage, and the error with its next fetch.
+        if (error instanceof DamageError && bytes > 0) break
+        throw error
+      }
     }
     if (got.bytes.length === 0) break
     parts.push(got.bytes)

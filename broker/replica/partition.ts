@@ -1,8 +1,8 @@
 // One replica of one partition: its log, its role, and the changes of role.
 //
 // A replica is offline (no usable log, or no role yet), follower or leader. What only a leader has is in
-// `PartitionLeader`. Every change happens in one turn; the awaited parts of a change of role (truncation, the epoch
-// file) run in `transitions`, and look at the image again afterwards.
+// `PartitionLeader`. Every change happens in one turn; the awaited parts of a change of role (truncation, a
+// flush) run in `transitions`, and look at the image again afterwards.
 
 import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
@@ -19,6 +19,8 @@ import { Watchers } from './watchers.ts'
 export interface PartitionNeeds extends PartitionLeaderNeeds {
   /** Sends an ISR proposal. The answer comes as a newer image by `update`, or by `PartitionLeader.isrRefused`. */
   proposeIsr(partition: Partition, isr: readonly number[]): void
+  /** Its log has failed, and it no longer serves. */
+  onOffline(partition: Partition): void
   readonly recompress: RecompressBatch
 }
 
@@ -31,8 +33,8 @@ export class Partition {
   readonly log: PartitionLog
   readonly transitions = new SerialQueue()
   readonly watchers = new Watchers()
-  readonly recompression: BatchRecompression
-  readonly admission: TransactionAdmission
+  #recompression: BatchRecompression | undefined
+  #admission: TransactionAdmission | undefined
   readonly #needs: PartitionNeeds
   #config: TopicConfig
   #image: PartitionImage
@@ -55,8 +57,6 @@ export class Partition {
     this.#config = of.config
     this.#image = of.image
     this.#needs = of.needs
-    this.recompression = new BatchRecompression(of.needs.recompress)
-    this.admission = new TransactionAdmission(of.log)
     this.log.onFlushed = () => {
       if (this.#leader === undefined) this.onAckable?.()
       else this.#leader.advanceHighWatermark()
@@ -66,9 +66,17 @@ export class Partition {
       if (this.#leader === undefined) this.onAckable?.()
       else this.#leader.completeDeletions()
     }
-    this.log.onOffline = () => { this.retire(ErrorCode.KAFKA_STORAGE_ERROR) }
+    this.log.onOffline = () => {
+      this.retire(ErrorCode.KAFKA_STORAGE_ERROR)
+      this.#needs.onOffline(this)
+    }
   }
 
+  get recompression(): BatchRecompression {
+    return this.#recompression ??= new BatchRecompression(this.#needs.recompress)
+  }
+
+  get admission(): TransactionAdmission { return this.#admission ??= new TransactionAdmission(this.log) }
   /** Defined only while this replica leads. */
   get leader(): PartitionLeader | undefined { return this.#leader }
   get role(): Role { return this.#leader !== undefined ? 'leader' : this.#isFollower ? 'follower' : 'offline' }
@@ -109,14 +117,14 @@ export class Partition {
   // ---- role -----------------------------------------------------------------------------------------------
 
   /**
-   * Starts to lead in the epoch of `image`. Resolves once the epoch's start and what counts as committed are on disk
-   * and appends are accepted.
+   * Starts to lead in the epoch of `image`. Resolves once what counts as committed is on disk and appends are
+   * accepted.
    */
   lead(image: PartitionImage): Promise<void> {
     this.#leaveRole(image)
     return this.transitions.run(async () => {
       if (!this.#canTakeRole(image)) return
-      await this.log.beginEpoch(image.leaderEpoch)
+      this.log.beginEpoch(image.leaderEpoch)
       // A replica that was not in sync may know a high watermark that its disk has not reached. Consumers will read up
       // to there, so these records must survive a crash.
       if (this.log.highWatermark > this.ackableEnd) await this.log.flushNow()

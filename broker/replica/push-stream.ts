@@ -1,8 +1,10 @@
 // Pushes the records of one stream's subscriptions: reads each partition from an offset on, and sends new records as
 // far as the reader's budget and the stream's buffer allow. Followers and consumers differ only in `PushPolicy`.
 
-import { ErrorCode } from '../../src/base/error-code.ts'
+import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
 import type { Timers } from '../../src/ports.ts'
+import { DamageError } from '../log/damage.ts'
+import { damageFault } from './damage-fault.ts'
 import type { Partition } from './partition.ts'
 import type { Watcher } from './watchers.ts'
 
@@ -30,6 +32,8 @@ export interface Subscription {
 export interface Push {
   readonly subscription: Subscription
   readonly code: number
+  /** Says more about the code, when the next records are damaged. */
+  readonly damage?: Fault
   /** Offset from which the reader wants records. The first batch may begin before it. */
   readonly from: number
   readonly bytes: Uint8Array
@@ -229,9 +233,11 @@ export class PushStream {
         const push = this.#pushOf(entry, result)
         if (push !== undefined) this.#emit([push])
       },
-      () => {
+      (error: unknown) => {
         entry.reading = false
-        this.#end(entry, ErrorCode.KAFKA_STORAGE_ERROR)
+        if (!(error instanceof DamageError)) return this.#end(entry, ErrorCode.KAFKA_STORAGE_ERROR)
+        const damage = damageFault(partition.topic, partition.index, error)
+        if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), damage }])
       })
     return undefined
   }

@@ -3,6 +3,7 @@
 //
 // Source: KIP-101, KIP-279, KIP-320 (truncation by leader epoch, repeated until the logs agree).
 
+import { Semaphore } from '../../src/base/async.ts'
 import { ErrorCode, errorName } from '../../src/base/error-code.ts'
 import {
   DiskError, type Logger, type MessageStream, type Metrics, type Network, type NetworkError, type Peer, type Timers
@@ -34,6 +35,8 @@ export interface ReplicaFollowerNeeds {
 const SPACE_CHECK_MS = 500
 /** Pause before the first repeated subscription, ms: the leader learns of a partition at about the same time. */
 const FIRST_BACKOFF_MS = 4
+/** Most logs that are truncated at one time: each has small files open. */
+const TRUNCATIONS_MAX = 16
 
 interface FollowedPartition {
   readonly partition: Partition
@@ -60,6 +63,7 @@ export class ReplicaFollower {
   readonly #toSubscribe = new Set<FollowedPartition>()
   readonly #toAcknowledge = new Set<FollowedPartition>()
   readonly #toUnsubscribe: number[] = []
+  readonly #truncations = new Semaphore(TRUNCATIONS_MAX)
   #lastSubscription = 0
   #peer: Peer | undefined
   #stream: MessageStream<ReplicaRequest, ReplicaResponse> | undefined
@@ -317,7 +321,7 @@ export class ReplicaFollower {
     const { partition } = followed
     this.#unsubscribe(followed, true)
     followed.paused = true
-    void partition.transitions.run(async () => {
+    void partition.transitions.run(() => this.#truncations.run(async () => {
       if (!this.#isCurrent(followed)) return
       try {
         await change()
@@ -329,7 +333,7 @@ export class ReplicaFollower {
       }
       followed.paused = false
       this.#subscribe(followed)
-    })
+    }))
   }
 }
 

@@ -2,7 +2,7 @@
 // keeps one `ReplicaFollower` for each broker that leads partitions followed here. A failed log takes only its own
 // partition out of service.
 
-import { SerialQueue } from '../../src/base/async.ts'
+import { forEachYielding, SerialQueue } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { topicConfig, type BrokerConfig, type TopicConfig } from '../../src/config/keys.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
@@ -10,6 +10,8 @@ import { EMPTY_IMAGE, isActive, NO_CONFIGS, partitionOf, type MetadataImage } fr
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
+import { LOGS_AT_ONCE } from '../log/hosted-log.ts'
+import type { LogConfig } from '../log/log-config.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
@@ -17,6 +19,11 @@ import { ReplicaFollower } from './replica-follower.ts'
 import { Partition, type PartitionNeeds } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
 import { logConfigOf } from './topic-log-config.ts'
+
+/** Time between two log lines about logs that are being opened, ms. */
+const PROGRESS_MS = 1_000
+
+interface Configs { readonly topic: TopicConfig; readonly log: LogConfig }
 
 export interface ReplicaManagerNeeds {
   readonly brokerId: number
@@ -37,7 +44,9 @@ export interface ReplicaManagerNeeds {
 
 export class ReplicaManager {
   readonly #needs: ReplicaManagerNeeds
-  readonly #waiterLimit: WaiterLimit
+  readonly #partitionNeeds: PartitionNeeds
+  /** By the settings of a topic in the metadata, so that its partitions share them. */
+  readonly #configs = new WeakMap<object, Configs>()
   readonly #hosted = new Map<string, Map<number, Partition>>()
   readonly #followers = new Map<number, ReplicaFollower>()
   /** Changes of metadata and restored replicas, one at a time. */
@@ -50,10 +59,26 @@ export class ReplicaManager {
 
   constructor(needs: ReplicaManagerNeeds) {
     this.#needs = needs
-    this.#waiterLimit = new WaiterLimit(needs.config['max.parked.requests'])
+    const { brokerId, config, ports: { clock, logger, metrics }, recompress } = needs
+    this.#partitionNeeds = {
+      brokerId, recompress, clock, logger, unsettled: new Set(),
+      waiterLimit: new WaiterLimit(config['max.parked.requests']), parkedMax: config['max.parked.requests'],
+      lagMaxMs: config['replica.lag.time.max.ms'],
+      eligibleBrokerEpoch: (id) => {
+        const broker = needs.image().brokers.get(id)
+        return isActive(broker) ? broker.epoch : undefined
+      },
+      proposeIsr: (of, isr) => {
+        metrics.count('weir_isr_changes_total')
+        needs.proposeIsr(of, isr)
+      },
+      onOffline: ({ index, log, topic, topicId }) => {
+        needs.onReplicaFailed({ topicId, topic, partition: index, lost: log.isLost })
+      }
+    }
   }
 
-  get waiterLimit(): WaiterLimit { return this.#waiterLimit }
+  get waiterLimit(): WaiterLimit { return this.#partitionNeeds.waiterLimit }
 
   start(): void { this.#scheduleIsrCheck() }
 
@@ -65,7 +90,7 @@ export class ReplicaManager {
     for (const byIndex of this.#hosted.values()) yield* byIndex.values()
   }
 
-  /** Metadata subscriber. Deletes and stops before it leads and follows, so that freed space can be used. */
+  /** Metadata subscriber. Deletes before it leads and follows, so that freed space can be used. */
   apply(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): Promise<void> {
     return this.#changes.run(() => {
       this.#image = next
@@ -75,20 +100,36 @@ export class ReplicaManager {
 
   async #apply(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): Promise<void> {
     const changes = localChanges(this.#needs.brokerId, delta, previous, next)
-    const of = (...kinds: readonly LocalChangeKind[]) => changes.filter(({ kind }) => kinds.includes(kind))
-    await Promise.all(of('delete').map((change) => this.#remove(change, next)))
-    for (const kind of ['stop', 'lead', 'follow'] as const) {
-      await Promise.all(of(kind).map((change) => this.#act(change, next)))
-    }
-    for (const change of of('update')) {
+    const { timers } = this.#needs.ports
+    const of = (wanted: LocalChangeKind) => changes.filter(({ kind }) => kind === wanted)
+    await forEachYielding(timers, of('delete'), LOGS_AT_ONCE, (change) => this.#remove(change, next))
+    // The most wanted first: all groups and transactions wait for internal topics, and followers for leaders.
+    const roles = [...of('lead'), ...of('follow'), ...of('stop')]
+      .sort((a, b) => Number(isInternalTopic(b.topic)) - Number(isInternalTopic(a.topic)))
+    await this.#takeRoles(roles, next)
+    await forEachYielding(timers, of('update'), 1, (change) => {
       const partition = this.partition(change.topicId, change.partition)
       if (partition?.leaderEpoch === change.image.leaderEpoch) partition.update(change.image)
-    }
+    })
     this.#reconfigure(delta, next)
-    this.#showCounts()
+    if (changes.length > 0 || !this.#hasSwept) this.#showCounts()
     // A broker that was unfenced may join ISRs at once, even where no writes would trigger a check.
-    if ([...delta.changedBrokers].length > 0) for (const partition of this.partitions()) partition.leader?.checkIsr()
+    if ([...delta.changedBrokers].length > 0) await this.#checkIsrs()
     if (!this.#hasSwept) await this.#sweep(next)
+  }
+
+  async #takeRoles(changes: readonly LocalChange[], image: MetadataImage): Promise<void> {
+    const { clock, logger, timers } = this.#needs.ports
+    let opened = 0
+    let toldMs = clock.monotonicMs()
+    await forEachYielding(timers, changes, LOGS_AT_ONCE, async (change) => {
+      if (this.#closed) return
+      await this.#act(change, image)
+      opened++
+      if (clock.monotonicMs() - toldMs < PROGRESS_MS) return
+      toldMs = clock.monotonicMs()
+      logger.info('opening partition logs', { opened, total: changes.length })
+    })
   }
 
   /** After the first image: sets aside the directories of deleted topics and of replicas that moved away. */
@@ -206,40 +247,33 @@ export class ReplicaManager {
     if (known !== undefined) return known
     const log = await this.#guard(change, () => this.#openLog(change, image))
     if (log === undefined) return undefined
-    const config = configOf(change, image)
+    const { topic, topicId, partition: index } = change
+    const configs = this.#configsOf(topicId, image)
     // The configuration may have changed since a failed log was opened again.
-    log.setConfig(logConfigOf(config, this.#needs.config))
+    log.setConfig(configs.log)
     const partition = new Partition({
-      topicId: change.topicId, topic: change.topic, index: change.partition, log, config, image: change.image,
-      needs: {
-        brokerId: this.#needs.brokerId,
-        recompress: this.#needs.recompress,
-        clock: this.#needs.ports.clock,
-        logger: this.#needs.ports.logger,
-        waiterLimit: this.#waiterLimit,
-        parkedMax: this.#needs.config['max.parked.requests'],
-        lagMaxMs: this.#needs.config['replica.lag.time.max.ms'],
-        eligibleBrokerEpoch: (id) => {
-          const broker = this.#needs.image().brokers.get(id)
-          return isActive(broker) ? broker.epoch : undefined
-        },
-        proposeIsr: (of, isr) => {
-          this.#needs.ports.metrics.count('weir_isr_changes_total')
-          this.#needs.proposeIsr(of, isr)
-        }
-      }
-    })
-    log.onOffline = chain(log.onOffline, () => { this.#needs.onReplicaFailed({ ...change, lost: log.isLost }) })
+      topicId, topic, index, log, config: configs.topic, image: change.image, needs: this.#partitionNeeds })
     let byIndex = this.#hosted.get(change.topicId)
     if (byIndex === undefined) this.#hosted.set(change.topicId, byIndex = new Map<number, Partition>())
     byIndex.set(change.partition, partition)
+    // A check of its files may have come first.
+    if (log.offline) this.#partitionNeeds.onOffline(partition)
     return partition
   }
 
   #openLog(change: LocalChange, image: MetadataImage): Promise<PartitionLog> {
     const { topic, topicId, partition } = change
-    const config = logConfigOf(configOf(change, image), this.#needs.config)
-    return this.#needs.logs.open({ topic, partition, topicId, config })
+    return this.#needs.logs.open({ topic, partition, topicId, config: this.#configsOf(topicId, image).log })
+  }
+
+  #configsOf(topicId: string, image: MetadataImage): Configs {
+    const settings = image.configs.topics.get(topicId) ?? NO_CONFIGS
+    const known = this.#configs.get(settings)
+    if (known !== undefined) return known
+    const topic = topicConfig(settings)
+    const configs = { topic, log: logConfigOf(topic, this.#needs.config) }
+    this.#configs.set(settings, configs)
+    return configs
   }
 
   async #remove(change: LocalChange, image: MetadataImage): Promise<void> {
@@ -255,15 +289,15 @@ export class ReplicaManager {
     }
     // Clients cannot delete internal topics: this one made way for that of a coordinator, and had records of a client.
     const mayHoldRecords = isInternalTopic(change.topic) && !image.topics.has(change.topicId)
-    await this.#guard(change, () => this.#needs.logs.delete(change.topicId, change.partition, mayHoldRecords))
+    await this.#guard(change, () => this.#needs.logs.delete(change, mayHoldRecords))
   }
 
   #reconfigure(delta: MetadataDelta, next: MetadataImage): void {
     for (const topicId of delta.changedTopicConfigs) {
-      const config = topicConfig(next.configs.topics.get(topicId) ?? NO_CONFIGS)
+      const configs = this.#configsOf(topicId, next)
       for (const partition of this.#hosted.get(topicId)?.values() ?? []) {
-        partition.setConfig(config)
-        partition.log.setConfig(logConfigOf(config, this.#needs.config))
+        partition.setConfig(configs.topic)
+        partition.log.setConfig(configs.log)
       }
     }
   }
@@ -323,19 +357,15 @@ export class ReplicaManager {
 
   #scheduleIsrCheck(): void {
     this.#isrTimer = this.#needs.ports.timers.after(this.#needs.config['replica.lag.time.max.ms'] / 4, () => {
-      for (const partition of this.partitions()) partition.leader?.checkIsr()
+      void this.#checkIsrs()
       this.#scheduleIsrCheck()
     })
   }
-}
 
-function configOf({ topicId }: LocalChange, image: MetadataImage): TopicConfig {
-  return topicConfig(image.configs.topics.get(topicId) ?? NO_CONFIGS)
-}
-
-function chain(first: (() => void) | undefined, then: () => void): () => void {
-  return () => {
-    first?.()
-    then()
+  #checkIsrs(): Promise<void> {
+    const { unsettled } = this.#partitionNeeds
+    return forEachYielding(this.#needs.ports.timers, [...unsettled], 1, (leader) => {
+      if (unsettled.has(leader)) leader.checkIsr()
+    })
   }
 }

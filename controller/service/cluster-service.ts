@@ -3,6 +3,7 @@
 import type { Access } from '../../src/access/authorizer.ts'
 import { isLoopback } from '../../src/base/address.ts'
 import { WeirError, weirError } from '../../src/base/error-code.ts'
+import type { Principal } from '../../src/base/principal.ts'
 import { topicConfig, type NodeAddress } from '../../src/config/keys.ts'
 import { NO_CONFIGS, type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { isUnderReplicated, replicationFactor } from '../../src/metadata/reassignment.ts'
@@ -56,7 +57,8 @@ export interface ClusterServiceNeeds {
 export function clusterService(needs: ClusterServiceNeeds): readonly Handler[] {
   const { controller, forwarder } = needs
   return [
-    forwarder.active(methods.admin.describeCluster, async () => describeCluster(needs, await controller.read())),
+    forwarder.active(methods.admin.describeCluster, async (_request, { principal }) => (
+      describeCluster(needs, principal, await controller.read()))),
     forwarder.active(methods.admin.listPartitions, async ({ topics, onlyUnhealthy }, { principal }) => ({
       partitions: listPartitions(
         resolveTopics(needs.access, principal, await controller.read(), topics), onlyUnhealthy) })),
@@ -84,7 +86,7 @@ export function clusterService(needs: ClusterServiceNeeds): readonly Handler[] {
 
 // ---- cluster ------------------------------------------------------------------------------------------------
 
-function describeCluster(needs: ClusterServiceNeeds, image: MetadataImage): DescribeClusterResponse {
+function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: MetadataImage): DescribeClusterResponse {
   const { leaderId, term } = needs.controller.leadership
   const leads = new Map<number, number>()
   const replicas = new Map<number, number>()
@@ -106,8 +108,8 @@ function describeCluster(needs: ClusterServiceNeeds, image: MetadataImage): Desc
   }
   return {
     clusterId: image.clusterId, metadataOffset: image.offset, controllerId: leaderId, controllerEpoch: term,
-    brokers: [...image.brokers.values()].sort((a, b) => a.id - b.id).map((broker) => describeBroker(needs, broker, {
-      leads: leads.get(broker.id) ?? 0, replicas: replicas.get(broker.id) ?? 0 })),
+    brokers: [...image.brokers.values()].sort((a, b) => a.id - b.id).map((broker) => describeBroker(
+      needs, who, broker, { leads: leads.get(broker.id) ?? 0, replicas: replicas.get(broker.id) ?? 0 })),
     controllers: needs.controllers().map(({ id, address }) => (
       { id, address, active: id === leaderId, nearlyFull: needs.isNearlyFull(id) })),
     health: health satisfies ClusterHealth
@@ -115,7 +117,7 @@ function describeCluster(needs: ClusterServiceNeeds, image: MetadataImage): Desc
 }
 
 function describeBroker(
-  { sessions }: ClusterServiceNeeds, broker: BrokerImage,
+  { access, sessions }: ClusterServiceNeeds, who: Principal, broker: BrokerImage,
   counts: { readonly leads: number; readonly replicas: number }): BrokerDescription {
   const { id, address, rack, epoch, httpAddress, kafkaAddress } = broker
   const metadataOffset = sessions.metadataOffset(id)
@@ -123,7 +125,8 @@ function describeBroker(
   const state = !broker.fenced ? broker.draining ? 'draining' : 'active' : starting ? 'starting' : 'fenced'
   return {
     id, address, rack, brokerEpoch: epoch, state, ...counts, metadataOffset, httpAddress, kafkaAddress,
-    full: sessions.fullFor(0).includes(id), failedReplicas: sessions.failedReplicas(id) }
+    full: sessions.fullFor(0).includes(id), failedReplicas: sessions.failedReplicas(id),
+    damaged: sessions.damaged(id).filter(({ topic }) => access.may(who, 'describeTopic', topic)) }
 }
 
 function listPartitions(topics: readonly TopicImage[], onlyUnhealthy: boolean): PartitionListing[] {

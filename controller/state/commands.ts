@@ -10,6 +10,7 @@ import {
 import { alterConfigs } from './config-commands.ts'
 import { decommissionBroker } from './decommission.ts'
 import { failReplicas } from './failed-replicas.ts'
+import { leaveDamagedReplicas } from './damaged-replicas.ts'
 import { electLeaders, rebalanceLeaders, leaveFullBrokers } from './leadership.ts'
 import { movePartitions } from './reassignment.ts'
 import { accept, type CommandResult } from './command-result.ts'
@@ -37,6 +38,7 @@ const HANDLERS = {
   formCluster, createTopics, deleteTopics, addPartitions, alterConfigs, registerBroker, unregisterBroker,
   fenceBroker, unfenceBroker, drainBroker, resumeBroker, alterPartition, electLeaders, rebalanceLeaders,
   movePartitions, decommissionBroker, allocateProducerIds, failReplicas, leaveFullBrokers, alterUsers,
+  leaveDamagedReplicas,
   createAcls, deleteAcls, alterQuotas
 }
 

@@ -1,5 +1,4 @@
-// What brokers can hold: a number of replicas, limited by the files that the process may open, and records while the
-// volume has space.
+// What brokers can hold: a number of replicas, and records while the volume has space.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -39,8 +38,8 @@ export class ReplicaCapacity {
       const limit = this.#limits.get(id) ?? Infinity
       if (held + count <= limit) continue
       return fault('POLICY_VIOLATION',
-        `broker ${id} has ${held} replicas and would get ${count} more: it has files for ${limit} replicas at most`,
-        'raise its limit of open files (ulimit -n) and start it again, add brokers, or ask for fewer partitions')
+        `broker ${id} has ${held} replicas and would get ${count} more: at most max.replicas=${limit}`,
+        'raise it and start the broker again, add brokers, or ask for fewer partitions')
     }
     this.#add(assignment, this.#held)
     return undefined

@@ -1,4 +1,10 @@
-// Helpers for promises: deferred, serial queue, backoff, sleep and timeout.
+// Helpers for promises: deferred, queues, long loops, backoff, sleep and timeout.
+
+import { Fifo } from './fifo.ts'
+
+const DONE: Promise<unknown> = Promise.resolve()
+/** Items of a long loop between two turns of the event loop. */
+const TURN_ITEMS = 256
 
 export interface Deferred<T> {
   readonly promise: Promise<T>
@@ -18,7 +24,7 @@ export function deferred<T>(): Deferred<T> {
 
 /** Runs tasks one at a time, in the order given. */
 export class SerialQueue {
-  #last: Promise<unknown> = Promise.resolve()
+  #last = DONE
 
   /** Settles as `task` does; a failed task does not stop the ones behind it. */
   run<T>(task: () => Promise<T>): Promise<T> {
@@ -29,6 +35,48 @@ export class SerialQueue {
 
   /** Resolves when everything queued before the call has settled. */
   async idle(): Promise<void> { await this.#last }
+}
+
+/** Runs a limited number of tasks at a time. The others wait in order; whoever gives them bounds their number. */
+export class Semaphore {
+  readonly #waiting = new Fifo<() => void>(Infinity)
+  #free: number
+
+  constructor(tasksMax: number) {
+    this.#free = tasksMax
+  }
+
+  /** Begins `task` in this turn when it may. */
+  async run<T>(task: () => Promise<T>): Promise<T> {
+    if (this.#free > 0) this.#free--
+    else await new Promise<void>((resolve) => { this.#waiting.push(resolve) })
+    try {
+      return await task()
+    } finally {
+      const next = this.#waiting.shift()
+      if (next === undefined) this.#free++
+      else next()
+    }
+  }
+}
+
+/**
+ * Calls `act` for all items in order, `concurrency` at a time. Lets timers and I/O in between, even when `act` never
+ * waits for anything.
+ */
+export async function forEachYielding<T>(timers: { soon(run: () => void): void }, items: readonly T[],
+  concurrency: number, act: (item: T) => Promise<void> | void): Promise<void> {
+  let next = 0
+  let turn: Promise<void> | undefined
+  const work = async () => {
+    while (next < items.length) {
+      const item = items[next++]!
+      if (next % TURN_ITEMS === 0) turn = new Promise((resolve) => { timers.soon(resolve) })
+      if (turn !== undefined) await turn
+      await act(item)
+    }
+  }
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, work))
 }
 
 export function noop(): void { /* on purpose: nothing to do */ }

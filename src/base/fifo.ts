@@ -3,7 +3,7 @@
 import { assert } from './assert.ts'
 
 export class Fifo<T> {
-  #ring: (T | undefined)[]
+  #ring: (T | undefined)[] = []
   #head = 0
   #length = 0
   readonly #bound: number
@@ -12,7 +12,6 @@ export class Fifo<T> {
   constructor(bound: number) {
     assert(bound >= 1, `bound ${bound} >= 1`)
     this.#bound = bound
-    this.#ring = new Array<T | undefined>(Math.min(16, bound))
   }
 
   get length(): number { return this.#length }
@@ -39,7 +38,7 @@ export class Fifo<T> {
   }
 
   #grow(): void {
-    const grown = new Array<T | undefined>(Math.min(this.#ring.length * 2, this.#bound))
+    const grown = new Array<T | undefined>(Math.min(Math.max(this.#ring.length * 2, 2), this.#bound))
     for (let index = 0; index < this.#length; index++) {
       grown[index] = this.#ring[(this.#head + index) % this.#ring.length]
     }

@@ -156,7 +156,8 @@ export class ConsumerFetcher {
       if (this.#cluster.nowMs - partition.unknownSinceMs >= UNKNOWN_GRACE_MS) {
         return this.#events.stopped(partition, error)
       }
-    } else if (!error.retriable) {
+    } else if (!error.retriable || error.code === ErrorCode.CORRUPT_MESSAGE) {
+      // A producer may send a corrupt batch again, but a stored one stays as it is.
       return this.#events.stopped(partition, error)
     }
     const waitMs = backoffMs({

@@ -171,6 +171,18 @@ export interface BrokerDescription {
   readonly full: boolean
   /** Replicas on it whose log has failed; each comes back by itself once its files can be used. */
   readonly failedReplicas: number
+  /** The first 100, of the topics that the caller may see. */
+  readonly damaged?: readonly DamagedRange[]
+}
+
+/** Records that a broker cannot read from its disk. It fetches them from another replica by itself. */
+export interface DamagedRange {
+  readonly topic: string
+  readonly partition: number
+  readonly firstOffset: number
+  readonly lastOffset: number
+  /** No other replica could help so far: readers get CORRUPT_MESSAGE. */
+  readonly noGoodCopy: boolean
 }
 
 export interface ControllerDescription {

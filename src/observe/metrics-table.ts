@@ -91,6 +91,13 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_log_cleaner_failing', kind: 'gauge', labels: ['topic', 'partition'],
     help: 'Is 1 for each partition whose last compaction failed. It is tried again; the log of the broker says why.'
   },
+  {
+    name: 'weir_log_damaged_records', kind: 'gauge', labels: ['topic', 'partition', 'offsets'],
+    help: 'Number of offsets in each range that is damaged on this broker and not repaired yet.'
+  },
+  { name: 'weir_log_damage_found_total', kind: 'counter', help: 'Damaged ranges of records found on this broker.' },
+  { name: 'weir_log_damage_repaired_total', kind: 'counter', help: 'Damaged ranges replaced by a good copy.' },
+  { name: 'weir_log_scrubbed_bytes_total', kind: 'counter', help: 'Bytes that the search for damage has read.' },
   { name: 'weir_log_volume_free_bytes', kind: 'gauge', help: 'Free space on the volume of data.dir of this broker.' },
   {
     name: 'weir_log_volume_min_free_bytes', kind: 'gauge',

@@ -9,21 +9,22 @@ import { takeLock } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
 
 const open = promisify(fs.open)
-const close = promisify(fs.close)
-const fstat = promisify(fs.fstat)
+const readdir = promisify(fs.readdir)
 const fsync = promisify(fs.fsync)
 
 export function nodeDisk(): Disk {
   return {
     open: (path, options) => attempt(path, options.create ? 'open or create' : 'open', async () => {
       const fd = await open(path, fs.constants.O_RDWR | (options.create ? fs.constants.O_CREAT : 0), 0o644)
-      try {
-        return new NodeFile(fd, path, (await fstat(fd)).size)
-      } catch (error) {
-        await close(fd)
-        throw error
-      }
+      return fileOf(fd, path)
     }),
+    openNow: (path) => {
+      try {
+        return fileOf(fs.openSync(path, fs.constants.O_RDWR), path)
+      } catch (error) {
+        throw asDiskError(error, path, 'open')
+      }
+    },
     createNow: (path) => {
       try {
         const { O_RDWR, O_CREAT, O_EXCL } = fs.constants
@@ -32,7 +33,7 @@ export function nodeDisk(): Disk {
         throw asDiskError(error, path, 'create')
       }
     },
-    list: (dir) => attempt(dir, 'list', async () => (await fs.promises.readdir(dir)).sort()),
+    list: (dir) => attempt(dir, 'list', async () => (await readdir(dir)).sort()),
     exists: (path) => attempt(path, 'look up', async () => await identityOf(path) !== undefined),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
     makeDir: (dir) => attempt(dir, 'make directory', async () => {
@@ -41,11 +42,11 @@ export function nodeDisk(): Disk {
     rename: (from, to) => attempt(from, `rename to ${to}`, () => fs.promises.rename(from, to)),
     remove: (path) => attempt(path, 'remove', () => fs.promises.rm(path, { recursive: true, force: true })),
     syncDir: (dir) => attempt(dir, 'sync directory', async () => {
-      const fd = await open(dir, fs.constants.O_RDONLY)
+      const fd = fs.openSync(dir, fs.constants.O_RDONLY)
       try {
         await fsync(fd)
       } finally {
-        await close(fd)
+        fs.closeSync(fd)
       }
     }),
     space: (dir) => attempt(dir, 'measure the volume', async () => {
@@ -54,6 +55,16 @@ export function nodeDisk(): Disk {
     }),
     openFilesMax,
     lock: (path) => takeLock(path)
+  }
+}
+
+/** The size of an open file is in memory: to ask for it never waits for the disk. */
+function fileOf(fd: number, path: string): NodeFile {
+  try {
+    return new NodeFile(fd, path, fs.fstatSync(fd).size)
+  } catch (error) {
+    fs.closeSync(fd)
+    throw error
   }
 }
 

@@ -11,14 +11,14 @@ import { asDiskError, diskError } from './disk-error.ts'
 const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)
 const ftruncate = promisify(fs.ftruncate)
-const closeFd = promisify(fs.close)
 
 export class NodeFile implements DiskFile {
   readonly #fd: number
   readonly #path: string
   #size: number
   /** Calls in the thread pool. Close the descriptor only after them, since its number may be reused at once. */
-  readonly #running = new Set<Promise<unknown>>()
+  #running = 0
+  #onIdle: (() => void) | undefined
   #closed: Promise<void> | undefined
 
   /** Owns `fd`; `size` is the file's length now, bytes. */
@@ -78,16 +78,16 @@ export class NodeFile implements DiskFile {
     this.#size = size
   }
 
-  /** Waits for the calls that still run. A second close does nothing. */
+  /** Frees the descriptor at once, or after the calls that still run. A second close does nothing. */
   close(): Promise<void> {
     this.#closed ??= this.#close()
     return this.#closed
   }
 
   async #close(): Promise<void> {
-    await Promise.allSettled(this.#running)
+    if (this.#running > 0) await new Promise<void>((resolve) => { this.#onIdle = resolve })
     try {
-      await closeFd(this.#fd)
+      fs.closeSync(this.#fd)
     } catch (error) {
       throw asDiskError(error, this.#path, 'close')
     }
@@ -95,14 +95,13 @@ export class NodeFile implements DiskFile {
 
   async #run<T>(tried: string, call: () => Promise<T>): Promise<T> {
     this.#checkOpen(tried)
-    const running = call()
-    this.#running.add(running)
+    this.#running++
     try {
-      return await running
+      return await call()
     } catch (error) {
       throw asDiskError(error, this.#path, tried)
     } finally {
-      this.#running.delete(running)
+      if (--this.#running === 0) this.#onIdle?.()
     }
   }
 

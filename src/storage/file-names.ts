@@ -8,6 +8,8 @@ export const HIGH_WATERMARKS_FILE = 'replication-offset-checkpoint'
 export const CLEANED_OFFSETS_FILE = 'cleaner-offset-checkpoint'
 /** Written by a clean shutdown, and removed by the next start. */
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
+/** What a clean shutdown knew of all logs. It counts only beside the clean-shutdown file of the same process. */
+export const LOG_SUMMARIES_FILE = 'log-summaries'
 
 /** Suffixes of files that have an offset as their name. */
 export const LOG_SUFFIX = '.log'
@@ -74,7 +76,7 @@ export function unfinishedReplacements(names: readonly string[]): readonly Repla
     if (range === undefined) return []
     const replaced = names.filter((name) => {
       const found = parseOffsetFileName(name)
-      return found !== undefined && found.suffix !== SNAPSHOT_SUFFIX
+      return found !== undefined && found.suffix !== SNAPSHOT_SUFFIX && found.suffix !== TXN_INDEX_SUFFIX
         && found.offset >= range.from && found.offset < range.to
     })
     return [{ file, target: offsetFileName(range.from, LOG_SUFFIX), replaced }]

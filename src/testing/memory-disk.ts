@@ -49,15 +49,17 @@ export class MemoryDisk implements Disk {
   // ---- the port -----------------------------------------------------------------------------------------
 
   open(path: string, options: { readonly create: boolean }): Promise<DiskFile> {
-    return promised(() => {
-      this.#mayFail('open', path)
-      const { parent, name } = this.#locate(path)
-      const entry = parent.live.get(name)
-      if (entry instanceof Directory) throw fault('EISDIR', path, 'open')
-      if (entry !== undefined) return this.#handle(entry, path)
-      if (!options.create) throw fault('ENOENT', path, 'open')
-      return this.#create(parent, name, path)
-    })
+    return promised(() => this.openNow(path, options.create))
+  }
+
+  openNow(path: string, create = false): DiskFile {
+    this.#mayFail('open', path)
+    const { parent, name } = this.#locate(path)
+    const entry = parent.live.get(name)
+    if (entry instanceof Directory) throw fault('EISDIR', path, 'open')
+    if (entry !== undefined) return this.#handle(entry, path)
+    if (!create) throw fault('ENOENT', path, 'open')
+    return this.#create(parent, name, path)
   }
 
   createNow(path: string): DiskFile {

@@ -99,6 +99,10 @@ function guardedDisk(disk: Disk, faults: FaultState): Disk {
       if (faults.crashed) throw crashedError(path)
       return guardedFile(disk.createNow(path), path, faults)
     },
+    openNow: (path) => {
+      if (faults.crashed) throw crashedError(path)
+      return guardedFile(disk.openNow(path), path, faults)
+    },
     list: (dir) => guard(disk.list(dir)),
     exists: (path) => guard(disk.exists(path)),
     identityOf: (path) => guard(disk.identityOf(path)),

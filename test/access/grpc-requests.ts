@@ -86,6 +86,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
   'BrokerLink/AllocateProducerIds': of({ brokerId: 1, brokerEpoch: 0 }),
   'BrokerLink/FailReplicas': of({ brokerId: 1, brokerEpoch: 0, replicas: [] }),
   'Replica/FetchStream': of({ open: { replicaId: 1, brokerEpoch: 0 } }),
+  'Replica/ReadCopy': of({ topicId: '', partition: 0, offset: 0, endOffset: 1, leaderEpoch: 0 }),
   'Replica/KnownEpoch': of({ topicId: '', partition: 0 }),
   'Replica/WriteMarkers': of({ partitions: [] }),
   'Replica/JoinTransaction': of({

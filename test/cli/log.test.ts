@@ -19,7 +19,7 @@ import { batchesIn } from '../../src/records/record.ts'
 import type { NewRecord } from '../../src/records/record-writer.ts'
 import { replacementFileName } from '../../src/storage/file-names.ts'
 import { scratch } from '../support/scratch.ts'
-import { cleanerOf } from '../log/bench.ts'
+import { NO_SCRUB, cleanerOf } from '../log/bench.ts'
 import { run } from './fake-process.ts'
 
 const RECORDS = 60
@@ -36,6 +36,7 @@ type Entry = Readonly<Record<string, unknown>>
 async function openLog(dir: string): Promise<{ readonly logs: LogManager; readonly log: PartitionLog }> {
   const ports = { disk: nodeDisk(), clock: systemClock(), timers: systemTimers() }
   const logs = await LogManager.open({
+    scrub: NO_SCRUB,
     ...ports, dir, nodeId: 1, clusterId: 'c', cleaner: cleanerOf(ports),
     random: systemRandom(), logger: createLogger({ level: 'silent', destination: { write: noop } }),
     metrics: createMetrics(), flushConcurrency: 1,

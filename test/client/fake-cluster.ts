@@ -304,7 +304,7 @@ export function addController(cluster: FakeCluster): string {
     clusterId: 'fake', metadataOffset: cluster.metadataOffset, controllerId: 1, controllerEpoch: 1, controllers: [],
     brokers: cluster.brokers.map(({ id, address: brokerAddress }) => ({
       id, address: brokerAddress, rack: '', brokerEpoch: 1, state: 'active', leads: 0, replicas: 0, metadataOffset: 1,
-      httpAddress: '', kafkaAddress: '', full: false, failedReplicas: 0 })),
+      httpAddress: '', kafkaAddress: '', full: false, failedReplicas: 0, damaged: [] })),
     health: null }))])
   return address
 }

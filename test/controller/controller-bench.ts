@@ -176,7 +176,8 @@ export class FakeBroker {
     if (this.#timer !== undefined) this.#bench.time.cancel(this.#timer)
     this.#stream!.send({
       brokerId: this.id, brokerEpoch: this.epoch, metadataOffset: this.image.offset, wantShutdown: false,
-      wantFence: false, unreachable: [], full: false, replicasMax: 0, failedReplicas: 0, ...this.heartbeatFields })
+      wantFence: false, unreachable: [], full: false, replicasMax: 0, failedReplicas: 0, damaged: [],
+      ...this.heartbeatFields })
     this.#timer = this.#bench.time.after(100, () => { this.beat() })
   }
 

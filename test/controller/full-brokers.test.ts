@@ -17,6 +17,7 @@ function bench() {
   const rebalancer = new PreferredLeaderRebalancer({
     clock: time, timers: time, delayMs: 0, image: () => EMPTY_IMAGE, rebalance: () => { /* never asked */ },
     fullFor: (ms) => sessions.fullFor(ms), fullWithin: (ms) => sessions.fullWithin(ms),
+    damaged: () => [], leaveDamagedReplicas: () => {},
     leaveFullBrokers: (full, notTo) => {
       const fit = [1, 2, 3].filter((id) => !full.includes(id) && !notTo.includes(id))
       if (fit.length > 0) moves.push(`${full.join()} to ${fit.join()}`)
@@ -29,7 +30,7 @@ function bench() {
     for (let passed = 0; passed < ms; passed += 100) {
       for (const id of [1, 2, 3]) {
         sessions.heartbeat(id, 10, 10)
-        sessions.storage(id, 10, { full: full.includes(id), replicasMax: 0, failedReplicas: 0 })
+        sessions.storage(id, 10, { full: full.includes(id), replicasMax: 0, failedReplicas: 0, damaged: [] })
       }
       await time.advance(100)
     }

@@ -93,7 +93,7 @@ class Bench {
     const { controller, time } = this
     const command = { ...registration(id), incarnationId: `${id} at ${time.monotonicMs()}` }
     const { brokerEpoch } = await time.result(controller.submit(command))
-    this.beating.set(id, { full: false, replicasMax: 0, failedReplicas: 0 })
+    this.beating.set(id, { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] })
     await time.result(controller.submit({ kind: 'unfenceBroker', brokerId: id, brokerEpoch }))
   }
 
@@ -266,8 +266,8 @@ describe('controller maintenance', () => {
   })
 
   describe('brokers with a full volume', () => {
-    const full = { full: true, replicasMax: 0, failedReplicas: 0 }
-    const free = { full: false, replicasMax: 0, failedReplicas: 0 }
+    const full = { full: true, replicasMax: 0, failedReplicas: 0, damaged: [] }
+    const free = { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] }
 
     it('lose their leaderships after 2 s, to a broker that has space', async () => {
       const bench = await new Bench().cluster()

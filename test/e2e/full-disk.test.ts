@@ -104,7 +104,7 @@ describe('a full volume', function () {
     expect(await count(topic)).to.equal(2_000)
   })
 
-  it('few open files: a topic that does not fit is refused with the numbers, and nobody else notices', async () => {
+  it('few open files: there may be many more replicas', async () => {
     for (const broker of cluster.brokers) {
       disk(broker.id).setOpenFilesMax(1_024)
       await broker.restart()
@@ -112,9 +112,7 @@ describe('a full volume', function () {
     await cluster.ready()
     const create = (name: string, partitions: number) => (
       weir.admin.createTopic({ name, partitions, replicationFactor: 3 }).then(() => '', String))
-    expect(await create('many', 600)).to.match(/broker \d has \d+ replicas and would get 600 more: .* for 240 replicas/)
-    expect(await create('few', 100)).to.equal('')
-    expect(await weir.admin.addPartitions('few', 400).then(() => '', String)).to.include('would get 300 more')
-    expect(await send('few', 1, 5_000)).to.equal(undefined)
+    expect(await create('many', 600)).to.equal('')
+    expect(await send('many', 1, 5_000)).to.equal(undefined)
   })
 })

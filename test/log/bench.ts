@@ -1,6 +1,6 @@
 // A partition log, or a whole data directory of them, on a disk in memory, and what their raw files say.
 
-import { FileBudget } from '../../broker/log/file-budget.ts'
+import { FilePool } from '../../broker/log/file-pool.ts'
 import { Flusher } from '../../broker/log/flusher.ts'
 import { LeaderEpochs } from '../../broker/log/leader-epochs.ts'
 import type { LogConfig } from '../../broker/log/log-config.ts'
@@ -36,7 +36,7 @@ class LogMetrics extends FakeMetrics {
 export function quickDisk(): MemoryDisk { return new MemoryDisk({ defer: queueMicrotask }) }
 
 const ENDLESS: PartitionLogNeeds['space'] = {
-  isFull: false, takesReplicas: true, written: () => {}, refusal: () => undefined }
+  isFull: false, takesReplicas: true, written: () => {}, refusal: () => undefined, reservedBytes: 0 }
 
 export interface Bench {
   readonly disk: MemoryDisk
@@ -57,7 +57,8 @@ export async function logBench(more: Partial<PartitionLogNeeds> = {}, disk = qui
   const metrics = new LogMetrics()
   const needs: PartitionLogNeeds = {
     topic: 'orders', partition: 0, dir: DIR, disk, clock: time, timers: time, logger, metrics,
-    flusher: new Flusher(1), tailBudget: new TailBudget(2 ** 20), space: ENDLESS, files: new FileBudget(Infinity),
+    flusher: new Flusher(1), tailBudget: new TailBudget(2 ** 20), space: ENDLESS,
+    files: new FilePool(more.disk ?? disk), onChange: () => {}, onDamage: () => {},
     lowerRecoveryPoint: () => Promise.resolve(), saveLogStart: () => Promise.resolve(), ...more }
   return {
     disk, time, logger, metrics, needs,
@@ -81,6 +82,8 @@ export interface DirBench {
   open(more?: Partial<LogManagerOptions>): Promise<LogManager>
 }
 
+export const NO_SCRUB = { bytesPerSecond: 0, intervalMs: 10 ** 8 }
+
 export function cleanerOf(ports: CleaningPorts, mapBytesMax = 2 ** 20): LogManagerOptions['cleaner'] {
   return { cleaning: new SegmentCleaner(ports), intervalMs: 15_000, mapBytesMax, ioBytesPerSecond: Infinity }
 }
@@ -96,7 +99,7 @@ export function dirBench(disk = quickDisk()): DirBench {
     open: (more = {}) => LogManager.open({
       dir: '/data', nodeId: 1, clusterId: 'c1', disk, clock: time, timers: time, random, logger, metrics,
       flushConcurrency: 1, tailCacheBytes: 2 ** 20, checkpointIntervalMs: 10_000, retentionCheckIntervalMs: 30_000,
-      minFreeBytes: 0, cleaner, ...more })
+      minFreeBytes: 0, cleaner, scrub: NO_SCRUB, ...more })
   }
 }
 

@@ -39,14 +39,10 @@ describe('a log with gaps', () => {
     }
   })
 
-  it('is damaged when the last batches of a segment are missing, or offsets fall', async () => {
+  it('is damaged when the last batches of a segment are missing', async () => {
     const damaged = [
       ['cut between two batches', { 0: [two(0), two(2)], 10: [two(10)] }, 4, 'offsets 4 to 9 are missing'],
-      ['a segment is gone', { 0: [two(0), emptyBatch(2, 9)], 20: [two(20)] }, 10, 'offsets 10 to 19 are missing'],
-      ['two segments overlap', { 0: [two(0), two(14)], 10: [two(10)], 16: [two(16)] }, 16,
-        'the segment at 10 begins before offset 16'],
-      ['offsets fall', { 0: [two(4), two(2), two(6)] }, 6,
-        `at position ${two(0).length}: base offset 2 where 6 or more must follow`]
+      ['a segment is gone', { 0: [two(0), emptyBatch(2, 9)], 20: [two(20)] }, 10, 'offsets 10 to 19 are missing']
     ] as const
     for (const [what, segments, end, reason] of damaged) {
       const bench = await withSegments(segments)
@@ -54,6 +50,15 @@ describe('a log with gaps', () => {
       expect(log.logEndOffset, what).to.equal(end)
       expect(bench.metrics.lost, what).to.equal(1)
       expect(bench.logger.lines.map(({ fields }) => fields?.['reason']), what).to.deep.equal([reason])
+    }
+  })
+
+  it('has damage where a batch reaches into the next one or the next segment, and keeps the rest', async () => {
+    for (const [segments, end, damaged] of [
+      [{ 0: [two(0), two(14)], 10: [two(10)] }, 12, [2, 10]], [{ 0: [two(4), two(2), two(6)] }, 8, [0, 2]]] as const) {
+      const log = await (await withSegments(segments)).open({ recoveryPoint: end })
+      expect([log.logEndOffset, log.damage.map(({ from, to }) => [from.offset, to.offset])])
+        .to.deep.equal([end, [damaged]])
     }
   })
 })
@@ -72,8 +77,8 @@ describe('replacement of segments', () => {
   async function compact(bench: Bench): Promise<SegmentList> {
     const { segments } = await loadLog(bench.needs, CONFIG, CLEAN)
     const list = new SegmentList(bench.needs, segments)
-    const cleaned = await Segment.create({
-      ...place(bench.disk), disk: bench.needs.disk, baseOffset: 4, suffix: '.cleaned' })
+    const cleaned = Segment.createNow({
+      ...place(bench.disk), files: bench.needs.files, baseOffset: 4, suffix: '.cleaned' })
     cleaned.appendAll(concat(two(6), two(8), emptyBatch(10, 11)))
     await cleaned.seal()
     await list.replace(list.all.slice(1, 3), cleaned, DELAY_MS)
@@ -111,7 +116,7 @@ describe('replacement of segments', () => {
     const { segments } = await loadLog(bench.needs, CONFIG, CLEAN)
     const list = new SegmentList(bench.needs, segments)
     const [, old] = segments
-    const cleaned = await Segment.create({ ...place(bench.disk), baseOffset: 4, suffix: '.cleaned' })
+    const cleaned = Segment.createNow({ ...place(bench.disk), baseOffset: 4, suffix: '.cleaned' })
     const rest = emptyBatch(4, 7)
     cleaned.append(rest, 0, rest.length)
     await cleaned.seal()

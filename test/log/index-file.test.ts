@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { FilePool } from '../../broker/log/file-pool.ts'
 import { OffsetIndex, TimeIndex } from '../../broker/log/index-file.ts'
 import { AssertionError } from '../../src/base/assert.ts'
 import { writeInt32, writeInt64 } from '../../src/base/int64.ts'
@@ -28,12 +29,16 @@ function timeEntries(...entries: readonly (readonly [number, number])[]): Uint8A
   return bytes
 }
 
+async function faultOf(index: OffsetIndex | TimeIndex, end: number) {
+  return (await index.entries.check()).fault ?? index.endFault(end)
+}
+
 describe('offset index', () => {
   it('finds the last entry not above an offset, whatever the number of entries', async () => {
-    const index = OffsetIndex.createNow(await diskWithDir(), PATH, BASE)
+    const index = new OffsetIndex(new FilePool(await diskWithDir()).create(PATH), BASE)
     expect(index.lookup(5000)).to.deep.equal({ offset: BASE, position: 0 })
     expect(index.positionAtOrAfter(BASE)).to.equal(undefined)
-    for (let entry = 0; entry < 100; entry++) {
+    for (let entry = 0; entry < 1_000; entry++) {
       index.append(BASE + 10 + entry * 10, 500 + entry * 100)
       const last = BASE + 10 + entry * 10
       expect(index.last).to.deep.equal({ offset: last, position: 500 + entry * 100 })
@@ -46,38 +51,44 @@ describe('offset index', () => {
     expect(index.positionAtOrAfter(BASE)).to.equal(500)
     expect(index.positionAtOrAfter(BASE + 11)).to.equal(600)
     expect(index.lookup(BASE + 9)).to.deep.equal({ offset: BASE, position: 0 })
-    expect(index.sizeBytes).to.equal(800)
+    for (let entry = 0; entry < 1_000; entry++) {
+      expect(index.lookup(BASE + 15 + entry * 10).position).to.equal(500 + entry * 100)
+    }
+    expect(index.entries.sizeBytes).to.equal(8_000)
   })
 
   it('writes what Kafka reads, and reads it back', async () => {
     const disk = await diskWithDir()
-    const index = OffsetIndex.createNow(disk, PATH, BASE)
+    const index = new OffsetIndex(new FilePool(disk).create(PATH), BASE)
     index.append(BASE + 3, 61)
     index.append(BASE + 0x7fffffff, 0xfffffff0)
+    await index.entries.sync()
     expect(disk.copyOf(PATH)).to.deep.equal(offsetEntries([3, 61], [0x7fffffff, -16]))
-    const again = await OffsetIndex.open(disk, PATH, BASE)
-    expect(again.sanity()).to.equal(undefined)
+    const again = new OffsetIndex(new FilePool(disk).open(PATH), BASE)
+    expect(await faultOf(again, 2 ** 32)).to.equal(undefined)
     expect(again.last).to.deep.equal({ offset: BASE + 0x7fffffff, position: 0xfffffff0 })
-    expect(again.entries).to.equal(2)
+    expect(again.entries.count).to.equal(2)
   })
 
-  it('refuses an entry that does not rise, or passes 31 bits', async () => {
-    const index = OffsetIndex.createNow(await diskWithDir(), PATH, BASE)
+  it('refuses an entry that does not fit its bits', async () => {
+    const index = new OffsetIndex(new FilePool(await diskWithDir()).create(PATH), BASE)
     index.append(BASE + 5, 100)
-    for (const [offset, position] of [[BASE + 5, 200], [BASE + 6, 100], [BASE + 2 ** 31, 200], [BASE + 6, 2 ** 32]]) {
+    for (const [offset, position] of [[BASE + 2 ** 31, 200], [BASE + 6, 2 ** 32]]) {
       expect(() => { index.append(offset!, position!) }).to.throw(AssertionError)
     }
-    expect(index.entries).to.equal(1)
+    expect(index.entries.count).to.equal(1)
   })
 
   it('drops entries from an offset on, also in the file', async () => {
     const disk = await diskWithDir()
-    const index = OffsetIndex.createNow(disk, PATH, BASE)
+    const index = new OffsetIndex(new FilePool(disk).create(PATH), BASE)
     for (const relative of [10, 20, 30]) index.append(BASE + relative, relative * 10)
     await index.truncateTo(BASE + 20)
     expect(index.last.offset).to.equal(BASE + 10)
+    await index.entries.sync()
     expect(disk.copyOf(PATH)).to.deep.equal(offsetEntries([10, 100]))
     index.append(BASE + 25, 250)
+    await index.entries.sync()
     expect(disk.copyOf(PATH)).to.deep.equal(offsetEntries([10, 100], [25, 250]))
   })
 
@@ -93,10 +104,10 @@ describe('offset index', () => {
     ]
     for (const [bytes, words] of cases) {
       disk.put(PATH, bytes)
-      const index = await OffsetIndex.open(disk, PATH, BASE)
-      expect(index.sanity(990)).to.contain(words)
-      await index.clear()
-      expect(index.sanity(990)).to.equal(undefined)
+      const index = new OffsetIndex(new FilePool(disk).open(PATH), BASE)
+      expect(await faultOf(index, 990)).to.contain(words)
+      await index.entries.keep(0)
+      expect(await faultOf(index, 990)).to.equal(undefined)
       expect(disk.copyOf(PATH)).to.have.length(0)
     }
   })
@@ -104,7 +115,7 @@ describe('offset index', () => {
 
 describe('time index', () => {
   it('finds the last entry not above a timestamp', async () => {
-    const index = TimeIndex.createNow(await diskWithDir(), PATH, BASE)
+    const index = new TimeIndex(new FilePool(await diskWithDir()).create(PATH), BASE)
     expect(index.lookup(5)).to.deep.equal({ timestamp: -1, offset: BASE })
     for (let entry = 0; entry < 50; entry++) index.append(100 + entry * 10, BASE + 1 + entry)
     expect(index.lookup(99)).to.deep.equal({ timestamp: -1, offset: BASE })
@@ -112,27 +123,29 @@ describe('time index', () => {
     expect(index.lookup(119)).to.deep.equal({ timestamp: 110, offset: BASE + 2 })
     expect(index.lookup(1e15)).to.deep.equal(index.last)
     expect(index.last).to.deep.equal({ timestamp: 590, offset: BASE + 50 })
-    expect(index.sizeBytes).to.equal(600)
+    expect(index.entries.sizeBytes).to.equal(600)
   })
 
   it('adds nothing when the time did not rise', async () => {
     const disk = await diskWithDir()
-    const index = TimeIndex.createNow(disk, PATH, BASE)
+    const index = new TimeIndex(new FilePool(disk).create(PATH), BASE)
     index.append(100, BASE + 1)
     index.append(100, BASE + 2)
     index.append(-1, BASE + 3)
+    await index.entries.sync()
     expect(disk.copyOf(PATH)).to.deep.equal(timeEntries([100, 1]))
-    const again = await TimeIndex.open(disk, PATH, BASE)
+    const again = new TimeIndex(new FilePool(disk).open(PATH), BASE)
     expect(again.last).to.deep.equal({ timestamp: 100, offset: BASE + 1 })
   })
 
   it('drops entries from an offset on, also in the file', async () => {
     const disk = await diskWithDir()
-    const index = TimeIndex.createNow(disk, PATH, BASE)
+    const index = new TimeIndex(new FilePool(disk).create(PATH), BASE)
     for (const relative of [10, 20, 30]) index.append(relative, BASE + relative)
     await index.truncateTo(BASE + 21)
-    expect(index.entries).to.equal(2)
+    expect(index.entries.count).to.equal(2)
     index.append(25, BASE + 22)
+    await index.entries.sync()
     expect(disk.copyOf(PATH)).to.deep.equal(timeEntries([10, 10], [20, 20], [25, 22]))
   })
 
@@ -148,10 +161,10 @@ describe('time index', () => {
     ]
     for (const [bytes, words] of cases) {
       disk.put(PATH, bytes)
-      const index = await TimeIndex.open(disk, PATH, BASE)
-      expect(index.sanity(BASE + 50)).to.contain(words)
-      await index.clear()
-      expect(index.sanity(BASE + 50)).to.equal(undefined)
+      const index = new TimeIndex(new FilePool(disk).open(PATH), BASE)
+      expect(await faultOf(index, BASE + 50)).to.contain(words)
+      await index.entries.keep(0)
+      expect(await faultOf(index, BASE + 50)).to.equal(undefined)
     }
   })
 })

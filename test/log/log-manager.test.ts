@@ -15,6 +15,7 @@ const OTHER_ID = 'fedcba9876543210fedcba9876543210'
 /** The id of `orders` as Kafka's tools write it. */
 const TOPIC_ID_TEXT = 'ASNFZ4mrze8BI0VniavN7w'
 const MARK = '/data/.kafka_cleanshutdown'
+const SUMMARIES = '/data/log-summaries'
 const BATCH_BYTES = batch(0).length
 
 function append(log: PartitionLog, count = 1, epoch = 0): void {
@@ -96,7 +97,7 @@ describe('log manager, clean stops', () => {
   })
 
   it('scan nothing; others do', async () => {
-    for (const [brokerEpoch, end] of [[41, 3], [undefined, 1]] as const) {
+    for (const [brokerEpoch, damaged] of [[41, 0], [undefined, 1]] as const) {
       const bench = dirBench()
       const manager = await bench.open()
       append(await manager.open(orders()), 3)
@@ -106,7 +107,7 @@ describe('log manager, clean stops', () => {
       bytes[BATCH_BYTES + 65]! ^= 1
       bench.disk.put(path, bytes)
       const log = await (await bench.open()).open(orders())
-      expect(log.logEndOffset).to.equal(end)
+      expect([log.logEndOffset, log.damage.length]).to.deep.equal([3, damaged])
     }
   })
 
@@ -143,6 +144,7 @@ describe('log manager, clean stops', () => {
       const manager = await bench.open()
       append(await manager.open(orders()), 3)
       await manager.close(1)
+      await bench.disk.remove(SUMMARIES)
       return bench
     }
     const unopened = await prepared()
@@ -236,11 +238,11 @@ describe('log manager, partitions', () => {
     const manager = await bench.open()
     const log = await manager.open(orders({ flushMode: 'sync' }))
     append(log, 5)
-    const deleting = manager.delete(orders().topicId, 0)
+    const deleting = manager.delete(orders())
     expect(log.append(batch(0), 0).ok).to.equal(true)
     await deleting
-    await manager.delete(orders().topicId, 0)
-    await manager.delete(OTHER_ID, 7)
+    await manager.delete(orders())
+    await manager.delete(orders({}, OTHER_ID, 7))
     expect(await dirs(bench)).to.deep.equal([])
     expect(log.append(batch(0), 0).ok).to.equal(false)
     await bench.time.settle()
@@ -259,7 +261,7 @@ describe('log manager, partitions', () => {
         append(await manager.open(orders()), 3)
         await manager.checkpoint()
         deleting = true
-        await manager.delete(orders().topicId, 0)
+        await manager.delete(orders())
       } catch (error) {
         if (!(error instanceof DiskError)) throw error
       }
@@ -282,7 +284,7 @@ describe('log manager, partitions', () => {
 
   it('a recreated topic inherits nothing, whatever the old one left', async () => {
     const remains: readonly (readonly [string, (manager: LogManager) => Promise<void>])[] = [
-      ['deleted', (manager) => manager.delete(orders().topicId, 0)],
+      ['deleted', (manager) => manager.delete(orders())],
       ['deleted while it was down', (manager) => manager.close(3)],
       ['deleted after a kill', () => Promise.resolve()]
     ]
@@ -318,7 +320,7 @@ describe('log manager, partitions', () => {
     append(log, 9)
     await log.flushNow()
     await manager.checkpoint()
-    await manager.delete(orders().topicId, 0)
+    await manager.delete(orders())
     append(await manager.open(orders({ segmentBytes: BATCH_BYTES }, OTHER_ID)), 4)
     const crashed = kill(bench)
     expect(text(crashed, '/data/recovery-point-offset-checkpoint')).to.equal('0\n0\n')
@@ -354,6 +356,7 @@ describe('log manager, partitions', () => {
       log.setHighWatermark(4)
       await manager.close(3)
       const bench = kill(first)
+      await bench.disk.remove(SUMMARIES)
       const path = '/data/orders-0/partition.metadata'
       if (content === undefined) await bench.disk.remove(path)
       else put(bench, path, content)
@@ -453,8 +456,8 @@ describe('log manager, strays and checkpoints', () => {
     append(log, 1)
     await log.flushNow()
     await next.checkpoint()
-    expect(text(bench, '/data/recovery-point-offset-checkpoint')).to.equal('0\n2\norders 1 6\norders 0 5\n')
-    expect(text(bench, '/data/log-start-offset-checkpoint')).to.equal('0\n2\norders 1 2\norders 0 1\n')
+    expect(text(bench, '/data/recovery-point-offset-checkpoint')).to.equal('0\n2\norders 0 5\norders 1 6\n')
+    expect(text(bench, '/data/log-start-offset-checkpoint')).to.equal('0\n2\norders 0 1\norders 1 2\n')
     expect(text(bench, '/data/replication-offset-checkpoint')).to.equal('0\n2\norders 1 4\norders 0 4\n')
     bench.disk.losePower()
     const last = await (await bench.open()).open(orders())
@@ -469,6 +472,7 @@ describe('log manager, strays and checkpoints', () => {
     log.setHighWatermark(4)
     log.deleteRecordsBefore(2)
     await manager.close(3)
+    await bench.disk.remove(SUMMARIES)
     const next = await bench.open()
     bench.disk.failNext('list', /orders-0/, 'EIO')
     expect(await failureOf(next.open(orders()))).to.be.instanceOf(DiskError)

@@ -96,7 +96,7 @@ describe('partition log, append', () => {
     expect(await closing).to.equal(true)
     expect(append(log)).to.equal('KAFKA_STORAGE_ERROR')
     await log.truncateTo(0)
-    await log.beginEpoch(9)
+    log.beginEpoch(9)
     await log.applyRetention()
     expect(outline(rawLog(bench.disk))).to.equal('0-0@0')
     expect(bench.metrics.offline).to.equal(0)
@@ -336,21 +336,36 @@ describe('partition log, truncation and epochs', () => {
     }
   })
 
-  it('an epoch begins where the log ends, on disk before it counts, and goes when nothing came of it', async () => {
+  it('an epoch begins where the log ends, is saved once it has batches, and goes when nothing came of it', async () => {
     const bench = await logBench()
     const log = await bench.open()
     append(log, {}, 1)
-    await log.beginEpoch(5)
+    log.beginEpoch(5)
     expect(endsOf((epoch) => log.endOffsetFor(epoch), 6))
       .to.deep.equal(['0 ends at 0', '1 ends at 1', '1 ends at 1', '1 ends at 1', '1 ends at 1', '5 ends at 1', 'none'])
+    await log.prepareCheckpoint()
     bench.disk.losePower()
-    expect(Buffer.from(bench.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal('0\n2\n1 0\n5 1\n')
+    expect(Buffer.from(bench.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal('0\n1\n1 0\n')
     const again = await bench.open()
     expect([again.logEndOffset, again.lastLeaderEpoch]).to.deep.equal([0, -1])
-    await again.beginEpoch(6)
+    again.beginEpoch(6)
     expect(again.lastLeaderEpoch).to.equal(6)
     await again.truncateTo(0)
     expect(again.lastLeaderEpoch).to.equal(-1)
+  })
+
+  it('keeps the recovery point before an epoch that is not saved, so that recovery reads it', async () => {
+    const bench = await logBench()
+    const log = await bench.open()
+    append(log, {}, 1)
+    await log.prepareCheckpoint()
+    log.beginEpoch(5)
+    append(log, {}, 5)
+    await log.flushNow()
+    expect([log.flushedOffset, log.recoveryPoint]).to.deep.equal([2, 1])
+    bench.disk.losePower()
+    const again = await bench.open({ recoveryPoint: 1 })
+    expect([again.epochAt(0), again.epochAt(1), again.recoveryPoint]).to.deep.equal([1, 5, 2])
   })
 
   it('writes down that an epoch was cut, also when what comes instead is of an older one', async () => {
@@ -399,7 +414,7 @@ describe('partition log, truncation and epochs', () => {
     const bench = await logBench()
     const log = await bench.open()
     await log.truncateFullyAndStartAt(6)
-    await log.beginEpoch(7)
+    log.beginEpoch(7)
     expect(log.appendReplicated(batch(3, { records: 3 })).ok).to.equal(false)
     expect(log.appendReplicated(batch(4, { records: 4, leaderEpoch: 3 })).ok).to.equal(true)
     expect(log.appendReplicated(batch(7, { records: 4, leaderEpoch: 3 })).ok).to.equal(false)

@@ -179,7 +179,7 @@ class Life {
 
   async #begin(): Promise<void> {
     this.#epoch++
-    await this.#do(`begin ${this.#epoch}`, () => this.#log.beginEpoch(this.#epoch))
+    await this.#do(`begin ${this.#epoch}`, () => Promise.resolve(this.#log.beginEpoch(this.#epoch)))
     this.#begun = this.#epoch
   }
 

@@ -221,11 +221,8 @@ describe('log recovery, lost durable records', () => {
     expect(bench.metrics.lost).to.equal(1)
   }
 
-  it('are counted and told: a damaged batch, a file cut between batches, a file gone, all gone', async () => {
+  it('are counted and told: a file cut between batches, a file gone, all gone', async () => {
     const { whole, files } = await written()
-    const damaged = files.get(`${LAST}.log`)!.slice()
-    damaged[BATCH_BYTES + 65]! ^= 1
-    await expectLoss(await withFiles(new Map([...files, [`${LAST}.log`, damaged]])), whole, 7, 15)
     const short = files.get(`${LAST}.log`)!.subarray(0, BATCH_BYTES)
     await expectLoss(await withFiles(new Map([...files, [`${LAST}.log`, short]])), whole, 7, 16)
     await expectLoss(await withFiles(new Map([...files, [`${LAST}.log`, short]])), whole, 7, 16, true)
@@ -326,10 +323,10 @@ describe('log recovery, trouble on the way', () => {
     const { files } = await written()
     const first = files.get(`${DIR}/00000000000000000000.log`)!.slice()
     first[BATCH_BYTES + 65]! ^= 1
-    for (const [recoveryPoint, end] of [[6, 16], [5, 2]] as const) {
+    for (const [recoveryPoint, end] of [[8, 16], [2, 2]] as const) {
       const bench = await withFiles(new Map([...files, [`${DIR}/00000000000000000000.log`, first]]))
       const log = await bench.open({ recoveryPoint }, SEGMENTS)
-      expect(log.logEndOffset).to.equal(end)
+      expect([log.logEndOffset, log.damage]).to.deep.equal([end, []])
     }
     expect(lastOffset(first)).to.equal(1)
   })

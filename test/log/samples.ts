@@ -1,5 +1,6 @@
 // Batches and a segment that several tests of this room use.
 
+import { FilePool } from '../../broker/log/file-pool.ts'
 import { Segment, type SegmentPlace } from '../../broker/log/segment.ts'
 import { buildBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { emptiedBatch } from '../../src/records/filter-batch.ts'
@@ -38,14 +39,15 @@ export async function diskWithDir(): Promise<MemoryDisk> {
 }
 
 export function place(disk: MemoryDisk, more: Partial<SegmentPlace> = {}): SegmentPlace {
-  return { disk, dir: DIR, baseOffset: 100, indexIntervalBytes: 0, preallocates: false, ...more }
+  return { files: new FilePool(disk), dir: DIR, baseOffset: 100, indexIntervalBytes: 0, preallocates: false, ...more }
 }
 
 /** A segment of these batches, and where each of them begins in the file. */
 export async function segmentOf(
   disk: MemoryDisk, batches: readonly Uint8Array[], more: Partial<SegmentPlace> = {},
 ): Promise<{ readonly segment: Segment; readonly positions: readonly number[] }> {
-  const segment = await Segment.create(place(disk, more))
+  const segment = Segment.createNow(place(disk, more))
+  await disk.syncDir(DIR)
   const positions = batches.map((bytes) => {
     const position = segment.sizeBytes
     segment.append(bytes, 0, bytes.length)

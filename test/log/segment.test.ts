@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { DamageError } from '../../broker/log/damage.ts'
 import { Segment } from '../../broker/log/segment.ts'
 import type { SegmentRead, SegmentReadRequest } from '../../broker/log/segment-reader.ts'
 import { AssertionError } from '../../src/base/assert.ts'
@@ -58,7 +59,7 @@ async function seen(segment: Segment): Promise<unknown> {
 
 describe('segment, append', () => {
   it('begins empty', async () => {
-    const segment = await Segment.create(place(await diskWithDir()))
+    const segment = Segment.createNow(place(await diskWithDir()))
     expect(segment).to.include({ baseOffset: 100, nextOffset: 100, sizeBytes: 0, largestTimestamp: -1,
       offsetOfLargestTimestamp: 100, firstTimestamp: undefined, needsRecovery: undefined })
     expect(readNow(segment, { offset: 100 })).to.deep.equal({ bytes: new Uint8Array(0), nextOffset: 100 })
@@ -83,7 +84,7 @@ describe('segment, append', () => {
 
   it('takes one batch out of a larger buffer', async () => {
     const disk = await diskWithDir()
-    const segment = await Segment.create(place(disk))
+    const segment = Segment.createNow(place(disk))
     segment.append(concat(THREE[0]!, THREE[1]!), 0, THREE[0]!.length)
     segment.append(concat(THREE[0]!, THREE[1]!), THREE[0]!.length, THREE[1]!.length)
     expect(disk.copyOf(LOG)).to.deep.equal(concat(THREE[0]!, THREE[1]!))
@@ -103,8 +104,8 @@ describe('segment, append', () => {
   it('indexes a batch when more than the interval went before it, never the first', async () => {
     const disk = await diskWithDir()
     const size = THREE[0]!.length
-    await segmentOf(disk, chain({ records: 3 }, { records: 3 }, { records: 3 }, { records: 3 }, { records: 3 }),
-      { indexIntervalBytes: size })
+    const five = chain({ records: 3 }, { records: 3 }, { records: 3 }, { records: 3 }, { records: 3 })
+    await (await segmentOf(disk, five, { indexIntervalBytes: size })).segment.syncIndexes()
     // Two batches are more than one interval: the third and the fifth get an entry with their last offsets.
     expect(Buffer.from(disk.copyOf(INDEX)).toString('hex')).to.equal(
       [8, size * 2, 14, size * 4].map((value) => value.toString(16).padStart(8, '0')).join(''))
@@ -116,11 +117,11 @@ describe('segment, append', () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, THREE, { indexIntervalBytes: 1e6 })
     segment.sealIndexes()
-    segment.sealIndexes()
+    await segment.seal()
     expect(Buffer.from(disk.copyOf(TIME_INDEX)).toString('hex')).to.equal('00000000000007d000000005')
     const more = batch(106, { timestamp: 2001 })
     segment.append(more, 0, more.length)
-    segment.sealIndexes()
+    await segment.seal()
     expect(disk.copyOf(TIME_INDEX)).to.have.length(24)
   })
 
@@ -208,7 +209,7 @@ describe('segment, open', () => {
   for (const [what, damage] of damages) {
     it(`asks for recovery with ${what}, and recovery repairs it`, async () => {
       const [disk, sound] = [await diskWithDir(), await diskWithDir()]
-      await segmentOf(disk, THREE)
+      await (await segmentOf(disk, THREE)).segment.syncIndexes()
       await damage(disk)
       const segment = await Segment.open(place(disk))
       expect(segment.needsRecovery).to.be.a('string')
@@ -234,7 +235,7 @@ describe('segment, recover', () => {
       const kept = ends.findLast((end) => end <= cut)!
       if (cut !== kept) expect(segment.needsRecovery, `cut at ${cut}`).to.be.a('string')
       const bases: number[] = []
-      const recovered = await segment.recover((bytes, at) => { bases.push(bytes[at + 7]!) })
+      const recovered = await segment.recover({ onBatch: (bytes, at) => { bases.push(bytes[at + 7]!) } })
       expect(recovered.truncatedBytes, `cut at ${cut}`).to.equal(cut - kept)
       expect(recovered.reason === undefined, `cut at ${cut}`).to.equal(cut === kept)
       expect(bases).to.deep.equal([100, 103, 105].slice(0, ends.indexOf(kept) + 1))
@@ -315,7 +316,7 @@ describe('segment, recover', () => {
     await segmentOf(disk, batches)
     const segment = await Segment.open(place(disk))
     let count = 0
-    const recovered = await segment.recover(() => { count++ })
+    const recovered = await segment.recover({ onBatch: () => { count++ } })
     expect(recovered).to.deep.equal({ truncatedBytes: 0, reason: undefined })
     expect(count).to.equal(5)
     expect(disk.copyOf(LOG)).to.have.length(concat(...batches).length)
@@ -412,7 +413,7 @@ describe('segment, read', () => {
     expect(readNow(segment, { offset: 100 }).bytes).to.have.length(0)
   })
 
-  it('rejects with DiskError, and never throws, when the disk fails or the file is damaged', async () => {
+  it('rejects, and never throws, when the disk fails or the file is damaged', async () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, chain({ valueBytes: 50_000 }, { valueBytes: 50_000 }, {}))
     for (const maxBytes of [1000, 1e6]) {
@@ -422,10 +423,8 @@ describe('segment, read', () => {
     }
     const file = await disk.open(LOG, { create: false })
     file.writeNow([new Uint8Array(20).fill(255)], segment.positionOf(101))
-    for (const offset of [100, 101]) {
-      const error = await faultOf(Promise.resolve(segment.read({ ...ALL, offset })))
-      expect(error).to.be.instanceOf(DiskError).with.property('code', 'EBADMSG')
-    }
+    expect((await segment.read({ ...ALL, offset: 100 })).nextOffset).to.equal(101)
+    expect(await faultOf(Promise.resolve(segment.read({ ...ALL, offset: 101 })))).to.be.instanceOf(DamageError)
   })
 
   it('rejects when the file is shorter than it was left', async () => {
@@ -433,10 +432,8 @@ describe('segment, read', () => {
     const { segment, positions } = await segmentOf(disk, chain({ valueBytes: 100_000 }, {}))
     const file = await disk.open(LOG, { create: false })
     await file.truncate(positions[1]! + 70)
-    for (const offset of [100, 101]) {
-      const error = await faultOf(Promise.resolve(segment.read({ ...ALL, offset })))
-      expect(error).to.be.instanceOf(DiskError).with.property('code', 'EBADMSG')
-    }
+    expect((await segment.read({ ...ALL, offset: 100 })).nextOffset).to.equal(101)
+    expect(await faultOf(Promise.resolve(segment.read({ ...ALL, offset: 101 })))).to.be.instanceOf(DamageError)
   })
 })
 
@@ -539,7 +536,7 @@ describe('segment, end', () => {
     await disk.syncDir('/')
     await disk.syncDir('/data')
     const { segment } = await segmentOf(disk, THREE)
-    const durable = () => disk.view().filter((file) => file.durable).map(({ path }) => path)
+    const durable = () => disk.view().filter((file) => file.durable && file.size > 0).map(({ path }) => path)
     expect(durable()).to.deep.equal([])
     await segment.sync()
     expect(durable()).to.deep.equal([LOG])

@@ -20,6 +20,12 @@ function append(log: PartitionLog, shape: BatchShape = {}, epoch = 0): string {
   return result.ok ? String(result.value.baseOffset) : errorName(result.fault.code)
 }
 
+/** Appends so much that entries are written to both indexes. */
+function fillIndexes(log: PartitionLog): void {
+  log.setConfig(orders().config)
+  for (let count = 0; count < 100; count++) append(log, { timestamp: 5000 + count })
+}
+
 function roll(log: PartitionLog): void {
   append(log)
   append(log)
@@ -56,7 +62,7 @@ async function expectOffline(
   await log.flushNow()
   await log.truncateTo(0)
   await log.truncateFullyAndStartAt(100)
-  await log.beginEpoch(50)
+  log.beginEpoch(50)
   await log.applyRetention()
   expect({ files: bench.disk.view(), flushedOffset: log.flushedOffset }, why).to.deep.equal(before)
   expect(await log.close(), why).to.equal(false)
@@ -66,20 +72,20 @@ async function expectOffline(
 describe('partition log, storage faults', () => {
   const FAULTS: readonly (readonly [string, DiskOperation, RegExp, (log: PartitionLog) => unknown])[] = [
     ['append', 'write', /00\.log$/, (log) => append(log)],
-    ['append, index', 'write', /00\.index$/, (log) => append(log)],
-    ['append, time index', 'write', /00\.timeindex$/, (log) => append(log, { timestamp: 5000 })],
+    ['append, index', 'write', /00\.index$/, fillIndexes],
+    ['append, time index', 'write', /00\.timeindex$/, fillIndexes],
     ['append of a follower', 'write', /00\.log$/, (log) => log.appendReplicated(batch(3))],
     ['roll', 'create', /04\.log$/, roll],
     ['roll, index', 'create', /04\.timeindex$/, roll],
     ['flush', 'sync', /00\.log$/, (log) => log.flushNow()],
     ['flush, directory', 'syncDir', /./, async (log) => { roll(log); await log.flushNow() }],
-    ['flush, epochs', 'sync', /epoch/, async (log) => { append(log, {}, 7); await log.flushNow() }],
+    ['epochs', 'sync', /epoch/, (log) => log.prepareCheckpoint()],
     ['flush of a sealed segment', 'sync', /00\.log$/, async (log) => { roll(log); await log.flushNow() }],
     ['flush of its index', 'sync', /00\.index$/, async (log) => { roll(log); await log.flushNow() }],
     ['snapshot', 'rename', /snapshot/, async (log) => { roll(log); await log.truncateTo(5) }],
-    ['epoch', 'open', /epoch/, (log) => log.beginEpoch(9)],
+    ['epoch', 'open', /epoch/, (log) => log.prepareCheckpoint()],
     ['truncation', 'truncate', /00\.log$/, (log) => log.truncateTo(1)],
-    ['truncation, index', 'truncate', /00\.index$/, (log) => log.truncateTo(1)],
+    ['truncation, index', 'truncate', /00\.index$/, (log) => { fillIndexes(log); return log.truncateTo(1) }],
     ['truncation, removal', 'remove', /04\.log$/, async (log) => { roll(log); await log.truncateTo(1) }],
     ['truncation, producers', 'list', /./, (log) => log.truncateTo(1)],
     ['new start', 'create', /50\.log$/, (log) => log.truncateFullyAndStartAt(50)],
@@ -133,7 +139,7 @@ describe('partition log, storage faults', () => {
     expect(outline(await readAll(again))).to.equal('0-0@0 1-1@0 2-2@0')
   })
 
-  it('a read of a file that fails, at once or later, or that contradicts itself', async () => {
+  it('a read of a file that fails, at once or later', async () => {
     const all = { offset: 0, endOffset: 100, maxBytes: 200_000, atLeastOneBatch: true }
     const nothing = { bytes: new Uint8Array(0), nextOffset: 0 }
     const now = await offlineBench({ cacheBytes: 0 })
@@ -156,13 +162,6 @@ describe('partition log, storage faults', () => {
     timestamps.bench.disk.failNext('read', /00\.log$/, 'EIO')
     expect(await failureOf(timestamps.log.offsetForTimestamp(1))).to.be.instanceOf(DiskError)
     await expectOffline(timestamps, 'timestamps')
-
-    const damaged = await offlineBench({ cacheBytes: 0 })
-    const path = damaged.bench.disk.view().find(({ path: one }) => one.endsWith('00.log'))!.path
-    const file = await damaged.bench.disk.open(path, { create: false })
-    file.writeNow([new Uint8Array(20)], BATCH_BYTES)
-    expect(await damaged.log.read(all)).to.deep.equal(nothing)
-    await expectOffline(damaged, 'damaged', 'EBADMSG')
   })
 
   it('leaves other logs alone, and writes no clean-shutdown file', async () => {

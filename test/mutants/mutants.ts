@@ -151,9 +151,10 @@ export const MUTANTS: readonly Mutant[] = [
     id: 19, title: 'recovery keeps a torn last batch', breaks: 'P14, S2', simulator: 'cluster', budget: 50,
     edits: [{
       file: 'broker/log/batch-scan.ts', find: ': checkBatch(buffer, at, got) ?? offsetFault',
-      replace: ': (position + at + step >= fileBytes ? undefined : checkBatch(buffer, at, got)) ?? offsetFault' }]
+      replace: ': (batchBytes(buffer, at) >= left || buffer[at + batchBytes(buffer, at) + 16] !== 2 ?'
+        + ' undefined : checkBatch(buffer, at, got)) ?? offsetFault' }]
   }, {
-    id: 20, title: 'damage below the recovery point is cut like a torn tail, without a word', breaks: 'P14, P1',
+    id: 20, title: 'records are missing below the recovery point, without a word', breaks: 'P14, P1',
     simulator: 'cluster', budget: 100,
     edits: [{
       file: 'broker/log/recovery.ts', find: 'const isLoss = end < hints.recoveryPoint',
@@ -212,7 +213,7 @@ export const MUTANTS: readonly Mutant[] = [
     simulator: 'cluster', budget: 50,
     edits: [{
       file: 'broker/log/partition-log.ts',
-      find: 'return this.#producers.transactions.stableBefore(this.#highWatermark)',
+      find: 'return this.#producers.stableBefore(this.#highWatermark)',
       replace: 'return this.#highWatermark' }]
   }
 ]

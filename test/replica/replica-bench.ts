@@ -10,7 +10,7 @@ import { BROKER_KEYS } from '../../src/config/keys.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
-import { cleanerOf } from '../log/bench.ts'
+import { NO_SCRUB, cleanerOf } from '../log/bench.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import { fakePorts, type FakeData } from '../support/fake-ports.ts'
 import type { FakeTime } from '../support/fake-time.ts'
@@ -41,6 +41,7 @@ export async function start(
     'node.id': String(brokerId), 'cluster.id': 'c1', 'data.dir': '/data', 'controllers': '1@h:1', 'listen': 'h:2',
     ...settings } })
   const logs = await time.result(LogManager.open({
+    scrub: NO_SCRUB,
     ...ports, dir: '/data', nodeId: brokerId, clusterId: 'c1', flushConcurrency: 1, tailCacheBytes: 2 ** 20,
     checkpointIntervalMs: 60_000, retentionCheckIntervalMs: 60_000, minFreeBytes: 0,
     cleaner: cleanerOf(ports) }))

@@ -61,6 +61,7 @@ describe('replica manager, strays', () => {
     const first = await start(time, data)
     await first.apply(...topic(ID.kept, 'kept', [1]))
     await first.stop()
+    await data.disk.remove('/data/log-summaries')
     const second = await start(time, data)
     data.disk.failNext('list', /kept-0/, 'EIO')
     await second.apply(...topic(ID.kept, 'kept', [1]))

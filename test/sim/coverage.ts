@@ -10,7 +10,8 @@ const LOGGED = [
   'partition directory set aside', 'checkpoint failed', 'snapshot', 'no longer the active controller',
   'the volume of data.dir is nearly full: no records are taken',
   'no space for what the leader sends: this replica waits',
-  'log compacted', 'durable records are lost on this disk', 'committed records are cut from this replica'
+  'log compacted', 'durable records are lost on this disk', 'committed records are cut from this replica',
+  'records are damaged on this disk', 'damaged records are repaired'
 ] as const
 
 /** Rare states that the checkers observe. */

@@ -1,12 +1,12 @@
-// The action of each kind of fault. Only `bitRot` may lose what was promised: all others keep synced bytes, and at most
-// one broker and one controller have a faulty disk at a time.
+// The action of each kind of fault. Only `lostWrites` may lose what was promised: bits flip on one broker only, and at
+// most one broker and one controller have a faulty disk at a time.
 
 import type { Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { unit } from './links.ts'
 import type { FaultName } from './plan.ts'
-import { flipStoredBit } from './bit-rot.ts'
+import { flipBit, loseWrites } from './disk-damage.ts'
 import type { SimNode } from './sim-node.ts'
 
 const CLIENTS = ['setup', 'pa', 'pb', 'p1', 'p0', 'tail', 'reread', 'admin']
@@ -90,7 +90,8 @@ export class FaultActions {
       case 'leaderChurn': return void this.#leaderChurn()
       case 'processPause': return this.#any(nodes).pause(this.#duration())
       case 'emptyController': return this.#emptyController()
-      case 'bitRot': return this.#rot(this.#any(brokers))
+      case 'lostWrites': return this.#loseWrites(this.#any(brokers))
+      case 'bitRot': return this.#rot(brokers[0]!)
     }
   }
 
@@ -229,14 +230,30 @@ export class FaultActions {
     this.#down([this.#any(controllers)], (node) => { node.loseDisks() })
   }
 
+  /** Strikes a committed batch that all replicas have. Recovery, a reader or the scrub may be the first to meet it. */
   #rot(node: SimNode): void {
+    const hosted = [...node.broker?.replicas.partitions() ?? []].filter(({ config, image }) => (
+      image.replicas.length > 1 && !config['unclean.leader.election.enable']))
+    if (hosted.length === 0) return
+    const replica = this.#any(hosted)
+    const { image, index, log, topic, topicId } = replica
+    const endOffset = Math.min(...this.#cluster.brokers.filter(({ id }) => image.replicas.includes(id)).map((one) => {
+      const other = one.broker?.replicas.partition(topicId, index)?.log
+      return other === undefined ? 0 : Math.min(other.flushedOffset, other.highWatermark)
+    }))
+    if (!flipBit(node, replica, { endOffset, hasGaps: log.compaction.cleanedOffset >= 0 }, this.#random)) return
+    this.#cluster.world.note(node.name, 'BIT ROT', `${topic}-${index}`)
+    if (this.#random.below(3) === 0) this.#down([node], () => { node.losePower() })
+  }
+
+  #loseWrites(node: SimNode): void {
     const hosted = [...node.broker?.replicas.partitions() ?? []]
     // One corrupted disk is enough. After a clean stop, recovery would not read the batch.
-    if (hosted.length === 0 || node.isStopping || this.#cluster.brokers.some(({ disk }) => disk.hasBitRot)) return
+    if (hosted.length === 0 || node.isStopping || this.#cluster.brokers.some(({ disk }) => disk.hasLostWrites)) return
     const { topic, index } = this.#any(hosted)
     this.#down([node], () => { node.losePower() })
-    if (!flipStoredBit(node, topic, index, this.#random)) return
-    this.#cluster.world.note(node.name, 'BIT ROT', `${topic}-${index}`)
+    if (!loseWrites(node, { topic, index }, this.#random)) return
+    this.#cluster.world.note(node.name, 'LOST WRITES', `${topic}-${index}`)
   }
 
   /** Runs an admin command on any node that answers. */

@@ -19,7 +19,7 @@ export interface Sent extends SentRecord {
 
 /** What the checkers know of the logs from inside the cluster. Logs are named `topic-partition`. */
 export interface GroundTruth {
-  /** Logs that may have lost acknowledged records, after an unclean election or bit rot. */
+  /** Logs that may have lost acknowledged records, after an unclean election or lost writes. */
   readonly lossy: ReadonlySet<string>
   /** The highest high watermark that any leader of the log has had. */
   highWatermarkOf(log: string): number

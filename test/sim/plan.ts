@@ -11,9 +11,9 @@ export const FAULTS = [
   'processPause', 'emptyController'
 ] as const
 /** Faults against which nothing is guaranteed. Few seeds have them; the loss must be reported then. */
-export const BEYOND_GUARANTEES = ['bitRot'] as const
-/** `movePartitions` is drawn separately: half of the seeds never reassign a partition. */
-export type FaultName = typeof FAULTS[number] | typeof BEYOND_GUARANTEES[number] | 'movePartitions'
+export const BEYOND_GUARANTEES = ['lostWrites'] as const
+/** `movePartitions` and `bitRot` are drawn separately: half of the seeds never reassign a partition. */
+export type FaultName = typeof FAULTS[number] | typeof BEYOND_GUARANTEES[number] | 'movePartitions' | 'bitRot'
 /** One in this many seeds has faults of `BEYOND_GUARANTEES`. */
 const BEYOND_ONE_IN = 5
 
@@ -70,6 +70,9 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   ].map((name) => [name, logUniform(0.2, 4)])
   const moves = script.randomFor('moves')
   if (moves.below(2) === 0) weights.push(['movePartitions', 0.5 + 4 * unit(moves)])
+  // Moves and lost writes could take the good copies away.
+  const rots = moves.below(3) > 0 && !weights.some(([name]) => name === 'movePartitions' || name === 'lostWrites')
+  if (rots) weights.push(['bitRot', 0.5 + 3 * unit(moves)])
   const groups = script.randomFor('groups')
   const compaction = script.randomFor('compaction')
   return {
@@ -83,6 +86,7 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
       'replica.fetch.window.bytes': String(among(64 * 1024, 4 * 1024 * 1024)),
       'broker.heartbeat.interval.ms': String(among(100, 200, 300)),
       'drain.timeout.ms': String(among(0, 500, 5_000)),
+      ...rots ? { 'log.scrub.interval.ms': '6000', 'log.scrub.bytes.per.second': String(2 ** 28) } : {},
       'log.cleaner.backoff.ms': String([100, 500, 2_000][compaction.below(3)]),
       'offsets.topic.num.partitions': '2', 'transaction.state.log.num.partitions': '2',
       'group.initial.rebalance.delay.ms': String(300 * groups.below(2)),

@@ -28,14 +28,15 @@ export class SimDisk {
   #stalledUntilMs = 0
   /** Free bytes on the volume. Unlimited until another program fills it. */
   #freeBytes = Infinity
+  readonly #openFilesMax: number
   /** Operations that have begun and not ended. */
   readonly #pending = new Set<PendingOperation>()
   /** Typical time of a sync, ms. */
   syncMs = 0.8
   /** A fault was injected that the running process may not survive. */
   isFaulty = false
-  /** Durable bytes have changed, so what the broker says of them may be wrong. */
-  hasBitRot = false
+  /** Durable bytes are gone, so what the broker says of them may be wrong. */
+  hasLostWrites = false
   /** Called when an operation that takes time begins. */
   onBegin: ((op: DiskOperation, path: string) => void) | undefined
 
@@ -43,20 +44,28 @@ export class SimDisk {
     this.#world = world
     this.#random = world.random.fork(`disk ${name}`)
     this.syncMs = 0.2 + 4 * unit(this.#random) ** 3
+    // With the low limit a broker has to close files of its segments all the time.
+    this.#openFilesMax = this.#random.fork('files').below(4) === 0 ? 100 : Infinity
   }
 
   /** The port of one process. */
   port(lifetime: ProcessLifetime): Disk {
     const file = (entry: SimFile, path: string) => this.#handle(lifetime, entry, path)
+    const open = (path: string, create: boolean) => {
+      const { parent, name } = this.#locate(path)
+      const entry = parent.live.get(name)
+      if (entry instanceof SimDirectory) throw failure('EISDIR', path, 'open')
+      if (entry !== undefined) return file(entry, path)
+      if (!create) throw failure('ENOENT', path, 'open')
+      return file(this.#create(parent, name, path), path)
+    }
     return {
-      open: (path, options) => this.#later(lifetime, 'open', path, () => {
-        const { parent, name } = this.#locate(path)
-        const entry = parent.live.get(name)
-        if (entry instanceof SimDirectory) throw failure('EISDIR', path, 'open')
-        if (entry !== undefined) return file(entry, path)
-        if (!options.create) throw failure('ENOENT', path, 'open')
-        return file(this.#create(parent, name, path), path)
-      }),
+      open: (path, options) => this.#later(lifetime, 'open', path, () => open(path, options.create)),
+      openNow: (path) => {
+        if (!lifetime.alive) throw failure('EBADF', path, 'open: the process was killed')
+        this.#mayFail('open', path)
+        return open(path, false)
+      },
       createNow: (path) => {
         if (!lifetime.alive) throw failure('EBADF', path, 'create: the process was killed')
         this.#mayFail('open', path)
@@ -83,7 +92,7 @@ export class SimDisk {
       },
       space: (dir) => this.#later(lifetime, 'space', dir, () => ({
         totalBytes: DISK_BYTES, usableBytes: Math.min(DISK_BYTES, this.#freeBytes) })),
-      openFilesMax: () => Infinity,
+      openFilesMax: () => this.#openFilesMax,
       lock: (path) => this.#later(lifetime, 'lock', path, () => this.#lock(lifetime, path))
     }
   }
@@ -168,11 +177,11 @@ export class SimDisk {
       size: () => file.size,
       read: (into, position) => this.#later(lifetime, 'read', path, () => {
         if (closed) throw failure('EBADF', path, 'read: the handle is closed')
-        return file.read(into, position)
+        return file.readRotten(into, position)
       }),
       readNow: (into, position) => {
         enter('read')
-        return file.read(into, position)
+        return file.readRotten(into, position)
       },
       writeNow: (parts, position) => {
         enter('write')

@@ -18,6 +18,8 @@ interface Stage {
 }
 
 export class SimFile {
+  /** Flipped bits by position, until they are overwritten. Processes see them; checkers see what was written. */
+  readonly rot = new Map<number, number>()
   #bytes = new Uint8Array(256)
   #size = 0
   /** Oldest first. New writes go to the last one. */
@@ -59,6 +61,7 @@ export class SimFile {
     this.#remember(from, position + bytes.length)
     this.#grow(position + bytes.length)
     this.#bytes.set(bytes, position)
+    this.#dropRot(position, position + bytes.length)
     this.#size = Math.max(this.#size, position + bytes.length)
   }
 
@@ -67,6 +70,7 @@ export class SimFile {
     this.changes++
     this.#remember(Math.min(size, this.#size), Math.max(size, this.#size))
     if (size < this.#size) {
+      this.#dropRot(size, Infinity)
       const stage = this.#stages.at(-1)!
       stage.cutTo = Math.min(stage.cutTo ?? size, size)
       this.#bytes.fill(0, size, this.#size)
@@ -103,9 +107,15 @@ export class SimFile {
   failSync(covered: readonly Stage[]): void { for (const stage of covered) stage.lost = true }
 
   /** Flips one bit of a stored byte. */
-  flipBit(position: number, bit: number): void {
-    this.changes++
-    this.#bytes[position]! ^= 1 << bit
+  /** As `read`, with the bits that have flipped. */
+  readRotten(into: Uint8Array, position: number): number {
+    const got = this.read(into, position)
+    for (const [at, mask] of this.rot) if (at >= position && at < position + got) into[at - position]! ^= mask
+    return got
+  }
+
+  #dropRot(from: number, to: number): void {
+    for (const at of this.rot.keys()) if (at >= from && at < to) this.rot.delete(at)
   }
 
   losePower(random: Random): void {

@@ -4,6 +4,7 @@ import type { ConsumedRecord } from '../../src/client/types.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
 import { ClusterCheckers } from './checkers/cluster-checkers.ts'
 import { SimCluster } from './cluster.ts'
+import { unrepaired } from './disk-damage.ts'
 import { Nemesis } from './nemesis.ts'
 import { drawPlan, type Plan } from './plan.ts'
 import { Script } from './script.ts'
@@ -14,6 +15,7 @@ import { Violation, World } from './world.ts'
  * Time after the healing until every node serves and every replica is in sync, ms; then until every send is answered.
  */
 const WHOLE_WITHIN_MS = 15_000
+const REPAIRED_WITHIN_MS = 15_000
 const ANSWERED_WITHIN_MS = 10_000
 /** A member that crashed leaves a session behind, and the others wait for it to join again, ms. */
 const GROUP_WORKS_WITHIN_MS = 15_000
@@ -102,6 +104,8 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
     SAME_METADATA_WITHIN_MS, () => checkers.behind)
   if (world.nowMs > healedMs + LATE_COMMANDS_MS) checkers.forbidElections()
   await readBack(cluster, plan, workload)
+  const rot = () => unrepaired(cluster.brokers[0]!)
+  await expectSoon(cluster, 'all bit rot is repaired', () => rot() === undefined, REPAIRED_WITHIN_MS, rot)
   await expectSoon(cluster, 'all replicas are equal', () => difference(cluster, plan) === undefined, AT_REST_WITHIN_MS,
     () => difference(cluster, plan))
   workload.compacted.checkReplicas()

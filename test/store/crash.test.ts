@@ -65,6 +65,7 @@ class Effects {
 function mortalDisk(disk: Disk, effects: Effects): Disk {
   return {
     open: async (path, options) => mortalFile(await effects.later(() => disk.open(path, options)), effects),
+    openNow: (path) => mortalFile(effects.now(() => disk.openNow(path)), effects),
     createNow: (path) => mortalFile(effects.now(() => disk.createNow(path)), effects),
     list: (dir) => effects.later(() => disk.list(dir)),
     exists: (path) => effects.later(() => disk.exists(path)),

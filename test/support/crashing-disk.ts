@@ -30,6 +30,7 @@ export class CrashingDisk implements Disk {
     return this.#file(await this.#later(() => this.#disk.open(path, options)))
   }
 
+  openNow(path: string): DiskFile { return this.#file(this.#now(() => this.#disk.openNow(path))) }
   createNow(path: string): DiskFile { return this.#file(this.#now(() => this.#disk.createNow(path))) }
   list(dir: string): Promise<readonly string[]> { return this.#look(() => this.#disk.list(dir)) }
   exists(path: string): Promise<boolean> { return this.#look(() => this.#disk.exists(path)) }

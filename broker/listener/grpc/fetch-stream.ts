@@ -162,7 +162,7 @@ function pushed(needs: FetchNeeds, push: Push, raw: boolean): FetchResult {
     : recordsFromBatches([bytes], from, subscription.offset)
   return {
     topic: partition.topic, partition: partition.index, subscription: subscription.id,
-    status: statusOf(code === 0 ? read.fault : endedBy(needs, subscription, code)),
+    status: statusOf(code === 0 ? read.fault : push.damage ?? endedBy(needs, subscription, code)),
     highWatermark: partition.log.highWatermark, logStartOffset: partition.log.logStartOffset,
     records: read.records, batches: raw ? bytes : NOTHING, nextOffset: read.nextOffset
   }

@@ -8,6 +8,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import type { Partition } from '../../replica/partition.ts'
 import { checkPosition, FollowerStream, subscriptionFault } from '../../replica/follower-stream.ts'
 import type { Push } from '../../replica/push-stream.ts'
+import { readCopy } from '../../replica/read-copy.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
 /** Most partitions to which a follower may subscribe on one stream. */
@@ -29,6 +30,8 @@ type Incoming = MessageStream<ReplicaResponse, ReplicaRequest>
 export function replicaService(needs: ReplicaServiceNeeds): readonly Handler[] {
   return [
     stream(methods.replica.fetchStream, (incoming) => { serve(incoming, needs) }),
+    unary(methods.replica.readCopy, (request) => (
+      readCopy(needs.partition(request.topicId, request.partition)?.log, request))),
     unary(methods.replica.knownEpoch, ({ partition, topicId }) => (
       Promise.resolve({ leaderEpoch: needs.partition(topicId, partition)?.leaderEpoch ?? -1 })))
   ]

@@ -10,7 +10,7 @@ import { facts, table } from '../table.ts'
 export function addCluster(program: Command, cli: CommandLine): void {
   const cluster = program.command('cluster').description('the cluster as a whole')
   cluster.command('info').description('id, controllers, brokers').action(cli.action(info))
-  cluster.command('health').description('partitions without a leader, or with too few replicas in sync')
+  cluster.command('health').description('partitions without a leader or with too few replicas in sync, damage')
     .action(cli.action(health))
 }
 
@@ -36,10 +36,12 @@ async function health(run: CommandRun): Promise<void> {
   const failed = brokers.filter(({ failedReplicas }) => failedReplicas > 0)
     .map(({ id, failedReplicas }) => ({ id, replicas: failedReplicas }))
   const nearlyFull = controllers.filter((controller) => controller.nearlyFull).map(({ id }) => id)
-  const healthy = inactive.length + full.length + failed.length === 0 && isHealthy(found) && controllerId !== -1
+  const damaged = brokers.flatMap(({ id, damaged: ranges = [] }) => ranges.map((range) => ({ broker: id, ...range })))
+  const healthy = inactive.length + full.length + failed.length + damaged.length === 0
+    && isHealthy(found) && controllerId !== -1
   const few = await offsetsReplicas(admin, brokers)
   const told = {
-    healthy, controllerId, ...found, brokers: brokers.length, inactive, full, failed, nearlyFull,
+    healthy, controllerId, ...found, brokers: brokers.length, inactive, full, failed, nearlyFull, damaged,
     ...few === undefined ? {} : { offsetsReplicas: few } }
   await run.print(told, () => facts([
     ['health', healthy ? 'good' : 'not good'], ['active controller', nodeText(controllerId)],
@@ -51,6 +53,9 @@ async function health(run: CommandRun): Promise<void> {
       )).join('')],
     ['partitions', found.partitions], ['  without a leader', found.leaderless],
     ['  with replicas out of sync', found.underReplicated], ['  below min.insync.replicas', found.underMinIsr]])
+    + damaged.map(({ broker, firstOffset, lastOffset, noGoodCopy, partition, topic }) => (
+      `damaged: offsets ${firstOffset} to ${lastOffset} of ${topic}-${partition} on broker ${broker}: `
+      + `${noGoodCopy ? 'no replica has a good copy' : 'they are being fetched from another replica'}\n`)).join('')
     + nearlyFull.map((id) => `warning: the volume of controller ${id} is nearly full: free space there\n`).join('')
     + (found.open !== true ? ''
       : 'warning: everybody who reaches these nodes may do everything: set tls.mode=required\n')

@@ -29,6 +29,7 @@ import type { CreateAclsResponse as _weir_v1_CreateAclsResponse, CreateAclsRespo
 import type { CreateTopicResult as _weir_v1_CreateTopicResult, CreateTopicResult__Output as _weir_v1_CreateTopicResult__Output } from './weir/v1/CreateTopicResult.ts';
 import type { CreateTopicsRequest as _weir_v1_CreateTopicsRequest, CreateTopicsRequest__Output as _weir_v1_CreateTopicsRequest__Output } from './weir/v1/CreateTopicsRequest.ts';
 import type { CreateTopicsResponse as _weir_v1_CreateTopicsResponse, CreateTopicsResponse__Output as _weir_v1_CreateTopicsResponse__Output } from './weir/v1/CreateTopicsResponse.ts';
+import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DataClient as _weir_v1_DataClient, DataDefinition as _weir_v1_DataDefinition } from './weir/v1/Data.ts';
 import type { DecommissionBrokerRequest as _weir_v1_DecommissionBrokerRequest, DecommissionBrokerRequest__Output as _weir_v1_DecommissionBrokerRequest__Output } from './weir/v1/DecommissionBrokerRequest.ts';
 import type { DecommissionBrokerResponse as _weir_v1_DecommissionBrokerResponse, DecommissionBrokerResponse__Output as _weir_v1_DecommissionBrokerResponse__Output } from './weir/v1/DecommissionBrokerResponse.ts';
@@ -168,6 +169,7 @@ export interface ProtoGrpcType {
       CreateTopicResult: MessageTypeDefinition<_weir_v1_CreateTopicResult, _weir_v1_CreateTopicResult__Output>
       CreateTopicsRequest: MessageTypeDefinition<_weir_v1_CreateTopicsRequest, _weir_v1_CreateTopicsRequest__Output>
       CreateTopicsResponse: MessageTypeDefinition<_weir_v1_CreateTopicsResponse, _weir_v1_CreateTopicsResponse__Output>
+      DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       Data: SubtypeConstructor<typeof grpc.Client, _weir_v1_DataClient> & { service: _weir_v1_DataDefinition }
       DecommissionBrokerRequest: MessageTypeDefinition<_weir_v1_DecommissionBrokerRequest, _weir_v1_DecommissionBrokerRequest__Output>
       DecommissionBrokerResponse: MessageTypeDefinition<_weir_v1_DecommissionBrokerResponse, _weir_v1_DecommissionBrokerResponse__Output>

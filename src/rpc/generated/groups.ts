@@ -7,6 +7,7 @@ import type { CommitOffsetsResponse as _weir_v1_CommitOffsetsResponse, CommitOff
 import type { CommittedOffset as _weir_v1_CommittedOffset, CommittedOffset__Output as _weir_v1_CommittedOffset__Output } from './weir/v1/CommittedOffset.ts';
 import type { CommittedPartition as _weir_v1_CommittedPartition, CommittedPartition__Output as _weir_v1_CommittedPartition__Output } from './weir/v1/CommittedPartition.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
+import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DeleteGroupsRequest as _weir_v1_DeleteGroupsRequest, DeleteGroupsRequest__Output as _weir_v1_DeleteGroupsRequest__Output } from './weir/v1/DeleteGroupsRequest.ts';
 import type { DeleteGroupsResponse as _weir_v1_DeleteGroupsResponse, DeleteGroupsResponse__Output as _weir_v1_DeleteGroupsResponse__Output } from './weir/v1/DeleteGroupsResponse.ts';
 import type { DeletedGroup as _weir_v1_DeletedGroup, DeletedGroup__Output as _weir_v1_DeletedGroup__Output } from './weir/v1/DeletedGroup.ts';
@@ -49,6 +50,7 @@ export interface ProtoGrpcType {
       CommittedOffset: MessageTypeDefinition<_weir_v1_CommittedOffset, _weir_v1_CommittedOffset__Output>
       CommittedPartition: MessageTypeDefinition<_weir_v1_CommittedPartition, _weir_v1_CommittedPartition__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
+      DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       DeleteGroupsRequest: MessageTypeDefinition<_weir_v1_DeleteGroupsRequest, _weir_v1_DeleteGroupsRequest__Output>
       DeleteGroupsResponse: MessageTypeDefinition<_weir_v1_DeleteGroupsResponse, _weir_v1_DeleteGroupsResponse__Output>
       DeletedGroup: MessageTypeDefinition<_weir_v1_DeletedGroup, _weir_v1_DeletedGroup__Output>

@@ -9,6 +9,7 @@ import type { AlterPartitionsRequest as _weir_v1_AlterPartitionsRequest, AlterPa
 import type { AlterPartitionsResponse as _weir_v1_AlterPartitionsResponse, AlterPartitionsResponse__Output as _weir_v1_AlterPartitionsResponse__Output } from './weir/v1/AlterPartitionsResponse.ts';
 import type { BrokerLinkClient as _weir_v1_BrokerLinkClient, BrokerLinkDefinition as _weir_v1_BrokerLinkDefinition } from './weir/v1/BrokerLink.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
+import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { FailReplicasRequest as _weir_v1_FailReplicasRequest, FailReplicasRequest__Output as _weir_v1_FailReplicasRequest__Output } from './weir/v1/FailReplicasRequest.ts';
 import type { FailReplicasResponse as _weir_v1_FailReplicasResponse, FailReplicasResponse__Output as _weir_v1_FailReplicasResponse__Output } from './weir/v1/FailReplicasResponse.ts';
 import type { FailedReplica as _weir_v1_FailedReplica, FailedReplica__Output as _weir_v1_FailedReplica__Output } from './weir/v1/FailedReplica.ts';
@@ -38,6 +39,7 @@ export interface ProtoGrpcType {
       AlterPartitionsResponse: MessageTypeDefinition<_weir_v1_AlterPartitionsResponse, _weir_v1_AlterPartitionsResponse__Output>
       BrokerLink: SubtypeConstructor<typeof grpc.Client, _weir_v1_BrokerLinkClient> & { service: _weir_v1_BrokerLinkDefinition }
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
+      DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       FailReplicasRequest: MessageTypeDefinition<_weir_v1_FailReplicasRequest, _weir_v1_FailReplicasRequest__Output>
       FailReplicasResponse: MessageTypeDefinition<_weir_v1_FailReplicasResponse, _weir_v1_FailReplicasResponse__Output>
       FailedReplica: MessageTypeDefinition<_weir_v1_FailedReplica, _weir_v1_FailedReplica__Output>

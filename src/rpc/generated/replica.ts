@@ -2,6 +2,7 @@ import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
+import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { Divergence as _weir_v1_Divergence, Divergence__Output as _weir_v1_Divergence__Output } from './weir/v1/Divergence.ts';
 import type { Header as _weir_v1_Header, Header__Output as _weir_v1_Header__Output } from './weir/v1/Header.ts';
 import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTransactionRequest__Output as _weir_v1_JoinTransactionRequest__Output } from './weir/v1/JoinTransactionRequest.ts';
@@ -10,6 +11,8 @@ import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest
 import type { KnownEpochResponse as _weir_v1_KnownEpochResponse, KnownEpochResponse__Output as _weir_v1_KnownEpochResponse__Output } from './weir/v1/KnownEpochResponse.ts';
 import type { Leader as _weir_v1_Leader, Leader__Output as _weir_v1_Leader__Output } from './weir/v1/Leader.ts';
 import type { MarkerResult as _weir_v1_MarkerResult, MarkerResult__Output as _weir_v1_MarkerResult__Output } from './weir/v1/MarkerResult.ts';
+import type { ReadCopyRequest as _weir_v1_ReadCopyRequest, ReadCopyRequest__Output as _weir_v1_ReadCopyRequest__Output } from './weir/v1/ReadCopyRequest.ts';
+import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__Output as _weir_v1_ReadCopyResponse__Output } from './weir/v1/ReadCopyResponse.ts';
 import type { Record as _weir_v1_Record, Record__Output as _weir_v1_Record__Output } from './weir/v1/Record.ts';
 import type { ReplicaClient as _weir_v1_ReplicaClient, ReplicaDefinition as _weir_v1_ReplicaDefinition } from './weir/v1/Replica.ts';
 import type { ReplicaAck as _weir_v1_ReplicaAck, ReplicaAck__Output as _weir_v1_ReplicaAck__Output } from './weir/v1/ReplicaAck.ts';
@@ -32,6 +35,7 @@ export interface ProtoGrpcType {
   weir: {
     v1: {
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
+      DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       Divergence: MessageTypeDefinition<_weir_v1_Divergence, _weir_v1_Divergence__Output>
       Header: MessageTypeDefinition<_weir_v1_Header, _weir_v1_Header__Output>
       Isolation: EnumTypeDefinition
@@ -41,6 +45,8 @@ export interface ProtoGrpcType {
       KnownEpochResponse: MessageTypeDefinition<_weir_v1_KnownEpochResponse, _weir_v1_KnownEpochResponse__Output>
       Leader: MessageTypeDefinition<_weir_v1_Leader, _weir_v1_Leader__Output>
       MarkerResult: MessageTypeDefinition<_weir_v1_MarkerResult, _weir_v1_MarkerResult__Output>
+      ReadCopyRequest: MessageTypeDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyRequest__Output>
+      ReadCopyResponse: MessageTypeDefinition<_weir_v1_ReadCopyResponse, _weir_v1_ReadCopyResponse__Output>
       Record: MessageTypeDefinition<_weir_v1_Record, _weir_v1_Record__Output>
       Replica: SubtypeConstructor<typeof grpc.Client, _weir_v1_ReplicaClient> & { service: _weir_v1_ReplicaDefinition }
       ReplicaAck: MessageTypeDefinition<_weir_v1_ReplicaAck, _weir_v1_ReplicaAck__Output>

@@ -4,6 +4,7 @@ import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-load
 import type { AbortTransactionRequest as _weir_v1_AbortTransactionRequest, AbortTransactionRequest__Output as _weir_v1_AbortTransactionRequest__Output } from './weir/v1/AbortTransactionRequest.ts';
 import type { AbortTransactionResponse as _weir_v1_AbortTransactionResponse, AbortTransactionResponse__Output as _weir_v1_AbortTransactionResponse__Output } from './weir/v1/AbortTransactionResponse.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
+import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from './weir/v1/DamagedRange.ts';
 import type { DescribeTransactionsRequest as _weir_v1_DescribeTransactionsRequest, DescribeTransactionsRequest__Output as _weir_v1_DescribeTransactionsRequest__Output } from './weir/v1/DescribeTransactionsRequest.ts';
 import type { DescribeTransactionsResponse as _weir_v1_DescribeTransactionsResponse, DescribeTransactionsResponse__Output as _weir_v1_DescribeTransactionsResponse__Output } from './weir/v1/DescribeTransactionsResponse.ts';
 import type { EndTransactionRequest as _weir_v1_EndTransactionRequest, EndTransactionRequest__Output as _weir_v1_EndTransactionRequest__Output } from './weir/v1/EndTransactionRequest.ts';
@@ -32,6 +33,7 @@ export interface ProtoGrpcType {
       AbortTransactionRequest: MessageTypeDefinition<_weir_v1_AbortTransactionRequest, _weir_v1_AbortTransactionRequest__Output>
       AbortTransactionResponse: MessageTypeDefinition<_weir_v1_AbortTransactionResponse, _weir_v1_AbortTransactionResponse__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>
+      DamagedRange: MessageTypeDefinition<_weir_v1_DamagedRange, _weir_v1_DamagedRange__Output>
       DescribeTransactionsRequest: MessageTypeDefinition<_weir_v1_DescribeTransactionsRequest, _weir_v1_DescribeTransactionsRequest__Output>
       DescribeTransactionsResponse: MessageTypeDefinition<_weir_v1_DescribeTransactionsResponse, _weir_v1_DescribeTransactionsResponse__Output>
       EndTransactionRequest: MessageTypeDefinition<_weir_v1_EndTransactionRequest, _weir_v1_EndTransactionRequest__Output>

@@ -2,6 +2,7 @@
 // bytes have changed.
 
 import { baseOffset, batchBytes, lastOffset } from '../../../src/records/batch.ts'
+import { isPreallocation } from '../../../src/records/preallocation.ts'
 import type { DiskView, FileView } from './observed-cluster.ts'
 
 const HEADER_BYTES = 61
@@ -34,8 +35,12 @@ export class LogScanner {
     }
   }
 
-  /** Bytes behind the last batch read, in its file. */
-  get rest(): number { return (this.#file?.size ?? 0) - this.#position }
+  /** Bytes behind the last batch read, in its file; 0 when they are preallocation. */
+  get rest(): number {
+    const rest = new Uint8Array((this.#file?.size ?? 0) - this.#position)
+    this.#file?.read(rest, this.#position)
+    return isPreallocation(rest, this.#position + rest.length) ? 0 : rest.length
+  }
 
   /** Bytes that were read may have changed, so the next call starts again. */
   get isStale(): boolean {

@@ -41,7 +41,7 @@ export class ModelBroker implements BrokerNode {
     this.name = `b${id}`
     this.dir = `/${this.name}`
     this.disk = {
-      isFaulty: false, hasBitRot: false, names: () => [SEGMENT], isNameDurable: () => true,
+      isFaulty: false, hasLostWrites: false, names: () => [SEGMENT], isNameDurable: () => true,
       peek: (path) => path === `${this.dir}/${TOPIC.name}-0/${SEGMENT}` ? this.file : undefined }
     this.replica = replicaOf(this, image, 0)
     this.broker = { replicas: { partitions: () => [this.replica] }, metadata: { image: EMPTY_IMAGE } }

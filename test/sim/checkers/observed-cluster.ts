@@ -45,7 +45,7 @@ export interface BrokerNode extends Node {
   } | undefined
   /** Texts of all warnings and errors that it has logged, without their fields. */
   readonly loggedProblems: ReadonlySet<string>
-  readonly disk: DiskView & { readonly isFaulty: boolean; readonly hasBitRot: boolean }
+  readonly disk: DiskView & { readonly isFaulty: boolean; readonly hasLostWrites: boolean }
 }
 
 export type Replica = Pick<Partition,

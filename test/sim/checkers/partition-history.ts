@@ -19,7 +19,7 @@ export interface PartitionHistory {
   committedHighWatermark: number
   /** Highest high watermark of any broker that believed to lead: consumers may have read up to it. */
   visibleHighWatermark: number
-  /** Acknowledged records may be lost, after an unclean election or bit rot. Such a loss must be logged. */
+  /** Acknowledged records may be lost, after an unclean election or lost writes. Such a loss must be logged. */
   isLossy: boolean
 }
 
@@ -52,7 +52,7 @@ export class PartitionHistories {
     node: BrokerNode, partition: Pick<Replica, 'topicId' | 'topic' | 'index'>, offset: number, says: string): void {
     const { topicId, topic, index } = partition
     // Its files are replaced, and its batches change. `KeyedHistory` says whether records are missing.
-    if (node.disk.isFaulty || node.disk.hasBitRot || topic === COMPACTED_TOPIC) return
+    if (node.disk.isFaulty || node.disk.hasLostWrites || topic === COMPACTED_TOPIC) return
     const key = `${node.name} ${topicId}-${index}`
     let durable = this.#durable.get(key)
     if (durable === undefined) {

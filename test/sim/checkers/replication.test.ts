@@ -141,7 +141,7 @@ const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     partition.restart(second, seededRandom(1))
   }, /b2 t-0: restarted with a log up to 2, 3 was on its disk/],
   'bit rot whose loss is not logged': [({ partition, brokers: [, second] }) => {
-    second.disk.hasBitRot = true
+    second.disk.hasLostWrites = true
     second.cutTo(2)
     partition.restart(second, seededRandom(1))
   }, /b2 t-0: restarted with a log up to 2, 3 was on its disk, and logged no loss/],
@@ -239,7 +239,7 @@ describe('checkers of replication and metadata', () => {
   it('allows the loss of records after bit rot and an unclean election, when it is logged', () => {
     const scene = settled()
     const { partition, check, brokers: [, second, last] } = scene
-    last.disk.hasBitRot = true
+    last.disk.hasLostWrites = true
     last.cutTo(1)
     last.loggedProblems.add('durable records are lost on this disk')
     partition.restart(last, seededRandom(1))

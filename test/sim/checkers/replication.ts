@@ -102,10 +102,10 @@ export class Replication implements GroundTruth {
     this.#seen.set(partition, seen)
     const promised = kept.get(node.id) ?? 0
     const { offline, logEndOffset } = partition.log
-    const isReported = node.disk.hasBitRot && node.loggedProblems.has(LOST)
+    const isReported = node.disk.hasLostWrites && node.loggedProblems.has(LOST)
     if (!offline && logEndOffset < promised && !gone.has(node.id) && !isReported) {
       this.#fail(`${name}: restarted with a log up to ${logEndOffset}, ${promised} was on its disk`
-        + (node.disk.hasBitRot ? ', and logged no loss' : ''))
+        + (node.disk.hasLostWrites ? ', and logged no loss' : ''))
     }
     return seen
   }
@@ -140,7 +140,7 @@ export class Replication implements GroundTruth {
   /** Every broker that may be elected has everything that was ever below a leader's high watermark (P7). */
   #checkCandidate(node: BrokerNode, partition: Replica, { committedHighWatermark, isLossy }: PartitionHistory): void {
     const committed = this.#committed(partition)
-    if (committed?.isr.includes(node.id) !== true || node.disk.isFaulty || node.disk.hasBitRot || isLossy) return
+    if (committed?.isr.includes(node.id) !== true || node.disk.isFaulty || node.disk.hasLostWrites || isLossy) return
     const { topic, index, log } = partition
     this.#fail(`${node.name} is in ISR ${committed.isr.join()} of ${topic}-${index} with a log up to `
       + `${log.logEndOffset}; a leader's high watermark was ${committedHighWatermark}`)
@@ -180,7 +180,7 @@ export class Replication implements GroundTruth {
     const { coverage } = this.#cluster.world
     const { topicId, index, leaderEpoch, log } = partition
     history.leaders.set(leaderEpoch, { name: node.name, startOffset: log.logEndOffset })
-    if (node.disk.hasBitRot && log.logEndOffset < history.committedHighWatermark) this.#givesUp(partition)
+    if (node.disk.hasLostWrites && log.logEndOffset < history.committedHighWatermark) this.#givesUp(partition)
     if (log.highWatermark < log.logEndOffset) {
       coverage.reached('a leader begins with records that are not replicated yet')
     }

@@ -1,5 +1,6 @@
 // Original file: proto/admin.proto
 
+import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from '../../weir/v1/DamagedRange.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface BrokerDescription {
@@ -15,6 +16,7 @@ export interface BrokerDescription {
   'kafkaAddress'?: (string);
   'full'?: (boolean);
   'failedReplicas'?: (number);
+  'damaged'?: (_weir_v1_DamagedRange)[];
 }
 
 export interface BrokerDescription__Output {
@@ -30,4 +32,5 @@ export interface BrokerDescription__Output {
   'kafkaAddress': (string);
   'full': (boolean);
   'failedReplicas': (number);
+  'damaged': (_weir_v1_DamagedRange__Output)[];
 }

@@ -1,5 +1,6 @@
 // Original file: proto/link.proto
 
+import type { DamagedRange as _weir_v1_DamagedRange, DamagedRange__Output as _weir_v1_DamagedRange__Output } from '../../weir/v1/DamagedRange.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface WatchRequest {
@@ -12,6 +13,7 @@ export interface WatchRequest {
   'full'?: (boolean);
   'replicasMax'?: (number);
   'failedReplicas'?: (number);
+  'damaged'?: (_weir_v1_DamagedRange)[];
 }
 
 export interface WatchRequest__Output {
@@ -24,4 +26,5 @@ export interface WatchRequest__Output {
   'full': (boolean);
   'replicasMax': (number);
   'failedReplicas': (number);
+  'damaged': (_weir_v1_DamagedRange__Output)[];
 }

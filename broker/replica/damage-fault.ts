@@ -1,0 +1,13 @@
+// What a reader is told about damaged records.
+
+import { fault, type Fault } from '../../src/base/error-code.ts'
+import type { DamageError } from '../log/damage.ts'
+
+/** Clients retry the error that they get during a repair, and hand the other one to their application. */
+export function damageFault(topic: string, partition: number, { damage, message }: DamageError): Fault {
+  const what = `${topic}-${partition}: ${message}`
+  return damage.hasNoCopy === true
+    ? fault('CORRUPT_MESSAGE', `${what}, and no replica has a good copy`,
+      `to go on without them, read from offset ${damage.to.offset}`)
+    : fault('KAFKA_STORAGE_ERROR', `${what}, and are being fetched from another replica`, 'retry')
+}

@@ -1,0 +1,140 @@
+// Gets damaged records again from other replicas, one range at a time, and knows which are still damaged: for readers,
+// for the controller, which lets a good copy lead meanwhile, and for metrics.
+
+import { WeirError } from '../../src/base/error-code.ts'
+import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../src/ports.ts'
+import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../src/rpc/messages.ts'
+import { DamageError, type Damage } from '../log/damage.ts'
+import type { HostedLog } from '../log/hosted-log.ts'
+import type { CopyRequest } from '../log/segment-repair.ts'
+
+const AGAIN_MS = 1_000
+/** How long readers wait for a replica that does not answer. Then they are told that there is no good copy. */
+const UNANSWERED_MS = 30_000
+/** Most ranges in a heartbeat, and of one log among them. */
+const REPORTED_MAX = 100
+const REPORTED_OF_LOG_MAX = 10
+const DAMAGED = 'weir_log_damaged_records'
+
+export interface RepairsNeeds {
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+  readonly metrics: Metrics
+  /** The other brokers with a replica of the partition. */
+  peersOf(topicId: string, partition: number): readonly number[]
+  /** Rejects with WeirError when the broker cannot tell now. */
+  readCopy(brokerId: number, request: ReadCopyRequest): Promise<ReadCopyResponse>
+}
+
+export class Repairs {
+  readonly #needs: RepairsNeeds
+  /** The damage of each log, with when it was found (monotonic ms). */
+  readonly #damaged = new Map<HostedLog, Map<Damage, number>>()
+  /** Defined from when a round is planned until it has ended. */
+  #timer: Timer | undefined
+  #closed = false
+
+  constructor(needs: RepairsNeeds) {
+    this.#needs = needs
+  }
+
+  /** The first damaged ranges of this broker. */
+  get ranges(): readonly DamagedRange[] {
+    return [...this.#damaged].flatMap(([hosted, known]) => [...known.keys()].slice(0, REPORTED_OF_LOG_MAX).map(
+      (damage) => ({ ...rangeOf(hosted, damage), noGoodCopy: damage.hasNoCopy === true }))).slice(0, REPORTED_MAX)
+  }
+
+  /** The log has damage, perhaps new one. */
+  add(hosted: HostedLog): void {
+    this.#update(hosted)
+    this.#plan(0)
+  }
+
+  close(): void {
+    this.#closed = true
+    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+  }
+
+  #update(hosted: HostedLog): void {
+    const { clock, logger, metrics } = this.#needs
+    const known = this.#damaged.get(hosted) ?? new Map<Damage, number>()
+    const present = new Set(hosted.log.isOpen ? hosted.log.damage : [])
+    for (const damage of known.keys()) {
+      if (present.has(damage)) continue
+      known.delete(damage)
+      metrics.gauge(DAMAGED, undefined, labelsOf(hosted, damage))
+    }
+    for (const damage of present) {
+      metrics.gauge(DAMAGED, damage.to.offset - damage.from.offset, labelsOf(hosted, damage))
+      if (known.has(damage)) continue
+      known.set(damage, clock.monotonicMs())
+      metrics.count('weir_log_damage_found_total')
+      logger.error('records are damaged on this disk', { ...rangeOf(hosted, damage), reason: damage.reason })
+    }
+    if (known.size > 0) this.#damaged.set(hosted, known)
+    else if (this.#damaged.delete(hosted)) hosted.log.damageGone()
+  }
+
+  #plan(delayMs: number): void {
+    if (this.#closed || this.#damaged.size === 0) return
+    this.#timer ??= this.#needs.timers.after(delayMs, () => { void this.#round() })
+  }
+
+  async #round(): Promise<void> {
+    for (const [hosted, known] of this.#damaged) {
+      this.#update(hosted)
+      for (const [damage, foundMs] of known) {
+        if (this.#closed) return
+        await this.#repair(hosted, damage, foundMs)
+        this.#update(hosted)
+      }
+    }
+    this.#timer = undefined
+    this.#plan(AGAIN_MS)
+  }
+
+  async #repair(hosted: HostedLog, damage: Damage, foundMs: number): Promise<void> {
+    const { clock, logger, metrics } = this.#needs
+    const range = rangeOf(hosted, damage)
+    const silent = new Set<number>()
+    try {
+      await hosted.log.repair(damage, (request) => this.#fetch(hosted, request, silent))
+      if (hosted.log.damage.includes(damage)) return
+      metrics.count('weir_log_damage_repaired_total')
+      logger.warn('damaged records are repaired', { ...range, afterMs: Math.round(clock.monotonicMs() - foundMs) })
+    } catch (error) {
+      if (error instanceof DiskError) {
+        return logger.warn('a repair failed: tries again', { ...range, code: error.code, reason: error.message })
+      }
+      if (!(error instanceof DamageError)) throw error
+      const mayCome = silent.size > 0 && clock.monotonicMs() - foundMs < UNANSWERED_MS
+      if (error.damage !== damage || damage.hasNoCopy === true || mayCome) return
+      damage.hasNoCopy = true
+      logger.error('no replica has a good copy of damaged records', { ...range, unanswered: [...silent].join() })
+    }
+  }
+
+  /** See `FetchCopy`. Adds the brokers that cannot tell to `silent`, and does not ask them again. */
+  async #fetch({ partition, topicId }: HostedLog, request: CopyRequest, silent: Set<number>) {
+    for (const brokerId of this.#needs.peersOf(topicId, partition)) {
+      if (silent.has(brokerId) || this.#closed) continue
+      try {
+        const { batches, found } = await this.#needs.readCopy(brokerId, { topicId, partition, ...request })
+        if (found) return batches
+      } catch (error) {
+        if (!(error instanceof WeirError)) throw error
+        silent.add(brokerId)
+      }
+    }
+    return undefined
+  }
+}
+
+function rangeOf({ partition, topic }: HostedLog, { from, to }: Damage): Omit<DamagedRange, 'noGoodCopy'> {
+  return { topic, partition, firstOffset: from.offset, lastOffset: to.offset - 1 }
+}
+
+function labelsOf({ partition, topic }: HostedLog, { from, to }: Damage): Readonly<Record<string, string>> {
+  return { topic, partition: String(partition), offsets: `${from.offset}-${to.offset - 1}` }
+}

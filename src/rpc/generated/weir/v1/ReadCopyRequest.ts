@@ -1,0 +1,19 @@
+// Original file: proto/replica.proto
+
+import type { Long } from '@grpc/proto-loader';
+
+export interface ReadCopyRequest {
+  'topicId'?: (string);
+  'partition'?: (number);
+  'offset'?: (number | string | Long);
+  'endOffset'?: (number | string | Long);
+  'leaderEpoch'?: (number);
+}
+
+export interface ReadCopyRequest__Output {
+  'topicId': (string);
+  'partition': (number);
+  'offset': (number);
+  'endOffset': (number);
+  'leaderEpoch': (number);
+}

@@ -1,0 +1,12 @@
+// Original file: proto/replica.proto
+
+
+export interface ReadCopyResponse {
+  'found'?: (boolean);
+  'batches'?: (Buffer | Uint8Array | string);
+}
+
+export interface ReadCopyResponse__Output {
+  'found': (boolean);
+  'batches': (Buffer);
+}

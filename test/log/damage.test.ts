@@ -1,0 +1,198 @@
+// Bit rot in the files of a log: it is never served, costs no other record, and a good copy repairs it.
+
+import { expect } from 'chai'
+
+import { DamageError } from '../../broker/log/damage.ts'
+import type { PartitionLog } from '../../broker/log/partition-log.ts'
+import { readCopy } from '../../broker/replica/read-copy.ts'
+import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
+import { failureOf } from '../support/failures.ts'
+import { dirBench, orders, outline, rawLog, readAll, type DirBench } from './bench.ts'
+import { batch, concat, DIR } from './samples.ts'
+
+/** Two segments of three batches with two records each; the epoch changes within both. */
+const BATCHES = [1, 1, 2, 2, 4, 4].map((leaderEpoch, index) => (
+  batch(2 * index, { records: 2, valueBytes: 1, leaderEpoch, timestamp: 1000 + 10 * index })))
+const BYTES = BATCHES[0]!.length
+const LOG = orders({ segmentBytes: 3 * BYTES })
+const FILES = [`${DIR}/00000000000000000000`, `${DIR}/00000000000000000006`]
+/** The files that each kind of start does not find. */
+const STARTS = {
+  'a clean stop': [], 'a clean stop without summaries': ['log-summaries'], 'a crash': ['.kafka_cleanshutdown'] }
+
+async function stopped(batches: readonly Uint8Array[] = BATCHES, of = LOG): Promise<DirBench> {
+  const bench = dirBench()
+  const manager = await bench.open()
+  expect((await manager.open(of)).appendReplicated(concat(...batches)).ok).to.equal(true)
+  await manager.close(1)
+  return bench
+}
+
+function copyOf({ disk }: DirBench, without: readonly string[] = []): DirBench {
+  const bench = dirBench()
+  for (const { path } of disk.view()) {
+    if (!without.some((name) => path.endsWith(name))) bench.disk.put(path, disk.copyOf(path))
+  }
+  return bench
+}
+
+function flip({ disk }: DirBench, path: string, at: number, mask = 1): void {
+  const bytes = disk.copyOf(path)
+  bytes[at]! ^= mask
+  disk.put(path, bytes)
+}
+
+async function started(bench: DirBench): Promise<PartitionLog> { return (await bench.open()).open(LOG) }
+
+/** What a reader of each offset gets first, in hex, beginning with `first`. */
+async function served(log: PartitionLog, first = 0): Promise<readonly string[]> {
+  const found: string[] = []
+  for (let count = 0; count < log.logEndOffset; count++) {
+    const offset = (first + count) % log.logEndOffset
+    try {
+      const { bytes } = await log.read({ offset, endOffset: log.logEndOffset, maxBytes: 1e6, atLeastOneBatch: true })
+      expect(hex(concat(...BATCHES))).to.contain(hex(bytes))
+      found[offset] = hex(bytes.subarray(0, BYTES))
+    } catch (error) {
+      if (!(error instanceof DamageError)) throw error
+      found[offset] = 'damaged'
+    }
+  }
+  return found
+}
+
+function hex(bytes: Uint8Array): string { return Buffer.from(bytes).toString('hex') }
+
+function allBut(...damaged: readonly number[]): readonly string[] {
+  return BATCHES.map((bytes, index) => (damaged.includes(index) ? 'damaged' : hex(bytes))).flatMap((one) => [one, one])
+}
+
+async function repair(log: PartitionLog, peer: PartitionLog): Promise<void> {
+  for (const damage of log.damage) {
+    await log.repair(damage, async (request) => {
+      const { batches, found } = await readCopy(peer, request)
+      return found ? batches : undefined
+    })
+  }
+}
+
+describe('a flipped bit in a log', function () {
+  this.timeout(60_000)
+
+  for (const [start, without] of Object.entries(STARTS)) {
+    it(`at any byte costs one batch until it is repaired, after ${start}`, async () => {
+      const sound = await stopped()
+      const peer = await started(copyOf(sound))
+      for (let at = 0; at < 6 * BYTES; at++) {
+        // The low bytes of base offset, length, epoch and last offset delta give numbers that look right.
+        for (const mask of [7, 11, 15, 26].includes(at % BYTES) ? [1, 2, 4, 8] : [1 << at % 8]) {
+          const why = `byte ${at % BYTES} of batch ${Math.floor(at / BYTES)} ^ ${mask}`
+          const bench = copyOf(sound, without)
+          flip(bench, `${FILES[Math.floor(at / 3 / BYTES)]}.log`, at % (3 * BYTES), mask)
+          const log = await started(bench)
+          expect(await served(log, at + mask), why).to.deep.equal(allBut(Math.floor(at / BYTES)))
+          await repair(log, peer)
+          expect(hex(await readAll(log)), why).to.equal(hex(concat(...BATCHES)))
+          bench.disk.losePower()
+          expect(hex(rawLog(bench.disk)), why).to.equal(hex(concat(...BATCHES)))
+        }
+      }
+    })
+  }
+
+  it('at any byte of an index changes no answer', async () => {
+    const sound = await stopped()
+    for (const path of FILES.flatMap((file) => [`${file}.index`, `${file}.timeindex`])) {
+      for (let at = 0; at < sound.disk.copyOf(path).length; at++) {
+        const bench = copyOf(sound)
+        flip(bench, path, at, 2)
+        const log = await started(bench)
+        expect(await served(log), `${path} ${at}`).to.deep.equal(allBut())
+        for (const index of BATCHES.keys()) {
+          expect((await log.offsetForTimestamp(1001 + 10 * index))?.offset, `${path} ${at}`).to.equal(2 * index + 1)
+        }
+      }
+    }
+  })
+
+  it('is found by the scrub, at its rate, and again in a later pass', async () => {
+    const bench = await stopped()
+    flip(bench, `${FILES[1]}.log`, 65)
+    const manager = await bench.open({ scrub: { bytesPerSecond: 512 * 1024, intervalMs: 60_000 } })
+    let told: readonly number[] = []
+    manager.onDamage = ({ log }) => { told = log.damage.map(({ from }) => from.offset) }
+    await manager.open(LOG)
+    await bench.time.advance(5_500)
+    expect([told, bench.metrics.counts.get('weir_log_scrubbed_bytes_total')]).to.deep.equal([[], 3 * BYTES])
+    await bench.time.advance(5_000)
+    expect(told).to.deep.equal([6])
+    bench.disk.openNow(`${FILES[0]}.log`).writeNow([Uint8Array.of(0xee)], BYTES + 65)
+    await bench.time.advance(60_000)
+    expect(told).to.deep.equal([2, 6])
+  })
+
+  it('does not make a batch of the value of a record', async () => {
+    const outer = buildBatch([{ key: null, value: batch(3, { leaderEpoch: 1 }), headers: [], timestamp: 1 }],
+      { baseOffset: 2, leaderEpoch: 1 })
+    const bench = await stopped([BATCHES[0]!, outer, batch(3, { leaderEpoch: 1, records: 3 })], orders())
+    flip(bench, `${FILES[0]}.log`, BYTES + 9)
+    expect(outline(await readAll(await started(bench), 3))).to.equal('3-5@1')
+  })
+})
+
+describe('the repair of a log', () => {
+  /** With the last two batches of the first segment, and the very last one, overwritten. */
+  async function damaged() {
+    const bench = await stopped()
+    bench.disk.put(`${FILES[0]}.log`, bench.disk.copyOf(`${FILES[0]}.log`).fill(0, BYTES + 30))
+    flip(bench, `${FILES[1]}.log`, 3 * BYTES - 1)
+    const log = await started(bench)
+    expect(await served(log)).to.deep.equal(allBut(1, 2, 5))
+    return { bench, log }
+  }
+
+  it('takes nothing from a replica that is damaged there, is shorter, or has other records', async () => {
+    const { log } = await damaged()
+    for (const peer of [(await damaged()).log, await started(await stopped(BATCHES.slice(0, 2))),
+      await started(await stopped([BATCHES[0]!, batch(2, { records: 4, leaderEpoch: 3 })]))]) {
+      expect(await failureOf(repair(log, peer))).to.be.instanceOf(DamageError)
+    }
+    expect(await served(log)).to.deep.equal(allBut(1, 2, 5))
+  })
+
+  it('writes segments anew when compaction has left less in the other replica', async () => {
+    const { bench, log } = await damaged()
+    const peer = await started(await stopped([BATCHES[1]!, batch(4, { leaderEpoch: 2 }), BATCHES[4]!,
+      batch(12, { leaderEpoch: 4 })]))
+    await repair(log, peer)
+    const repaired = '0-1@1 2-3@1 4-4@2 5-5@2 6-7@2 8-9@4 11-11@4'
+    expect([log.damage, outline(await readAll(log))]).to.deep.equal([[], repaired])
+    bench.disk.losePower()
+    expect(outline(await readAll(await started(bench)))).to.equal(repaired)
+  })
+
+  it('is not needed for what is truncated or deleted', async () => {
+    const { log } = await damaged()
+    await log.truncateTo(11)
+    log.deleteRecordsBefore(6)
+    expect([log.damage, outline(await readAll(log))]).to.deep.equal([[], '6-7@2 8-9@4'])
+  })
+
+  it('comes before committed records are read behind a marker that recovery could not read', async () => {
+    const producer = { producerId: 3, producerEpoch: 0, leaderEpoch: 0 }
+    const batches = (['ABORT', 'COMMIT'] as const).flatMap((type, index) => [
+      batch(2 * index, { ...producer, baseSequence: index, transactional: true }),
+      buildControlBatch({ ...producer, type, coordinatorEpoch: 0, timestamp: 1, baseOffset: 2 * index + 1 })])
+    const sound = await stopped(batches, orders())
+    const bench = copyOf(sound, ['cleanshutdown', '.snapshot', '.txnindex'])
+    flip(bench, `${FILES[0]}.log`, batches[0]!.length + 65)
+    const manager = await bench.open()
+    const log = await manager.open(LOG)
+    log.setHighWatermark(4)
+    expect(log.lastStableOffset).to.equal(0)
+    await repair(log, await started(sound))
+    log.damageGone()
+    const again = await manager.open(LOG)
+    expect([again.lastStableOffset, again.aborted.within(0, 4).length]).to.deep.equal([4, 1])
+  })
+})

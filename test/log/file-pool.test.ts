@@ -1,0 +1,54 @@
+// Logs get along with few descriptors, and leave some for connections.
+
+import { expect } from 'chai'
+
+import { connectionsWithin, segmentFilesWithin } from '../../broker/log/file-budget.ts'
+import { FilePool } from '../../broker/log/file-pool.ts'
+import { logBench, quickDisk, readAll, split } from './bench.ts'
+import { batch, DIR, diskWithDir } from './samples.ts'
+
+describe('open files', () => {
+  it('are shared between segments and Kafka clients', () => {
+    expect([1_024, 20_000, Infinity].map((max) => [segmentFilesWithin(max), connectionsWithin(max, 1_000)]))
+      .to.deep.equal([[576, 144], [11_961, 1_000], [Infinity, 1_000]])
+  })
+
+  it('a log of many segments works with four, and what was flushed survives', async () => {
+    const disk = quickDisk()
+    const files = new FilePool(disk, 4)
+    const log = await (await logBench({ files }, disk)).open({}, { segmentBytes: batch(0).length })
+    for (let number = 0; number < 20; number++) log.append(batch(0), 0)
+    await log.flushNow()
+    expect([log.segments, files.openFiles]).to.deep.equal([20, 4])
+    disk.losePower()
+    expect(split(await readAll(await (await logBench({}, disk)).open()))).to.have.length(20)
+  })
+
+  it('stay within the limit however many calls are under way', async () => {
+    const pool = new FilePool(await diskWithDir(), 4)
+    const files = Array.from({ length: 30 }, (_, index) => pool.create(`${DIR}/${index}`))
+    for (const file of files) file.writeNow([batch(0)], 0)
+    const open = await Promise.all(files.map((file) => file.sync().then(() => pool.openFiles)))
+    expect(Math.max(...open)).to.equal(4)
+  })
+
+  it('are closed when cold, unless a sync has yet to tell how their writes went', async () => {
+    const pool = new FilePool(await diskWithDir())
+    const [cold, used, unsynced] = ['a', 'b', 'c'].map((name) => pool.create(`${DIR}/${name}`))
+    unsynced!.writeNow([batch(0)], 0)
+    pool.closeCold()
+    used!.readNow(new Uint8Array(1), 0)
+    pool.closeCold()
+    expect(pool.openFiles).to.equal(2)
+    cold!.writeNow([batch(0)], 0)
+    expect(pool.openFiles).to.equal(3)
+  })
+
+  it('a file that has changed or gone while it was closed is not used', async () => {
+    const disk = await diskWithDir()
+    disk.put(`${DIR}/a`, new Uint8Array(3))
+    const use = (name: string) => () => new FilePool(disk).known(`${DIR}/${name}`, 5).readNow(new Uint8Array(1), 0)
+    expect(use('a')).to.throw('has 3 bytes, it was left with 5').with.property('code', 'ESTALE')
+    expect(use('b')).to.throw('is missing').with.property('code', 'ESTALE')
+  })
+})

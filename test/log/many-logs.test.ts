@@ -1,0 +1,116 @@
+// What a start and the timers cost: the work follows what has happened to logs, not their number or size.
+
+import { expect } from 'chai'
+
+import type { Disk, DiskFile } from '../../src/ports.ts'
+import { dirBench, orders, outline, readAll, TOPIC_ID, type DirBench } from './bench.ts'
+import { batch, DIR } from './samples.ts'
+
+const PRODUCED = { producerId: 9, producerEpoch: 0, baseSequence: 0 }
+const SMALL = { segmentBytes: 2 * batch(0).length }
+
+/** Records the paths that are used within directories of partitions, and the bytes read there. */
+function watched({ disk }: DirBench) {
+  const seen = { paths: [] as string[], bytes: 0 }
+  const counted = (file: DiskFile): DiskFile => ({
+    ...file, read: (into, at) => { seen.bytes += into.length; return file.read(into, at) },
+    readNow: (into, at) => { seen.bytes += into.length; return file.readNow(into, at) } })
+  const port = new Proxy<Disk>(disk, {
+    get: (_disk, name: keyof Disk) => (path = '', ...rest: unknown[]) => {
+      if (path.includes('orders-')) seen.paths.push(path)
+      return name === 'openNow' ? counted(disk.openNow(path))
+        : (disk[name] as (...all: unknown[]) => unknown)(path, ...rest)
+    }
+  })
+  return { seen, disk: port }
+}
+
+async function stopped(logs = 1): Promise<DirBench> {
+  const bench = dirBench()
+  const manager = await bench.open()
+  for (let partition = 0; partition < logs; partition++) {
+    const log = await manager.open(orders(SMALL, TOPIC_ID, partition))
+    for (const epoch of [1, 2, 3]) log.append(batch(0, epoch === 3 ? PRODUCED : {}), epoch)
+    log.setHighWatermark(3)
+  }
+  await manager.close(1)
+  return bench
+}
+
+describe('a start after a clean stop', () => {
+  it('touches no directory of a partition, and neither does the next stop', async () => {
+    const bench = await stopped()
+    const { disk, seen } = watched(bench)
+    const manager = await bench.open({ disk })
+    const log = await manager.open(orders(SMALL))
+    log.beginEpoch(4)
+    expect([log.logEndOffset, log.highWatermark, log.epochAt(1), log.segments]).to.deep.equal([3, 3, 2, 2])
+    expect(log.append(batch(0, PRODUCED), 4), 'a retry').to.have.nested.property('value.baseOffset', 2)
+    await manager.close(2)
+    expect(seen.paths).to.deep.equal([])
+    expect(outline(await readAll(await (await bench.open()).open(orders())))).to.equal('0-0@1 1-1@2 2-2@3')
+  })
+
+  it('reads the directories when the summaries are damaged, or those of an earlier stop', async () => {
+    for (const reason of ['its checksum is wrong', 'it is of broker epoch 1, the last one was 2']) {
+      const bench = await stopped()
+      const old = bench.disk.copyOf('/data/log-summaries')
+      const manager = await bench.open()
+      ;(await manager.open(orders())).append(batch(0), 4)
+      await manager.close(2)
+      bench.disk.put('/data/log-summaries', reason.includes('checksum') ? old.subarray(0, -1) : old)
+      expect((await (await bench.open()).open(orders())).logEndOffset).to.equal(4)
+      expect(bench.logger.lines.at(-1)?.fields).to.include({ reason })
+    }
+  })
+
+  it('recovers a log whose files were changed in between, and keeps what is there', async () => {
+    for (const [gone, left] of [['0.log', '2-2@3'], ['0.index', '0-0@1 1-1@2 2-2@3']]) {
+      const bench = await stopped()
+      await bench.disk.remove(`${DIR}/0000000000000000000${gone}`)
+      const manager = await bench.open()
+      const log = await manager.open(orders())
+      await bench.time.advance(1_000)
+      expect([log.offline, log.isLost]).to.deep.equal([true, false])
+      expect(outline(await readAll(await manager.open(orders())))).to.equal(left)
+    }
+  })
+})
+
+describe('a start after a crash', () => {
+  it('reads little of what is before the recovery point, and knows its producers', async () => {
+    const bench = dirBench()
+    const of = orders({ segmentBytes: 2 ** 30, flushMode: 'sync' })
+    const manager = await bench.open()
+    const log = await manager.open(of)
+    log.append(batch(0, PRODUCED), 0)
+    for (let count = 0; count < 2_000; count++) log.append(batch(0, { valueBytes: 10_000, timestamp: 2000 + count }), 0)
+    await manager.checkpoint()
+    log.append(batch(0), 1)
+    await log.flushNow()
+    bench.disk.losePower()
+    const { disk, seen } = watched(bench)
+    const again = await (await bench.open({ disk })).open(of)
+    expect(seen.bytes).to.be.within(1, log.sizeBytes / 20)
+    expect([again.logEndOffset, again.lastLeaderEpoch, again.producer(9)?.epoch]).to.deep.equal([2_002, 1, 0])
+    expect((await again.offsetOfMaxTimestamp())?.offset).to.equal(2_000)
+  })
+})
+
+describe('logs that nothing happens to', () => {
+  it('cost a few looks at files in a second, however many they are, and still expire', async () => {
+    const bench = await stopped(100)
+    const { disk, seen } = watched(bench)
+    const manager = await bench.open({ disk })
+    const retentionMs = bench.time.wallMs() + 100_000
+    const logs = await Promise.all(Array.from({ length: 100 }, (_, partition) => (
+      manager.open(orders({ retentionMs }, TOPIC_ID, partition)))))
+    await bench.time.advance(40_000)
+    seen.paths.length = 0
+    await bench.time.advance(30_000)
+    expect(seen.paths).to.have.length(30 * 8)
+    expect(logs.filter(({ logStartOffset }) => logStartOffset > 0)).to.have.length(0)
+    await bench.time.advance(60_000)
+    expect(logs.filter(({ logStartOffset }) => logStartOffset === 3)).to.have.length(100)
+  })
+})

@@ -1,0 +1,78 @@
+// What disks do to batches that were durable. Bit rot must be repaired as long as another replica has the batch. Lost
+// writes leave nothing to repair, but the loss must be reported.
+
+import type { Random } from '../../src/ports.ts'
+import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../src/records/batch.ts'
+import { decodeOffsets } from '../../src/storage/checkpoint-format.ts'
+import type { SimFile } from './sim-file.ts'
+import type { SimNode } from './sim-node.ts'
+
+const BASE_OFFSET_BYTES = 8
+
+interface Place { readonly topic: string; readonly index: number }
+interface StoredBatch { readonly file: SimFile; readonly at: number; readonly size: number; readonly last: number }
+
+function logFiles({ dir, disk }: SimNode, { index, topic }: Place): readonly SimFile[] {
+  const logDir = `${dir}/${topic}-${index}`
+  return disk.names(logDir).filter((name) => name.endsWith('.log')).map((name) => disk.peek(`${logDir}/${name}`)!)
+}
+
+function batchesOf(file: SimFile, endOffset: number): readonly StoredBatch[] {
+  const bytes = file.copy()
+  const batches: StoredBatch[] = []
+  for (let at = 0; at + BATCH_HEADER_BYTES <= bytes.length; at += batchBytes(bytes, at)) {
+    const size = batchBytes(bytes, at)
+    if (size < BATCH_HEADER_BYTES || at + size > bytes.length || lastOffset(bytes, at) >= endOffset) break
+    batches.push({ file, at, size, last: lastOffset(bytes, at) })
+    if (lastOffset(bytes, at) + 1 === endOffset) break
+  }
+  return batches
+}
+
+function recoveryPoint({ dir, disk }: SimNode, { index, topic }: Place): number {
+  const checkpoint = disk.peek(`${dir}/recovery-point-offset-checkpoint`)
+  const offsets = checkpoint === undefined ? undefined : decodeOffsets(Buffer.from(checkpoint.copy()).toString())
+  const entries = offsets?.ok === true ? offsets.value : []
+  return entries.find((entry) => entry.topic === topic && entry.partition === index)?.offset ?? 0
+}
+
+/** Cuts the newest segment of a broker that is down before a durable batch. False when there is none. */
+export function loseWrites(node: SimNode, place: Place, random: Random): boolean {
+  const batches = logFiles(node, place).slice(-1).flatMap((file) => batchesOf(file, recoveryPoint(node, place)))
+  if (batches.length === 0) return false
+  const { at, file } = batches[random.below(batches.length)]!
+  file.truncate(at)
+  file.endSync(file.beginSync())
+  node.disk.hasLostWrites = true
+  return true
+}
+
+/**
+ * Flips a bit of a batch before `endOffset`, every other time in its header. False when there is no such batch. Between
+ * the gaps of a compacted log nobody can tell a wrong base offset, so there it stays as it is.
+ */
+export function flipBit(
+  node: SimNode, place: Place, { endOffset, hasGaps }: { endOffset: number; hasGaps: boolean }, random: Random
+): boolean {
+  const end = Math.min(endOffset, recoveryPoint(node, place))
+  // Recovery may cut the rest of the last one away, and checkers could not read the file.
+  const batches = logFiles(node, place).flatMap((file) => batchesOf(file, end)).slice(0, -1)
+  if (batches.length === 0) return false
+  const { at, file, size } = batches[random.below(batches.length)]!
+  const first = hasGaps ? BASE_OFFSET_BYTES : 0
+  const byte = first + random.below((random.below(2) === 0 ? BATCH_HEADER_BYTES : size) - first)
+  file.rot.set(at + byte, 1 << random.below(8))
+  return true
+}
+
+/** Names a replica on this broker with a flipped bit in records that are not deleted. */
+export function unrepaired(node: SimNode): string | undefined {
+  for (const replica of node.broker?.replicas.partitions() ?? []) {
+    const { logEndOffset, logStartOffset } = replica.log
+    const rotten = logFiles(node, replica).filter(({ rot }) => rot.size > 0)
+      .flatMap((file) => batchesOf(file, logEndOffset)).find(({ at, file, last, size }) => (
+        last >= logStartOffset && [...file.rot.keys()].some((byte) => byte >= at && byte < at + size)))
+    if (rotten !== undefined) return `${node.name} ${replica.topic}-${replica.index} at offset ${rotten.last}`
+  }
+  return undefined
+}
