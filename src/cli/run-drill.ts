@@ -69,12 +69,12 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
     total: options.trials, what: script.name, show: (done) => `${done} trials`, terminal: run.io.bars,
     nowMs: run.io.nowMs, write: run.io.note })
   const onTrial = (trial: number, unavailableMs: number) => {
-    progress.update(trial, `unavailable ${Math.round(unavailableMs)} ms`)
+    progress.update(trial, `${script.flipsBits ? 'repaired after' : 'unavailable'} ${Math.round(unavailableMs)} ms`)
   }
   try {
     run.note(`ready in ${Math.round(cluster.readyMs)} ms; ${options.trials} trials of: ${script.about}`)
     const trials = runTrials(run, {
-      script, ...options, cluster, onTrial,
+      script, ...options, cluster, onTrial, disk: nodeDisk(),
       startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
       ...volume === undefined ? {} : { volume } })
     return await Promise.race([trials, interrupted])
@@ -113,7 +113,12 @@ function reportText(report: DrillReport): string {
     ...(report.copy === undefined ? [] : [
       ['not copied', String(report.copy.ackedLost)] as const, ['copied twice', String(report.copy.duplicated)] as const,
       ['copied out of order', String(report.copy.reordered)] as const]),
-    ['unavailable', three(unavailableMs)],
+    ...(report.rot === undefined ? [] : [
+      ['bits flipped', String(report.rot.flipped)] as const,
+      ['found and repaired', String(report.rot.repaired)] as const,
+      ['served', String(report.rot.served)] as const,
+      ['with all copies damaged', report.rot.withoutGoodCopy] as const]),
+    [report.rot === undefined ? 'unavailable' : 'start to repair', three(unavailableMs)],
     ...(metadataCommitMs === undefined ? [] : [['next metadata commit', three(metadataCommitMs)] as const]),
     ...(restartMs === undefined ? [] : [['start to ready', three(restartMs)] as const]),
     ['verdict', report.verdict]])

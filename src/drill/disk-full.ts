@@ -6,13 +6,12 @@ import { weirError } from '../base/error-code.ts'
 import type { Weir } from '../client/types.ts'
 import { DiskError, type Clock, type Disk, type Timers } from '../ports.ts'
 import type { Ledger } from './ledger.ts'
+import { until } from './steady.ts'
 
 const CHUNK = new Uint8Array(4 * 1024 * 1024)
 const FILLER = 'filler'
 /** After this time without an acknowledgement all brokers refuse records, and a controller would have moved leaders. */
 const SILENT_MS = 3_000
-const WAIT_MS_MAX = 30_000
-const POLL_MS = 10
 const TOPIC = 'trimmed'
 const RECORDS = 100
 
@@ -119,15 +118,4 @@ async function serveWithoutSpace(weir: Weir): Promise<void> {
   }
   await weir.admin.trimPartition({ topic: TOPIC, partition: 0 }, 'end')
   await weir.admin.deleteTopic(TOPIC)
-}
-
-async function until({ clock, timers }: DiskFullNeeds, what: string, holds: () => boolean): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX
-  while (!holds()) {
-    if (clock.monotonicMs() > deadlineMs) {
-      throw weirError('REQUEST_TIMED_OUT', `after ${WAIT_MS_MAX} ms it is not so that ${what}`,
-        'see the log files of the nodes')
-    }
-    await sleep(timers, POLL_MS)
-  }
 }

@@ -5,7 +5,8 @@ import { seededRandom } from '../base/seeded-random.ts'
 import { sleep } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'
 import type { PartitionListing, Weir } from '../client/types.ts'
-import type { Clock, Random, Timers } from '../ports.ts'
+import type { Clock, Disk, Random, Timers } from '../ports.ts'
+import { RotDrill, type RotVerdict } from './bit-rot.ts'
 import { fillAndFree, type Volume } from './disk-full.ts'
 import { Copiers } from './copiers.ts'
 import { isGreen, isUndamaged, Ledger, type LedgerVerdict } from './ledger.ts'
@@ -26,7 +27,9 @@ const POLL_MS = 10
 /** One process of the cluster. */
 export interface DrillNode {
   readonly id: number
-  kill(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void
+  /** Its data.dir. */
+  readonly dir: string
+  kill(signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void
   /** Settles when its process has ended. */
   readonly exited: Promise<unknown>
   start(): Promise<void>
@@ -49,6 +52,7 @@ export interface DrillOptions {
   readonly weir: Weir
   readonly clock: Clock
   readonly timers: Timers
+  readonly disk: Disk
   /** Of all brokers; for drills that fill it. */
   readonly volume?: Volume
   /** For drills with a consumer group: starts a process that reads `topic` as a member. */
@@ -61,6 +65,7 @@ interface Found extends LedgerVerdict {
   readonly group?: GroupVerdict
   /** What is wrong with the copy that was made in transactions. */
   readonly copy?: Damage
+  readonly rot?: RotVerdict
 }
 
 export interface DrillReport extends Found {
@@ -88,9 +93,13 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const workload = new Workload({ topic: TOPIC, producer, ledger, rate, clock, timers })
   const group = groupOf(options)
   const copiers = options.script.copies === true ? await startCopiers(options) : undefined
+  const rotting = options.script.flipsBits === true ? rotDrill(options) : undefined
   try {
     await group?.start()
-    const measured = await runTrials(options, ledger, group)
+    await rotting?.start()
+    const measured = await runTrials(options, ledger, rotting ?? (group && {
+      runTrial: (random) => group.runTrial(options.script.strikesGroup!, random) }))
+    const rot = await rotting?.judge(seededRandom(options.seed))
     await workload.stop()
     await producer.close()
     const groupVerdict = await group?.judge()
@@ -98,7 +107,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
     await copiers?.finish()
     const copy = copiers && await ledger.judgeCopy(
       weir.consumer({ topics: [COPY], from: 'start', until: 'end', isolation: 'read_committed' }))
-    const all = { ...found, ...groupVerdict && { group: groupVerdict }, ...copy && { copy } }
+    const all = { ...found, ...groupVerdict && { group: groupVerdict }, ...copy && { copy }, ...rot && { rot } }
     return judge(options, all, measured, workload.failure)
   } finally {
     group?.end()
@@ -112,13 +121,30 @@ async function startCopiers({ clock, timers, weir }: DrillOptions): Promise<Copi
   return new Copiers({ weir, clock, timers, from: TOPIC, to: COPY })
 }
 
-async function runTrials(options: DrillOptions, ledger: Ledger, group: GroupDrill | undefined): Promise<Measured> {
+function rotDrill(options: DrillOptions): RotDrill {
+  return new RotDrill({ ...options, topic: TOPIC, brokers: options.cluster.brokers.map((node) => ({
+    id: node.id, dir: node.dir,
+    restart: async (signal, meanwhile) => {
+      node.kill(signal)
+      await node.exited
+      await meanwhile()
+      await node.start()
+      await node.ready()
+      await waitUntilInSync(options)
+    }
+  })) })
+}
+
+/** A drill with trials of its own. Each resolves with its measurement, ms. */
+interface OwnTrials { runTrial(random: Random): Promise<number> }
+
+async function runTrials(options: DrillOptions, ledger: Ledger, own: OwnTrials | undefined): Promise<Measured> {
   const random = seededRandom(options.seed)
   const measured: Measured = { gaps: [], commits: [], restarts: [] }
   for (let trial = 1; trial <= options.trials; trial++) {
     await waitUntilInSync(options)
     await sleep(options.timers, STEADY_MS)
-    const result = await runTrial(options, ledger, random, group)
+    const result = await runTrial(options, ledger, random, own)
     measured.gaps.push(result.unavailableMs)
     if (result.metadataCommitMs !== undefined) measured.commits.push(result.metadataCommitMs)
     if (result.restartMs !== undefined) measured.restarts.push(result.restartMs)
@@ -142,6 +168,8 @@ function judge(
     ...((found.group?.unread ?? 0) === 0 ? [] : ['no member has read some of the records']),
     ...((found.group?.crashed ?? 0) === 0 ? [] : ['members of the group ended by themselves']),
     ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets went back']),
+    ...((found.rot?.served ?? 0) === 0 ? [] : ['damage has reached a consumer']),
+    ...(found.rot?.withoutGoodCopy === '' ? ['damage in all copies was not named to the consumer'] : []),
     ...(found.failed === 0 ? [] : [`${found.failed} sends failed (${failure})`]),
     ...(unavailableMs.p99 <= script.limitMs ? [] : [`unavailable for longer than ${script.limitMs} ms`])
   ]
@@ -160,13 +188,13 @@ function spreadOfSome(values: readonly number[]): Spread | undefined {
 // ---- one trial ----------------------------------------------------------------------------------------------
 
 async function runTrial(
-  options: DrillOptions, ledger: Ledger, random: Random, group: GroupDrill | undefined
+  options: DrillOptions, ledger: Ledger, random: Random, own: OwnTrials | undefined
 ): Promise<{
   readonly unavailableMs: number; readonly metadataCommitMs: number | undefined
   readonly restartMs: number | undefined }> {
   const { script, clock } = options
-  if (group !== undefined) {
-    const unavailableMs = await group.runTrial(script.strikesGroup!, random)
+  if (own !== undefined) {
+    const unavailableMs = await own.runTrial(random)
     return { unavailableMs, metadataCommitMs: undefined, restartMs: undefined }
   }
   const partitions = await options.weir.admin.listPartitions([TOPIC])

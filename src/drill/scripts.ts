@@ -35,6 +35,8 @@ export interface DrillScript {
   readonly strikesGroup?: 'member' | 'coordinator'
   /** A group copies the records to another topic, in transactions: each must be there once. */
   readonly copies?: true
+  /** Flips bits in the files of brokers. Measures the time until they are repaired. */
+  readonly flipsBits?: true
   faults(roles: ClusterRoles): readonly FaultAction[]
 }
 
@@ -82,5 +84,8 @@ export const DRILLS: readonly DrillScript[] = [
   }, {
     name: 'group-churn', about: 'kill -9 of one member of a consumer group, then a new one; time without a read',
     limitMs: 800, strikesGroup: 'member', faults: () => []
+  }, {
+    name: 'bit-rot', about: 'a flipped bit in a replica that then leads; time from its start to the repair',
+    limitMs: 30_000, flipsBits: true, faults: () => []
   }
 ]

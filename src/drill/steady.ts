@@ -1,4 +1,4 @@
-// Waits until the partitions of a drill go on after a fault.
+// Waits in a drill: until the partitions go on after a fault, or until something else is so.
 
 import { sleep } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
@@ -25,5 +25,18 @@ export async function untilSteady(
       throw weirError('REQUEST_TIMED_OUT', `the cluster did not serve again within ${RECOVERY_MAX_MS} ms`,
         'see the log files of its nodes')
     }
+  }
+}
+
+/** Rejects with WeirError when it is not so after RECOVERY_MAX_MS. */
+export async function until({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }, what: string,
+  holds: () => Promise<boolean> | boolean): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + RECOVERY_MAX_MS
+  while (!await holds()) {
+    if (clock.monotonicMs() > deadlineMs) {
+      throw weirError('REQUEST_TIMED_OUT', `after ${RECOVERY_MAX_MS} ms it is not so that ${what}`,
+        'see the log files of the nodes')
+    }
+    await sleep(timers, POLL_MS)
   }
 }

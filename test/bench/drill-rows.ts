@@ -3,6 +3,7 @@
 import { connect } from '../../src/client/index.ts'
 import { runDrill, type DrillReport } from '../../src/drill/run.ts'
 import { DRILLS } from '../../src/drill/scripts.ts'
+import { nodeDisk } from '../../src/os/node-disk.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'
 import type { Line } from './line.ts'
 import { KAFKA } from './peers.ts'
@@ -66,6 +67,7 @@ async function drill(stage: Stage, name: string): Promise<DrillReport> {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: TIMEOUT_MS })
     try {
       return await runDrill({
+      disk: nodeDisk(),
         script, trials: stage.options.trials, seed: SEED, rate: RATE, cluster, weir, clock: systemClock(),
         timers: systemTimers(),
         onTrial: (trial, unavailableMs) => {
