@@ -99,7 +99,7 @@ export async function fetchRow(stage: Stage): Promise<Line[]> {
 }
 
 /** False where the machine has no tool for it. */
-function dropPageCache({ brokers }: LocalCluster, topic: string): boolean {
+export function dropPageCache({ brokers }: LocalCluster, topic: string): boolean {
   const files = brokers.flatMap(({ dir }) => readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.includes(`${topic}-`) && name.endsWith('.log')).map((name) => join(dir, name)))
   try {
@@ -168,6 +168,8 @@ export async function soakRow(stage: Stage): Promise<Line[]> {
   return [
     { figure: `${what}: RSS of the largest broker, first`, value: largest(samples[0]), unit: 'MiB',
       otherLoad: endOthers() },
+    ...[1, 2, 3].map((quarter) => ({
+      figure: `  after ${quarter}/4`, value: largest(samples[samples.length * quarter >> 2]), unit: 'MiB' })),
     { figure: '  last', value: largest(samples.at(-1)), unit: 'MiB', note: `${samples.length} samples` },
     { figure: '  event loop p99, worst broker', value: loopDelay(report.nodes), unit: 'ms',
       aim: { most: LOOP_DELAY_MS } },

@@ -17,6 +17,7 @@ import { fetchRow, latencyRow, partitionsRow, produceRow, soakRow } from './load
 import { LOGIN_LOAD, runLoginLoad } from './login-load.ts'
 import { DISK_LOOP, diskLimits, loopbackMbPerSecond, runDiskLoop, runTcpSink, TCP_SINK } from './machine.ts'
 import { securityRow } from './security-rows.ts'
+import { growthRow, largeLogRow } from './size-rows.ts'
 import { Stage, type Limits } from './stage.ts'
 import { idleRow, inProcessRow, startRow } from './start-rows.ts'
 
@@ -30,8 +31,11 @@ const ROWS: Readonly<Record<string, Row>> = {
   produce: produceRow, fetch: fetchRow, partitions: partitionsRow,
   compaction: compactionRow, 'kill-leader': killLeaderRow,
   'kill-follower': killFollowerRow, 'kill-controller': killControllerRow, 'pause-leader': pauseLeaderRow,
-  groups: groupsRow, security: (stage) => securityRow(stage, mainFile), soak: soakRow
+  groups: groupsRow, security: (stage) => securityRow(stage, mainFile), soak: soakRow, growth: growthRow,
+  'large-log': largeLogRow
 }
+/** These take many minutes, and the second one 41 GB of disk: they run only when BENCH names them. */
+const ON_REQUEST = new Set(['growth', 'large-log'])
 
 async function limitsRow(stage: Stage): Promise<Line[]> {
   const { disk, loopbackMbPerSecond: tcp } = await stage.limits()
@@ -62,7 +66,8 @@ function setting(name: string, byDefault: number): number {
 }
 
 function chosenRows(): readonly string[] {
-  const chosen = process.env['BENCH']?.split(',').map((name) => name.trim()) ?? Object.keys(ROWS)
+  const chosen = process.env['BENCH']?.split(',').map((name) => name.trim())
+    ?? Object.keys(ROWS).filter((name) => !ON_REQUEST.has(name))
   const unknown = chosen.find((name) => ROWS[name] === undefined)
   if (unknown !== undefined) throw new Error(`BENCH=${unknown}: the rows are ${Object.keys(ROWS).join(', ')}`)
   return chosen

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { cpus } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 /** USER_HZ, the same on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100
@@ -18,6 +19,14 @@ export function cpuSeconds(pid: number): number | undefined {
   // The name of the program, in parentheses, may contain anything.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return stat === '' ? undefined : (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
+}
+
+/** What these processes use together during the next `durationMs`, percent of one core. */
+export async function idleCpuPercent(pids: readonly number[], durationMs = 15_000): Promise<number> {
+  const used = () => pids.reduce((sum, pid) => sum + (cpuSeconds(pid) ?? NaN), 0)
+  const before = used()
+  await sleep(durationMs)
+  return (used() - before) / (durationMs / 1000) * 100
 }
 
 /** Of all processes together, since boot. */

@@ -93,3 +93,16 @@ export class Stage {
 export function pidsOf({ brokers, controllers }: LocalCluster): number[] {
   return [...brokers, ...controllers].map(({ pid }) => pid)
 }
+
+/** Brokers first, as `weir up` does. */
+export async function stopAll({ brokers, controllers }: LocalCluster, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+  for (const nodes of [brokers, controllers]) {
+    for (const node of nodes) node.kill(signal)
+    await Promise.all(nodes.map(({ exited }) => exited))
+  }
+}
+
+export async function startAll({ brokers, controllers }: LocalCluster): Promise<void> {
+  await Promise.all([...controllers, ...brokers].map((node) => node.start()))
+  for (const node of brokers) await node.ready()
+}

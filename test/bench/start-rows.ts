@@ -10,7 +10,7 @@ import { median } from '../support/numbers.ts'
 import { builtPath } from '../support/paths.ts'
 import type { Line } from './line.ts'
 import { KAFKA } from './peers.ts'
-import { cpuSeconds, rssMib } from './process-figures.ts'
+import { idleCpuPercent, rssMib } from './process-figures.ts'
 import { pidsOf, type Stage } from './stage.ts'
 
 const START_RUNS = 3
@@ -96,19 +96,14 @@ async function up(...options: readonly string[]): Promise<Started> {
 export async function idleRow(stage: Stage): Promise<Line[]> {
   const cluster = await stage.cluster()
   await sleep(IDLE_MS / 2)
-  const pids = pidsOf(cluster)
-  const before = pids.map((pid) => cpuSeconds(pid) ?? NaN)
-  const beganMs = performance.now()
-  await sleep(IDLE_MS)
-  const seconds = (performance.now() - beganMs) / 1000
-  const used = pids.reduce((sum, pid, index) => sum + (cpuSeconds(pid) ?? NaN) - before[index]!, 0)
+  const cpuPercent = await idleCpuPercent(pidsOf(cluster), IDLE_MS)
   const most = (nodes: readonly { readonly pid: number }[]) => Math.max(...nodes.map(({ pid }) => rssMib(pid) ?? NaN))
   return [
     { figure: 'RSS of an idle broker (largest)', value: most(cluster.brokers), unit: 'MiB', aim: { most: 120 },
       peer: KAFKA.idleRssMib },
     { figure: 'RSS of an idle controller (largest)', value: most(cluster.controllers), unit: 'MiB',
       aim: { most: 120 } },
-    { figure: 'CPU of six idle processes', value: used / seconds * 100, unit: '% of a core', aim: { most: 13.6 },
+    { figure: 'CPU of six idle processes', value: cpuPercent, unit: '% of a core', aim: { most: 13.6 },
       peer: KAFKA.idleCpuPercent }]
 }
 

@@ -11,6 +11,9 @@
 //   alter BOOTSTRAP TOPIC [KEY=VALUE…]                changes its configuration; without a value: back to the default
 //   check BOOTSTRAP TOPIC FILE                        reads everything back and compares
 //   create BOOTSTRAP TOPIC PARTITIONS REPLICAS [KEY=VALUE…] | delete BOOTSTRAP TOPIC
+//   ends BOOTSTRAP TOPICS PARTITIONS                  waits for the end offset of every partition of many-0, many-1 …
+//   touch BOOTSTRAP TOPICS PARTITIONS [BROKER PID]    one record into each of these; or kills the broker, and measures
+//                                                     one into each partition that it led
 //   leaders BOOTSTRAP TOPIC                           who leads partition 0, and who is the active controller
 //
 // All but the first print one line of JSON. The others are what Kafka's own tools do not measure: reading by assignment,
@@ -63,6 +66,8 @@ public class Client {
         }
         System.out.println("{}");
       }
+      case "ends" -> ends(args[1], many(args));
+      case "touch" -> touch(args);
       case "check" -> check(args[1], args[2], Path.of(args[3]));
       case "create" -> {
         var topic = new NewTopic(args[2], Integer.parseInt(args[3]), Short.parseShort(args[4]));
@@ -236,6 +241,51 @@ public class Client {
     System.out.printf(Locale.ROOT,
         "{\"acknowledged\":%d,\"sent\":%d,\"p50\":%.3f,\"p99\":%.3f,\"p999\":%.3f,\"max\":%.3f,\"gapMs\":%.1f}%n",
         numbers.length, count, part(sorted, 0.5), part(sorted, 0.99), part(sorted, 0.999), part(sorted, 1), gap / 1e6);
+  }
+
+  static List<TopicPartition> many(String[] args) {
+    int partitions = Integer.parseInt(args[3]);
+    return IntStream.range(0, Integer.parseInt(args[2]) * partitions)
+        .mapToObj(one -> new TopicPartition("many-" + one / partitions, one % partitions)).toList();
+  }
+
+  static void ends(String bootstrap, List<TopicPartition> partitions) {
+    // By default the pauses grow to a second, which would be measured as well.
+    var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "allow.auto.create.topics", false,
+        "retry.backoff.ms", 250, "retry.backoff.max.ms", 250);
+    try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+      System.out.printf("{\"partitions\":%d}%n", consumer.endOffsets(partitions, Duration.ofSeconds(230)).size());
+    }
+  }
+
+  static void touch(String[] args) throws Exception {
+    var settings = Map.<String, Object>of("bootstrap.servers", args[1], "batch.size", 256,
+        "delivery.timeout.ms", 200_000);
+    try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+      var partitions = many(args);
+      long[] took = sendToEach(producer, partitions);
+      if (args.length > 4) {
+        var led = partitions.stream().map(TopicPartition::topic).distinct()
+            .flatMap(topic -> producer.partitionsFor(topic).stream())
+            .filter(one -> one.leader().id() == Integer.parseInt(args[4]))
+            .map(one -> new TopicPartition(one.topic(), one.partition())).toList();
+        ProcessHandle.of(Long.parseLong(args[5])).orElseThrow().destroyForcibly();
+        took = sendToEach(producer, led);
+      }
+      System.out.printf(Locale.ROOT, "{\"partitions\":%d,\"p50\":%.1f,\"p99\":%.1f}%n", took.length, part(took, 0.5),
+          part(took, 0.99));
+    }
+  }
+
+  /** Nanoseconds from the call to each acknowledgement, sorted. */
+  static long[] sendToEach(Producer<byte[], byte[]> producer, List<TopicPartition> partitions) throws Exception {
+    long began = System.nanoTime();
+    var took = new ConcurrentLinkedQueue<Long>();
+    var sent = partitions.stream().map(one -> producer.send(
+        new ProducerRecord<>(one.topic(), one.partition(), null, value(0, 100)),
+        (metadata, error) -> took.add(System.nanoTime() - began))).toList();
+    for (var one : sent) one.get();
+    return took.stream().mapToLong(one -> one).sorted().toArray();
   }
 
   static double part(long[] sorted, double share) {

@@ -12,8 +12,8 @@ import { repoPath } from '../../../support/paths.ts'
 
 const HOST = '127.0.0.1'
 const LOG_CONFIG = `-Dlog4j2.configurationFile=${repoPath('test/bench/peers/kafka/log4j2.xml')}`
-/** Those of Kafka's own start script, with half its heap: three nodes share this machine. */
-const NODE_FLAGS = ['-Xms512m', '-Xmx512m', '-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20',
+/** Those of Kafka's own start script. */
+const NODE_FLAGS = ['-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20',
   '-XX:InitiatingHeapOccupancyPercent=35', '-XX:+ExplicitGCInvokesConcurrent', '-XX:MaxInlineLevel=15',
   '-Djava.awt.headless=true', LOG_CONFIG]
 const START_MS = 120_000
@@ -32,21 +32,25 @@ export interface KafkaOptions {
   readonly nodes?: number
   /** With it there is a second listener, with TLS: PEM file with key and certificate of all nodes. */
   readonly certificate?: string
+  /** Default 512, half of what Kafka's start script gives: three nodes share this machine. */
+  readonly heapMib?: number
   /** More server properties. */
   readonly settings?: Readonly<Record<string, string>>
 }
 
 export class KafkaCluster {
   readonly nodes: readonly KafkaNode[]
-  readonly #classpath: string
+  readonly classpath: string
   readonly #settings: Readonly<Record<string, string>>
   readonly #certificate: string | undefined
+  readonly #heap: readonly string[]
   readonly #onExit = () => { this.#signal('SIGKILL') }
 
   /** `dir` is made. Brokers listen on `port` and those after it, controllers ten above, TLS twenty. */
-  constructor(
-    classpath: string, dir: string, port: number, { nodes = 3, settings = {}, certificate }: KafkaOptions = {}) {
-    this.#classpath = classpath
+  constructor(classpath: string, dir: string, port: number,
+    { nodes = 3, settings = {}, certificate, heapMib = 512 }: KafkaOptions = {}) {
+    this.#heap = [`-Xms${heapMib}m`, `-Xmx${heapMib}m`]
+    this.classpath = classpath
     this.#settings = settings
     this.#certificate = certificate
     this.nodes = Array.from({ length: nodes }, (_, index) => (
@@ -66,7 +70,7 @@ export class KafkaCluster {
     await Promise.all(this.nodes.map(async (node) => {
       mkdirSync(node.dir, { recursive: true })
       writeFileSync(join(node.dir, 'server.properties'), this.#properties(node))
-      const formatted = await run('java', ['-Xmx256m', '-XX:TieredStopAtLevel=1', LOG_CONFIG, '-cp', this.#classpath,
+      const formatted = await run('java', ['-Xmx256m', '-XX:TieredStopAtLevel=1', LOG_CONFIG, '-cp', this.classpath,
         'kafka.tools.StorageTool', 'format', '-t', clusterId, '-c', join(node.dir, 'server.properties'),
         '--initial-controllers', voters], { timeoutMs: FORMAT_MS })
       if (formatted.code !== 0) throw new Error(`Kafka's node ${node.id} was not formatted:\n${tailOf(formatted)}`)
@@ -97,7 +101,7 @@ export class KafkaCluster {
     const logFile = join(node.dir, 'log')
     const log = openSync(logFile, 'w')
     // A session of its own, as our nodes have: the scheduler shares the cores among sessions.
-    const child = spawn('java', [...NODE_FLAGS, '-cp', this.#classpath, 'kafka.Kafka',
+    const child = spawn('java', [...this.#heap, ...NODE_FLAGS, '-cp', this.classpath, 'kafka.Kafka',
       join(node.dir, 'server.properties')], { stdio: ['ignore', log, log], detached: true })
     closeSync(log)
     node.process = child
@@ -111,11 +115,16 @@ export class KafkaCluster {
     }
   }
 
-  async close(): Promise<void> {
-    this.#signal('SIGTERM')
-    const late = setTimeout(() => { this.#signal('SIGKILL') }, STOP_MS)
+  /** Kills what has not ended after `timeoutMs`. */
+  async stop(signal: 'SIGTERM' | 'SIGKILL', timeoutMs = START_MS): Promise<void> {
+    this.#signal(signal)
+    const late = setTimeout(() => { this.#signal('SIGKILL') }, timeoutMs)
     await Promise.all(this.nodes.flatMap(({ process: child }) => (child === undefined ? [] : [once(child, 'exit')])))
     clearTimeout(late)
+  }
+
+  async close(): Promise<void> {
+    await this.stop('SIGTERM', STOP_MS)
     process.off('exit', this.#onExit)
   }
 

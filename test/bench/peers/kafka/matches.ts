@@ -8,10 +8,12 @@ import { partitionOfId } from '../../../../broker/coordinator/partition-of-id.ts
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { makeTempDir } from '../../../support/paths.ts'
 import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, takenOverMs } from '../../many-groups.ts'
+import { idleCpuPercent } from '../../process-figures.ts'
 import type { Figures, KafkaClients } from './clients.ts'
 import type { Match } from './match.ts'
 import { benchSdk } from './sdk.ts'
 import { cpuOf, type Durability, type Prey, type Side, type TopicShape } from './side.ts'
+import { manyLeaders, manyPartitions, start } from './size-matches.ts'
 
 const DEFAULTS = ['acks=all']
 const TUNED = ['acks=all', 'batch.size=131072', 'linger.ms=5']
@@ -29,7 +31,6 @@ const TLS_RECORDS = 300_000
 const COMMITTING_GROUPS = 16
 const COMMIT_WARM_UP_SECONDS = 20
 const MANY_GROUPS = 10_000
-const IDLE_MS = 15_000
 const WARM_UP_MS = 90_000
 const WARM_UP_RECORDS = 50_000
 
@@ -40,7 +41,7 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
     'rf3-default': produce(clients, 'RF 3, acks=all, client defaults: flush before ack against page cache',
       { weir: 'fsync', kafka: 'page cache' }, { properties: DEFAULTS, replicas: 3, bytes: 1024, least: 1.5, cpu: 0.5 }),
     'rf3-tuned': produce(clients, 'RF 3, acks=all, 128 KiB batches: flush before ack against page cache',
-      { weir: 'fsync', kafka: 'page cache' }, { properties: TUNED, replicas: 3, bytes: 1024, least: 1, cpu: 0.5 }),
+      { weir: 'fsync', kafka: 'page cache' }, { properties: TUNED, replicas: 3, bytes: 1024, least: 1.5, cpu: 0.4 }),
     'rf3-fsync-default': produce(clients, 'RF 3, acks=all, client defaults: both flush before ack',
       { weir: 'fsync', kafka: 'fsync' }, { properties: DEFAULTS, replicas: 3, bytes: 1024, least: 5 }),
     'rf3-fsync-tuned': produce(clients, 'RF 3, acks=all, 128 KiB batches: both flush before ack',
@@ -70,7 +71,8 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
     'end-to-end': endToEnd(clients),
     'kill-leader': kill(clients, 'leader'), 'kill-follower': kill(clients, 'follower'),
     'kill-leader-and-controller': kill(clients, 'leader and controller'),
-    'sdk': sdk(clients), 'idle': idle(), 'tls': tls(clients)
+    'sdk': sdk(clients), 'idle': idle(), 'tls': tls(clients),
+    'start': start(clients), 'many-partitions': manyPartitions(clients), 'many-leaders': manyLeaders(clients)
   }
   return new Map(Object.entries(all))
 }
@@ -132,7 +134,7 @@ function produce(clients: KafkaClients, title: string, durability: { readonly we
 function consume(clients: KafkaClients): Match {
   return {
     title: 'consume 1 KiB by assignment, RF 3, from the page cache',
-    goals: [{ key: 'mbPerSecond', unit: 'MB/s', ratio: { least: 1 } },
+    goals: [{ key: 'mbPerSecond', unit: 'MB/s', ratio: { least: 1.2 } },
       { key: 'cpuPerGb', unit: 'broker CPU-s/GB', ratio: { most: 1.5 } }],
     run: (side) => withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
       await clients.produce(side.bootstrap, topic, { records: READ_RECORDS, bytes: 1024, properties: TUNED })
@@ -314,11 +316,7 @@ function sdk(clients: KafkaClients): Match {
 
 function idle(): Match {
   return {
-    title: 'nobody does anything', goals: [{ key: 'cpuPercent', unit: '% of a core', ratio: { most: 1 } }],
-    run: async (side) => {
-      const before = cpuOf(side)
-      await sleep(IDLE_MS)
-      return { cpuPercent: (cpuOf(side) - before) / (IDLE_MS / 1000) * 100 }
-    }
+    title: 'nobody does anything', goals: [{ key: 'cpuPercent', unit: '% of a core', ratio: { most: 0.7 } }],
+    run: async (side) => ({ cpuPercent: await idleCpuPercent(side.pids()) })
   }
 }

@@ -6,6 +6,7 @@ import { cpuSeconds } from '../../process-figures.ts'
 import { pidsOf } from '../../stage.ts'
 import type { KafkaClients } from './clients.ts'
 import type { KafkaCluster } from './kafka-cluster.ts'
+import { withOwnKafka, withOwnWeir, type WithOwnCluster } from './own-cluster.ts'
 
 export type Durability = 'page cache' | 'fsync'
 export type Prey = 'leader' | 'follower' | 'leader and controller'
@@ -27,6 +28,7 @@ export interface Side {
   readonly grpc: readonly string[] | undefined
   /** The same with TLS, and the settings that clients need for it. */
   withTls<T>(run: (side: Side, settings: readonly string[]) => Promise<T>): Promise<T>
+  readonly withOwnCluster: WithOwnCluster
   /** Of every node. */
   pids(): readonly number[]
   createTopic(name: string, shape: TopicShape): Promise<void>
@@ -40,6 +42,7 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
   const { bootstrap } = cluster
   return {
     name: 'Kafka', bootstrap, grpc: undefined, pids: () => cluster.pids,
+    withOwnCluster: withOwnKafka(cluster.classpath),
     withTls(run) {
       return run({ ...this, bootstrap: cluster.tlsBootstrap }, [
         'security.protocol=SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${ca}`])
@@ -66,7 +69,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir): Side {
   const { admin } = weir
   return {
     name: 'Weir', bootstrap: cluster.kafkaBootstrap.join(), grpc: cluster.bootstrap, pids: () => pidsOf(cluster),
-    withTls: (run) => onSecureCluster(run),
+    withTls: (run) => onSecureCluster(run), withOwnCluster: withOwnWeir,
     createTopic: async (name, { partitions, replicas, durability }) => {
       await admin.createTopic({
         name, partitions, replicationFactor: replicas, configs: {

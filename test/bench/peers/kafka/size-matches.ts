@@ -1,0 +1,91 @@
+// The matches on new clusters: the first start, and 10,000 partitions with one record each.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { idleCpuPercent, rssMib } from '../../process-figures.ts'
+import type { KafkaClients } from './clients.ts'
+import type { Goal, Match } from './match.ts'
+import type { OwnCluster } from './own-cluster.ts'
+
+/** Kafka refuses 10,000 partitions in one request. */
+const TOPICS = 10
+const PARTITIONS = 1_000
+const REST_MS = 15_000
+
+function atMost(key: string, unit: string, most = 1): Goal { return { key, unit, ratio: { most } } }
+
+export function start(clients: KafkaClients): Match {
+  return {
+    title: 'a new cluster, from nothing to the first acknowledged record', goals: [atMost('seconds', 's', 0.15)],
+    run: (side) => {
+      const beganMs = performance.now()
+      return side.withOwnCluster(async ({ bootstrap }) => {
+        await clients.client('create', bootstrap, 'many-0', '1', '3')
+        await clients.client('touch', bootstrap, '1', '1')
+        return { seconds: (performance.now() - beganMs) / 1000 }
+      })
+    }
+  }
+}
+
+/** Seconds from the call until the leader of every partition answers. */
+async function untilServed(clients: KafkaClients, { bootstrap }: OwnCluster, act: () => Promise<void>) {
+  const beganMs = performance.now()
+  await act()
+  await clients.client('ends', bootstrap, String(TOPICS), String(PARTITIONS))
+  return (performance.now() - beganMs) / 1000
+}
+
+/** Resolves with the seconds that the creation took, once the partitions have their records and are at rest. */
+async function fill(clients: KafkaClients, cluster: OwnCluster, replicas: number): Promise<number> {
+  const seconds = await untilServed(clients, cluster, async () => {
+    for (let topic = 0; topic < TOPICS; topic++) {
+      await clients.client('create', cluster.bootstrap, `many-${topic}`, String(PARTITIONS), String(replicas),
+        `min.insync.replicas=${Math.min(replicas, 2)}`)
+    }
+  })
+  await clients.client('touch', cluster.bootstrap, String(TOPICS), String(PARTITIONS))
+  await sleep(REST_MS)
+  return seconds
+}
+
+function brokerRssMib(cluster: OwnCluster): number {
+  return Math.max(...cluster.pids().slice(0, 3).map((pid) => rssMib(pid) ?? NaN))
+}
+
+export function manyPartitions(clients: KafkaClients): Match {
+  return {
+    title: '10,000 partitions, RF 1',
+    goals: [atMost('create', 's to create'), atMost('clean', 's to start after a clean stop'),
+      atMost('killed', 's to start after SIGKILL'), atMost('empty', '% of a core, idle before'),
+      atMost('idle', '% of a core, idle'), atMost('rss', 'MiB of a broker')],
+    run: (side) => side.withOwnCluster(async (cluster) => {
+      const restart = async (signal: 'SIGTERM' | 'SIGKILL') => {
+        await cluster.stop(signal)
+        return untilServed(clients, cluster, () => cluster.start())
+      }
+      await sleep(REST_MS)
+      const empty = await idleCpuPercent(cluster.pids())
+      const create = await fill(clients, cluster, 1)
+      return {
+        empty, create, idle: await idleCpuPercent(cluster.pids()), rss: brokerRssMib(cluster),
+        killed: await restart('SIGKILL'), clean: await restart('SIGTERM') }
+    })
+  }
+}
+
+export function manyLeaders(clients: KafkaClients): Match {
+  return {
+    title: '10,000 partitions, RF 3',
+    goals: [atMost('create', 's to create'), atMost('rss', 'MiB of a broker'),
+      atMost('p99', 'ms from SIGKILL of a broker to a record in each partition that it led, p99')],
+    run: (side) => side.withOwnCluster(async (cluster) => {
+      const create = await fill(clients, cluster, 3)
+      const rss = brokerRssMib(cluster)
+      const { controller } = await clients.client('leaders', cluster.bootstrap, 'many-0')
+      const victim = controller === 1 ? 2 : 1
+      return { create, rss, ...await clients.client('touch', cluster.bootstrap, String(TOPICS), String(PARTITIONS),
+        String(victim), String(cluster.pids()[victim - 1])) }
+    })
+  }
+}

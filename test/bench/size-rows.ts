@@ -1,0 +1,126 @@
+// Measures how costs grow with size: up to 100,000 partitions on one broker, and random reads in up to 40 GB of log.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { seededRandom } from '../../src/base/seeded-random.ts'
+import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { connect, type Weir } from '../../src/client/index.ts'
+import { fetch } from '../../src/kafka/messages/record-messages.ts'
+import { KafkaClient } from '../support/kafka-client.ts'
+import { median } from '../support/numbers.ts'
+import type { Line } from './line.ts'
+import { dropPageCache } from './load-rows.ts'
+import { idleCpuPercent, rssMib } from './process-figures.ts'
+import { pidsOf, startAll, stopAll, type Stage } from './stage.ts'
+
+const PARTITIONS = [10_000, 30_000, 100_000]
+const TOPIC_PARTITIONS = 2_000
+const TIMEOUT_MS = 300_000
+/** Longer than the checkpoint interval, so that what was written is at rest. */
+const REST_MS = 12_000
+const GIGABYTES = [1, 10, 40]
+/** Each is a batch with an index entry, as with the default batch size of Kafka's clients. */
+const RECORD_BYTES = 16_000
+const SENDS_AT_ONCE = 500
+const READS = 2_000
+
+async function onOneBroker(measure: (cluster: LocalCluster, weir: Weir) => Promise<Line[]>): Promise<Line[]> {
+  const cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' })
+  const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: TIMEOUT_MS })
+  try {
+    return await measure(cluster, weir)
+  } finally {
+    await weir.close()
+    cluster.killAll()
+    await cluster.close()
+  }
+}
+
+async function seconds(act: () => Promise<unknown>): Promise<number> {
+  const beganMs = performance.now()
+  await act()
+  return (performance.now() - beganMs) / 1000
+}
+
+/** Each partition has one record. */
+export function growthRow({ options }: Stage): Promise<Line[]> {
+  return onOneBroker(async (cluster, weir) => {
+    const lines: Line[] = []
+    const topics: string[] = []
+    const producer = weir.producer({ deliveryTimeoutMs: TIMEOUT_MS })
+    const restart = async (signal: 'SIGTERM' | 'SIGKILL') => {
+      await stopAll(cluster, signal)
+      return seconds(async () => {
+        await startAll(cluster)
+        for (const topic of topics) await weir.admin.offsets(topic, 'end', [TOPIC_PARTITIONS - 1])
+      })
+    }
+    let created = 0
+    for (const count of PARTITIONS) {
+      while (topics.length * TOPIC_PARTITIONS < count) {
+        const topic = `many-${topics.length}`
+        topics.push(topic)
+        created += await seconds(async () => {
+          await weir.admin.createTopic({ name: topic, partitions: TOPIC_PARTITIONS, replicationFactor: 1 })
+          await weir.admin.offsets(topic, 'end', [TOPIC_PARTITIONS - 1])
+        })
+        await Promise.all(Array.from({ length: TOPIC_PARTITIONS }, (_, partition) => (
+          producer.send({ topic, partition, value: 'x' }))))
+        options.say(`${topics.length * TOPIC_PARTITIONS} partitions`)
+      }
+      await sleep(REST_MS)
+      lines.push(
+        { figure: `${count.toLocaleString('en-US')} partitions on one broker: created`, value: created, unit: 's' },
+        { figure: '  started after a clean stop', value: await restart('SIGTERM'), unit: 's' },
+        { figure: '  started after SIGKILL', value: await restart('SIGKILL'), unit: 's' })
+      await sleep(REST_MS)
+      lines.push(
+        { figure: '  idle, with the scrub', value: await idleCpuPercent(pidsOf(cluster)), unit: '% of a core' },
+        { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' })
+    }
+    return lines
+  })
+}
+
+export function largeLogRow({ options }: Stage): Promise<Line[]> {
+  return onOneBroker(async (cluster, weir) => {
+    const topic = 'large'
+    await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 1, configs: {
+      'flush.mode': 'replicated' } })
+    const producer = weir.producer({ batchBytes: 16_384, deliveryTimeoutMs: TIMEOUT_MS })
+    const value = new Uint8Array(RECORD_BYTES).fill(1)
+    const lines: Line[] = []
+    let records = 0
+    for (const gigabytes of GIGABYTES) {
+      for (; records * RECORD_BYTES < gigabytes * 1e9; records += SENDS_AT_ONCE) {
+        await Promise.all(Array.from({ length: SENDS_AT_ONCE }, () => producer.send({ topic, value })))
+        if (records * RECORD_BYTES % 1e9 === 0) options.say(`${records * RECORD_BYTES / 1e9} GB`)
+      }
+      const read = () => randomReadMs(cluster.kafkaBootstrap[0]!, topic, records)
+      await read()
+      lines.push(
+        { figure: `random reads in ${gigabytes} GB, from the page cache, p50`, value: await read(), unit: 'ms' },
+        { figure: '  records from the disk, p50', value: dropPageCache(cluster, topic) ? await read() : undefined,
+          unit: 'ms' },
+        { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' })
+    }
+    return lines
+  })
+}
+
+/** One batch at a time, at the same offsets in each call. */
+async function randomReadMs(address: string, topic: string, records: number): Promise<number> {
+  const client = await KafkaClient.connect(address)
+  const random = seededRandom(records)
+  const took: number[] = []
+  while (took.length < READS) {
+    const fetchOffset = random.below(records)
+    took.push(1000 * await seconds(async () => {
+      const { responses } = await client.send(fetch, 11, { maxWaitMs: 0, minBytes: 0, maxBytes: 1,
+        topics: [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }] })
+      if ((responses[0]?.partitions[0]?.records?.length ?? 0) < RECORD_BYTES) throw new Error(`none at ${fetchOffset}`)
+    }))
+  }
+  client.close()
+  return median(took)
+}
