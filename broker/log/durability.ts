@@ -5,6 +5,7 @@ import { DiskError, type Disk, type Logger } from '../../src/ports.ts'
 import type { LogState } from './log-state.ts'
 import { removeSnapshots, writeSnapshot } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
+import type { LoadedLog } from './recovery.ts'
 import type { SegmentList } from './segment-list.ts'
 import type { Segment } from './segment.ts'
 
@@ -35,17 +36,17 @@ export class Durability {
   #savedLogStart: number
   /** Sealed and not yet synced. */
   #unsynced: SealedSegment[] = []
-  #isDirectoryDirty = false
+  #isDirectoryDirty: boolean
 
-  /** Everything that is in `segments` now must be durable. */
-  constructor(needs: DurabilityNeeds, state: LogState, segments: SegmentList, producers: ProducerState,
-    savedLogStart: number) {
+  /** All batches that are in `segments` now must be durable. */
+  constructor(needs: DurabilityNeeds, state: LogState, segments: SegmentList, loaded: LoadedLog) {
     this.#needs = needs
     this.#state = state
     this.#segments = segments
-    this.#producers = producers
+    this.#producers = loaded.producers
+    this.#isDirectoryDirty = loaded.isDirectoryDirty ?? false
     this.#flushedOffset = segments.active.nextOffset
-    this.#savedLogStart = savedLogStart
+    this.#savedLogStart = loaded.logStartOffset
   }
 
   /** Everything before it is on disk. */

@@ -101,12 +101,12 @@ export class LogManager {
   /** Called when a log has damaged records, perhaps several times for the same ones. */
   onDamage: ((hosted: HostedLog) => void) | undefined
 
-  private constructor(options: LogManagerOptions, opened: Opened) {
+  private constructor(options: LogManagerOptions, opened: Opened, names: ReadonlySet<string>) {
     this.#options = options
     this.#opened = opened
     this.#flusher = new Flusher(options.flushConcurrency, (run) => { options.timers.soon(run) })
     this.#files = new FilePool(options.disk, segmentFilesWithin(options.disk.openFilesMax()))
-    this.#dirs = new PartitionDirs(options)
+    this.#dirs = new PartitionDirs(options, names)
     this.#upkeep = new LogUpkeep(options)
     this.#scrubber = new LogScrubber({ ...options, ...options.scrub })
     this.#tailBudget = new TailBudget(options.tailCacheBytes)
@@ -140,7 +140,7 @@ export class LogManager {
       // Also directories that a killed process made a moment ago must survive a power loss from now on.
       await disk.syncDir(dir)
       const checkpoints = await Checkpoints.load(disk, dir, options.logger)
-      const manager = new LogManager(options, { lock, directoryId, previousBrokerEpoch, checkpoints, space, summaries })
+      const manager = new LogManager(options, { lock, directoryId, previousBrokerEpoch, checkpoints, space, summaries }, names)
       manager.#every(options.checkpointIntervalMs, () => manager.checkpoint())
       manager.#every(options.retentionCheckIntervalMs, () => manager.#upkeep.applyRetention())
       manager.#every(COLD_MS, () => Promise.resolve(manager.#files.closeCold()))

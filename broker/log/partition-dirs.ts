@@ -22,8 +22,11 @@ export type Claimed = 'new' | 'owned' | 'adopted'
 export class PartitionDirs {
   readonly #needs: PartitionDirsNeeds
   readonly #sync: DirectorySync
+  /** The directories that were there at the start, or were claimed since: a new one costs no look at the disk. */
+  readonly #known: Set<string>
 
-  constructor(needs: PartitionDirsNeeds) {
+  constructor(needs: PartitionDirsNeeds, names: ReadonlySet<string>) {
+    this.#known = new Set(names)
     this.#needs = needs
     this.#sync = new DirectorySync(needs.disk, needs.dir)
   }
@@ -33,14 +36,17 @@ export class PartitionDirs {
     const { disk, logger } = this.#needs
     const dir = `${this.#needs.dir}/${name}`
     const path = `${dir}/${PARTITION_METADATA_FILE}`
-    if (!await disk.exists(dir)) {
+    const isKnown = this.#known.has(name)
+    this.#known.add(name)
+    const text = isKnown ? await readSmallFile(disk, path) : undefined
+    if (text === undefined && !(isKnown && await disk.exists(dir))) {
       await forgetOffsets()
       await disk.makeDir(dir)
       await createSmallFile(disk, path, encodePartitionMetadata(topicId))
       await this.#sync.sync()
       return 'new'
     }
-    const owner = decodePartitionMetadata(await readSmallFile(disk, path) ?? '')
+    const owner = decodePartitionMetadata(text ?? '')
     if (owner === topicId) return 'owned'
     const files = await disk.list(dir)
     if (owner === undefined && files.some((file) => parseOffsetFileName(file)?.suffix === LOG_SUFFIX)) {
@@ -84,6 +90,7 @@ export class PartitionDirs {
     const { topic, partition } = parsePartitionDir(name)!
     const doomed = `${dir}/${suffixedDirName(topic, partition, topicId, 'delete')}`
     await disk.rename(`${dir}/${name}`, doomed)
+    this.#known.delete(name)
     await this.#sync.sync()
     await disk.remove(doomed)
   }

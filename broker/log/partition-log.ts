@@ -99,7 +99,7 @@ export class PartitionLog {
     this.#epochs = loaded.epochs
     this.#epochFile = new EpochFile(needs, loaded.epochs)
     this.#producers = loaded.producers
-    this.#durability = new Durability(needs, this.#state, this.#segments, this.#producers, loaded.logStartOffset)
+    this.#durability = new Durability(needs, this.#state, this.#segments, loaded)
     this.#reader = new LogReader(needs, this, this.#state, this.#segments, this.#tail)
     this.compaction = new LogCompaction(needs, {
       config: () => this.#config, stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),

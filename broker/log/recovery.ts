@@ -9,7 +9,7 @@ import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from '../../
 import { decodeAborted } from '../../src/storage/aborted-index.ts'
 import { decodeEpochs, encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import {
-  INDEX_SUFFIX, isLeftover, LOG_SUFFIX, offsetFileName, parseOffsetFileName, TIME_INDEX_SUFFIX
+  INDEX_SUFFIX, isLeftover, LOG_SUFFIX, offsetFileName, parseOffsetFileName, SNAPSHOT_SUFFIX, TIME_INDEX_SUFFIX
 } from '../../src/storage/file-names.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
@@ -54,9 +54,11 @@ export interface LoadedLog {
   readonly cleanedOffset: number
   /** True when nobody has looked at its files yet. */
   readonly isUnconfirmed?: boolean
+  /** True when an empty active segment may have a name that is not durable: the first flush sees to it. */
+  readonly isDirectoryDirty?: boolean
 }
 
-/** Everything it returns is durable. Rejects with DiskError only, and then leaves no file open. */
+/** All batches that it returns are durable. Rejects with DiskError only, and then leaves no file open. */
 export async function loadLog(needs: LoadNeeds, config: LogConfig, hints: LoadHints): Promise<LoadedLog> {
   const opened: Segment[] = []
   try {
@@ -116,7 +118,9 @@ async function load(
   const end = segments.at(-1)?.nextOffset ?? 0
   // These belong to batches that never reached the disk.
   let snapshots = await removeSnapshots(needs, (offset) => offset > end, names)
-  if (!hints.clean || segments.length < opened.length) await needs.disk.syncDir(needs.dir)
+  const isAsCheckpointed = end === hints.recoveryPoint && (bases[0] ?? 0) <= hints.logStartOffset
+    && snapshots.length === names.filter(isSnapshot).length
+  if (!(hints.clean || isAsCheckpointed) || segments.length < opened.length) await needs.disk.syncDir(needs.dir)
   if (segments.length === 0 || end < hints.logStartOffset) {
     for (const segment of segments) await segment.remove()
     snapshots = await removeSnapshots(needs, () => true)
@@ -138,8 +142,12 @@ async function load(
   await reloadProducers(needs, { segments, snapshots, logStartOffset }, producers)
   // A truncation lowers only the recovery point at once: what was appended after it is not compacted.
   const cleanedOffset = Math.min(hints.cleanedOffset, hints.recoveryPoint, logEndOffset)
-  return { segments, epochs, producers, logStartOffset, highWatermark: hints.highWatermark, cleanedOffset }
+  return {
+    segments, epochs, producers, logStartOffset, highWatermark: hints.highWatermark, cleanedOffset,
+    isDirectoryDirty: !hints.clean && isAsCheckpointed }
 }
+
+function isSnapshot(name: string): boolean { return name.endsWith(SNAPSHOT_SUFFIX) }
 
 /** Removes what a crash left: unfinished files, indexes without a log. Resolves with the segments' base offsets. */
 async function tidyDirectory(needs: LoadNeeds, names: readonly string[]): Promise<readonly number[]> {

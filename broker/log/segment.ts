@@ -204,7 +204,8 @@ export class Segment {
   async recover(request: RecoveryRequest = {}): Promise<Recovered> {
     this.#begin()
     const recovered = await recoverContent(this.#content, request)
-    await (request.nextSegment === undefined ? this.sync() : this.seal())
+    if (request.nextSegment !== undefined) await this.seal()
+    else if (this.nextOffset !== request.recoveryPoint || recovered.truncatedBytes > 0) await this.sync()
     this.#needsRecovery = undefined
     this.#changing = false
     return recovered

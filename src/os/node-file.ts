@@ -12,6 +12,9 @@ const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)
 const ftruncate = promisify(fs.ftruncate)
 
+/** The way through the thread pool costs as much as such a read from a solid-state disk. */
+const SMALL_READ_BYTES = 16 * 1024
+
 export class NodeFile implements DiskFile {
   readonly #fd: number
   readonly #path: string
@@ -31,6 +34,7 @@ export class NodeFile implements DiskFile {
   size(): number { return this.#size }
 
   async read(into: Uint8Array, position: number): Promise<number> {
+    if (into.length <= SMALL_READ_BYTES) return this.readNow(into, position)
     let done = 0
     while (done < into.length) {
       const from = done

@@ -38,11 +38,11 @@ export async function writeSmallFile(
 }
 
 /**
- * Writes a file that nobody needs yet: a crash may leave a part of it. Its content is durable when it resolves, its
+ * Writes a new file that nobody needs yet: a crash may leave a part of it. Its content is durable when it resolves, its
  * name after the next `syncDir` of its directory.
  */
 export async function createSmallFile(disk: Disk, path: string, text: string): Promise<void> {
-  const file = await disk.open(path, { create: true })
+  const file = disk.createNow(path)
   try {
     file.writeNow([encoder.encode(text)], 0)
     await file.sync()
@@ -56,7 +56,7 @@ export async function readSmallBytes(
   disk: Disk, path: string, bytesMax = READ_BYTES_MAX): Promise<Uint8Array | undefined> {
   let file: DiskFile
   try {
-    file = await disk.open(path, { create: false })
+    file = disk.openNow(path)
   } catch (error) {
     if (error instanceof DiskError && error.code === 'ENOENT') return undefined
     throw error
