@@ -24,6 +24,8 @@ const AUTO_COMMIT_MS = 5_000
 
 /** Records that a transaction commits as read. */
 export interface HandedOut {
+  /** True when more records were asked for while earlier ones were not committed. */
+  readonly hasEarlier: boolean
   /** Resolves with false when there was nothing new. Rejects when they cannot be a part of the transaction. */
   commit(transaction: Transaction, deadlineMs: number): Promise<boolean>
   /** Call it once the transaction is over. After an abort the records come again. */
@@ -42,6 +44,8 @@ export class WeirGroupConsumer implements GroupConsumer {
   readonly #starts = new WeakMap<FetchedPartition, { readonly offset: number; readonly memberId: string }>()
   /** Transactions that commit what was handed out. */
   #transactions = 0
+  /** See `HandedOut.hasEarlier`. */
+  #hasEarlier = false
   /** Partitions whose start is being looked up. */
   #assigning: readonly TopicPartition[] = []
   /** With at-most-once: committed, not handed out yet. */
@@ -95,6 +99,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   async #take(max: number, deadlineMs: number | undefined): Promise<readonly ConsumedRecord[]> {
+    this.#hasEarlier ||= this.#inHand.size > 0
     this.#done()
     for (;;) {
       if (this.#rebalance !== undefined) await this.#rebalance
@@ -253,7 +258,10 @@ export class WeirGroupConsumer implements GroupConsumer {
     }
     const positions = new Map(this.#reader.partitions.map((partition) => [partition, partition.position]))
     if (before === undefined) this.#transactions++
+    const hasEarlier = this.#hasEarlier
+    this.#hasEarlier = false
     return {
+      hasEarlier,
       commit: async (transaction, deadlineMs) => {
         const read = [...positions].filter(([partition, offset]) => this.#committed.get(partition) !== offset)
         for (const memberId of new Set(read.map(([partition]) => this.#starts.get(partition)!.memberId))) {

@@ -56,12 +56,15 @@ function refusedError({ partition, topic }: PartitionQueue): WeirError {
 
 class OpenTransaction implements Transaction {
   readonly #producer: WeirProducer
+  readonly #isInDoubt: (consumer: WeirGroupConsumer) => boolean
   readonly handedOut = new Map<WeirGroupConsumer, HandedOut>()
   failure: WeirError | undefined
   hasSent = false
   #isOver = false
 
-  constructor(producer: WeirProducer) {
+  /** `isInDoubt`: an earlier transaction may have failed with records of this consumer, before it named it. */
+  constructor(producer: WeirProducer, isInDoubt: (consumer: WeirGroupConsumer) => boolean) {
+    this.#isInDoubt = isInDoubt
     this.#producer = producer
   }
 
@@ -78,7 +81,12 @@ class OpenTransaction implements Transaction {
     if (!(consumer instanceof WeirGroupConsumer)) {
       throw weirError('INVALID_REQUEST', 'offsets are committed for a group', 'give a consumer with `group`')
     }
-    this.handedOut.set(consumer, consumer.takeHandedOut(this.handedOut.get(consumer)))
+    const handedOut = consumer.takeHandedOut(this.handedOut.get(consumer))
+    this.handedOut.set(consumer, handedOut)
+    if (!handedOut.hasEarlier || !this.#isInDoubt(consumer)) return
+    this.fail(weirError('TRANSACTION_ABORTABLE',
+      'a transaction failed before its `commitOffsets`, and this one would commit its records as read',
+      'poll again: all records that are not committed come again'))
   }
 
   get isEmpty(): boolean { return !this.hasSent && this.handedOut.size === 0 }
@@ -108,6 +116,8 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   #former: ProducerIdAndEpoch | undefined
   #fenced: WeirError | undefined
   #producer: WeirProducer | undefined
+  /** The consumers that a transaction has named since the last one failed; undefined while none has failed. */
+  #namedSinceFailure: WeakSet<WeirGroupConsumer> | undefined
   #open: OpenTransaction | undefined
   /** Resolved when no transaction is open. */
   #idle = deferred<void>()
@@ -136,7 +146,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     const refused = this.#refusal()
     if (refused !== undefined) return Promise.reject(refused)
     this.#producer ??= this.#newProducer()
-    const transaction = new OpenTransaction(this.#producer)
+    const transaction = new OpenTransaction(this.#producer, (one) => this.#namedSinceFailure?.has(one) === false)
     this.#open = transaction
     return this.#run(transaction, run).finally(() => {
       this.#open = undefined
@@ -167,10 +177,14 @@ export class WeirTransactionalProducer implements TransactionalProducer {
       return result
     } catch (error) {
       transaction.end()
+      this.#namedSinceFailure = new WeakSet()
       if (!transaction.isEmpty) await this.#abort(transaction, error)
       throw this.#fenced ?? asWeirError(error)
     } finally {
-      for (const handedOut of transaction.handedOut.values()) await handedOut.settle(isCommitted)
+      for (const [consumer, handedOut] of transaction.handedOut) {
+        await handedOut.settle(isCommitted)
+        this.#namedSinceFailure?.add(consumer)
+      }
     }
   }
 

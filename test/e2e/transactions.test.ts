@@ -73,6 +73,23 @@ describe('transactions', function () {
     await producer.close()
   })
 
+  it('do not skip the input of one that failed before it named its consumer', async () => {
+    await weir.admin.createTopic({ name: 'inputs', partitions: 1 })
+    await weir.producer().send({ topic: 'inputs', value: '7' })
+    const producer = weir.producer({ transactionalId: 'hasty' })
+    const consumer = weir.consumer({ group: 'hasty', topics: ['inputs'], autoCommit: false })
+    const commit = () => producer.transaction((transaction) => { transaction.commitOffsets(consumer) })
+      .then(() => 'committed', (error: WeirError) => error.name)
+    expect(numbers(await consumer.poll(30_000))).to.deep.equal([7])
+    await producer.transaction(() => { throw new TypeError('too early') }).catch(() => {})
+    await consumer.poll(0)
+    expect(await commit()).to.equal('TRANSACTION_ABORTABLE')
+    expect(numbers(await consumer.poll(30_000))).to.deep.equal([7])
+    expect(await commit()).to.equal('committed')
+    await consumer.close()
+    await producer.close()
+  })
+
   it('of a producer end when another one takes over its name', async () => {
     const [old, young] = [weir.producer({ transactionalId: 'twin' }), weir.producer({ transactionalId: 'twin' })]
     const send = (value: string) => (transaction: { send(record: object): unknown }) => {
