@@ -4,7 +4,6 @@ import {
   Metadata, Server, ServerCredentials, ServerInterceptingCall, status, type handleUnaryCall, type ServerInterceptor,
   type StatusObject
 } from '@grpc/grpc-js'
-import { HealthImplementation } from 'grpc-health-check'
 
 import { assert } from '../base/assert.ts'
 import { noop } from '../base/async.ts'
@@ -12,6 +11,7 @@ import { listenForSockets, type SocketListener } from '../os/sockets.ts'
 import { certificateName } from '../os/tls-server.ts'
 import type { Handler, Listener, Method } from '../ports.ts'
 import { asBuffer } from './call-stream.ts'
+import { addHealth, HEALTH_SERVICE } from './health.ts'
 import { defaultDeadlineMs, IncomingCall, type Identity } from './incoming-call.ts'
 import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
 import { sharedPort } from './shared-port.ts'
@@ -21,7 +21,6 @@ import { ErrorResponses } from './error-responses.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
 import { after, soon } from './time.ts'
 
-const HEALTH_SERVICE = 'grpc.health.v1.Health'
 const KEEPALIVE_MS = 10_000
 /** Most bytes of a stream in flight: enough to fill packets, and little memory when the client is slow. */
 const INFLIGHT_BYTES_MAX = 256 * 1024
@@ -55,12 +54,7 @@ export async function listenGrpc(
     else serveStream(server, handler, streams)
   }
   const services = [...new Set(handlers.map(({ method }) => serviceOf(method.path)))]
-  const health = new HealthImplementation()
-  const setServing = (serving: boolean) => {
-    for (const service of ['', ...services]) health.setStatus(service, serving ? 'SERVING' : 'NOT_SERVING')
-  }
-  setServing(true)
-  health.addToServer(server)
+  const setServing = addHealth(server, services)
   addReflection(server, [...services, HEALTH_SERVICE])
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure())
   const { maxMessageBytes, maxRequestBytes, direct } = options

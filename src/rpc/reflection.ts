@@ -3,10 +3,8 @@
 
 import type { Server, ServerDuplexStream, UntypedServiceImplementation, ServiceDefinition } from '@grpc/grpc-js'
 import type { MessageTypeDefinition, PackageDefinition } from '@grpc/proto-loader'
-import { protoPath as healthProto } from 'grpc-health-check'
 
 import { noop } from '../base/async.ts'
-import { packageDefinition } from './package-definition.ts'
 
 /** Tools use one or the other version. */
 const METHODS = [
@@ -46,6 +44,8 @@ function same(bytes: Buffer): Buffer { return bytes }
 
 async function load(services: readonly string[]): Promise<ReadonlyMap<string, Loaded>> {
   const { ReflectionService } = await import('@grpc/reflection')
+  const { protoPath: healthProto } = await import('grpc-health-check')
+  const { packageDefinition } = await import('./package-definition.ts')
   descriptors ??= await withMapEntries(packageDefinition([healthProto]))
   const loaded = new Map<string, Loaded>()
   // The library can only add itself to a server, so this one records what it adds.

@@ -2,6 +2,8 @@
 
 import { Client, credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js'
 import { expect } from 'chai'
+import { service as health } from 'grpc-health-check'
+import { once } from 'node:events'
 
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
 import { NetworkError, unary, type Caller, type Handler, type Listener, type Peer } from '../../src/ports.ts'
@@ -263,6 +265,28 @@ describe('calls over gRPC', () => {
     listener.setServing(true)
     expect(await check('')).to.equal(SERVING)
     expect(await failureOf(check('weir.v1.Raft'))).to.have.property('code', status.NOT_FOUND)
+    client.close()
+  })
+
+  it('lists and watches health in the messages of the standard', async () => {
+    const listener = await listen([unary(METHOD, async () => RESPONSE)])
+    const client = new Client(listener.address, credentials.createInsecure())
+    const [list, watch] = [health['List']!, health['Watch']!]
+    const listed = await new Promise((resolve) => {
+      client.makeUnaryRequest(list.path, list.requestSerialize, list.responseDeserialize, {},
+        (error, response) => { resolve(error ?? response) })
+    })
+    const serving = { status: 'SERVING' }
+    expect(listed).to.deep.equal({ statuses: { '': serving, 'weir.v1.Data': serving } })
+    const watching = (service: string) => client.makeServerStreamRequest(
+      watch.path, watch.requestSerialize, watch.responseDeserialize, { service }).on('error', () => {})
+    const unknown = watching('none')
+    expect(await once(unknown, 'data')).to.deep.equal([{ status: 'SERVICE_UNKNOWN' }])
+    const known = watching('weir.v1.Data')
+    expect(await once(known, 'data')).to.deep.equal([serving])
+    listener.setServing(false)
+    expect(await once(known, 'data')).to.deep.equal([{ status: 'NOT_SERVING' }])
+    for (const call of [known, unknown]) call.cancel()
     client.close()
   })
 

@@ -1,0 +1,53 @@
+// The standard health service of gRPC. The library for it would load a second protobufjs and parse its .proto file at
+// each start.
+
+import { status, type handleUnaryCall, type Server, type ServerWritableStream } from '@grpc/grpc-js'
+import protobuf from 'protobufjs'
+
+import { asBuffer } from './call-stream.ts'
+import { codecOf } from './codec.ts'
+
+export const HEALTH_SERVICE = 'grpc.health.v1.Health'
+const SERVING = 1
+const NOT_SERVING = 2
+const SERVICE_UNKNOWN = 3
+
+interface Request { readonly service: string }
+type Watcher = ServerWritableStream<Request, object>
+
+const messages = new protobuf.Root()
+  .add(new protobuf.Type('Request').add(new protobuf.Field('service', 1, 'string')))
+  .add(new protobuf.Type('Response').add(new protobuf.Field('status', 1, 'int32')))
+  .add(new protobuf.Type('List').add(new protobuf.MapField('statuses', 1, 'string', 'Response')))
+
+/** Reports on `services` and on the whole server, whose name is empty. They serve until the result says otherwise. */
+export function addHealth(server: Pick<Server, 'register'>, services: readonly string[]): (serving: boolean) => void {
+  const known = ['', ...services]
+  const watchers = new Set<Watcher>()
+  let current = { status: SERVING }
+  const check: handleUnaryCall<Request, object> = ({ request }, answer) => {
+    if (known.includes(request.service)) answer(null, current)
+    else answer({ code: status.NOT_FOUND, details: `no such service here: expected one of ${services.join(', ')}` })
+  }
+  const list: handleUnaryCall<Request, object> = (_call, answer) => {
+    answer(null, { statuses: Object.fromEntries(known.map((service) => [service, current])) })
+  }
+  const watch = (call: Watcher) => {
+    if (known.includes(call.request.service)) watchers.add(call)
+    call.on('cancelled', () => { watchers.delete(call) })
+    call.write(watchers.has(call) ? current : { status: SERVICE_UNKNOWN })
+  }
+  const decode = codecOf(messages.lookupType('Request')).decode as (bytes: Buffer) => Request
+  server.register(`/${HEALTH_SERVICE}/Check`, check, encoderOf('Response'), decode, 'unary')
+  server.register(`/${HEALTH_SERVICE}/List`, list, encoderOf('List'), decode, 'unary')
+  server.register(`/${HEALTH_SERVICE}/Watch`, watch, encoderOf('Response'), decode, 'serverStream')
+  return (serving) => {
+    current = { status: serving ? SERVING : NOT_SERVING }
+    for (const watcher of watchers) watcher.write(current)
+  }
+}
+
+function encoderOf(name: string): (message: object) => Buffer {
+  const { encode } = codecOf(messages.lookupType(name))
+  return (message) => asBuffer(encode(message))
+}
