@@ -83,7 +83,7 @@ export class LocalCluster {
 
   /**
    * Resolves when every broker is active. Rejects with UsageError when a port is taken, or `data` in use or of another
-   * cluster, and with WeirError when a node fails or none of them is ready in 30 s; nothing runs then.
+   * cluster, and with WeirError when a node fails or makes no progress for 30 s; nothing runs then.
    */
   static async start(options: LocalClusterOptions): Promise<LocalCluster> {
     const startedMs = performance.now()
@@ -167,12 +167,10 @@ class Nodes {
     this.#failed.promise.catch(noop)
   }
 
-  /** Caches compiled code beside the data, which makes the next start faster (on Node 22 and later). */
   #environment(): Readonly<Record<string, string | undefined>> {
     const env: Record<string, string | undefined> = { ...process.env }
     for (const name of OWN_VARIABLES) env[name] = undefined
     env[EPHEMERAL_DIR_VARIABLE] = this.#temporary ? this.data : undefined
-    if (!this.#temporary) env['NODE_COMPILE_CACHE'] ??= join(this.data, 'compile-cache')
     return env
   }
 
@@ -199,7 +197,7 @@ class Nodes {
 
   /** Asks one node after the other, because polling six starting processes at once slows them down. */
   async #ready(): Promise<void> {
-    for (const node of [...this.brokers, ...this.controllers]) await node.ready()
+    for (const node of this.#all) await node.ready(this.#options.onNote)
   }
 
   #died(node: LocalNode, code: number | NodeJS.Signals): void {
@@ -232,7 +230,7 @@ class Nodes {
   async #startAgain(node: LocalNode): Promise<void> {
     if (!existsSync(node.configFile)) this.#configure.get(node)!()
     await node.start()
-    await node.ready()
+    await node.ready(this.#options.onNote)
   }
 
   killAll(): void {

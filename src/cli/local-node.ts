@@ -1,21 +1,21 @@
 // One node of a local cluster: a child process that can be started, killed and started again.
 
 import { spawn, type ChildProcess } from 'node:child_process'
-import { closeSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'
 import { get, type IncomingMessage, type RequestOptions } from 'node:http'
 import { get as getSecurely } from 'node:https'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-import { deferred, type Deferred } from '../base/async.ts'
+import { deferred, noop, type Deferred } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import { NODE_FLAGS } from '../node/flags.ts'
 import { LOG_FILE_VARIABLE } from '../os/error-output.ts'
 import { PARENT_PIPE_VARIABLE } from '../os/parent-pipe.ts'
+import { signsOf, STALL_MS, StartProgress } from './start-progress.ts'
 
-const POLL_MS = 15
+const POLL_MS = 40
 const PROBE_TIMEOUT_MS = 1_000
-const READY_TIMEOUT_MS = 30_000
 const TAIL_LINES = 8
 
 export interface NodePlace {
@@ -48,6 +48,8 @@ export class LocalNode {
   #child: ChildProcess | undefined
   #exited: Deferred<number | NodeJS.Signals> | undefined
   #endExpected = false
+  /** Size of the log file when the latest process began. */
+  #logStart = 0
 
   constructor(place: NodePlace) {
     this.kind = place.kind
@@ -76,6 +78,7 @@ export class LocalNode {
   start(): Promise<void> {
     if (this.#child !== undefined) return Promise.resolve()
     const log = openSync(this.logFile, 'a')
+    this.#logStart = fstatSync(log).size
     // Detached, so that Ctrl-C on the terminal reaches only the parent, which stops the nodes in order. Stdin is a pipe
     // without data: it ends when the parent does, and the node ends with it.
     const child = spawn(process.execPath, [...NODE_FLAGS, entryOf(this.kind), '--config', this.configFile], {
@@ -112,16 +115,21 @@ export class LocalNode {
   /** Suppresses `onDeath` for the current process. */
   expectEnd(): void { this.#endExpected = true }
 
-  /** Resolves when a broker is active, or a controller knows the leader. Rejects when the process ends before that. */
-  async ready(): Promise<void> {
-    const deadlineMs = performance.now() + READY_TIMEOUT_MS
+  /**
+   * Resolves when a broker is active, or a controller knows the leader. Rejects when the process ends before that, or
+   * makes no progress for 30 s. `onProgress` gets lines for people.
+   */
+  async ready(onProgress: (text: string) => void = noop): Promise<void> {
+    const progress = new StartProgress(signsOf(this.#pid, this.logFile, this.#logStart), performance.now(),
+      (text) => { onProgress(`${this.name} ${text}`) })
     while (!await isHealthy(this.http, this.#place.ca())) {
       if (!this.alive) {
         throw weirError('BROKER_NOT_AVAILABLE', `${this.name} ended (${String(await this.exited)}) before it was ready`,
           this.tail())
       }
-      if (performance.now() > deadlineMs) {
-        throw weirError('REQUEST_TIMED_OUT', `${this.name} is not ready after ${READY_TIMEOUT_MS} ms`, this.tail())
+      if (progress.isStalled(performance.now())) {
+        throw weirError('REQUEST_TIMED_OUT', `${this.name} is not ready, and has made no progress for ${STALL_MS} ms`,
+          this.tail())
       }
       await new Promise((resolve) => { setTimeout(resolve, POLL_MS) })
     }

@@ -1,0 +1,52 @@
+// How long `weir up` waits for a node, and what it shows meanwhile.
+
+import { expect } from 'chai'
+import { appendFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+import { signsOf, STALL_MS, StartProgress } from '../../src/cli/start-progress.ts'
+import { createLogger } from '../../src/observe/logger.ts'
+import { scratch } from '../support/scratch.ts'
+
+describe('progress of a start', () => {
+  const dir = scratch('start-progress')
+
+  function watched() {
+    const node = { log: '', readBytes: 0 }
+    const shown: string[] = []
+    const logger = createLogger({ level: 'info', destination: { write: (line) => { node.log += line } } })
+    const progress = new StartProgress(
+      { log: () => node.log, readBytes: () => node.readBytes }, 0, (text) => { shown.push(text) })
+    return { node, shown, logger, progress }
+  }
+
+  it('waits while more logs are opened, and not for a line that repeats itself', () => {
+    const { shown, logger, progress } = watched()
+    const stalled = [10, 20, 30, 30].map((opened, round) => {
+      logger.info('opening partition logs', { opened, total: 50 })
+      logger.info('something else', { opened: 100 + round })
+      return progress.isStalled((round + 1) * STALL_MS)
+    })
+    expect(stalled).to.deep.equal([false, false, false, true])
+    expect(shown).to.deep.equal([10, 20, 30].map((opened) => `has opened ${opened} of 50 partition logs`))
+  })
+
+  it('waits while much is read, and not for a trickle', () => {
+    const { node, shown, progress } = watched()
+    node.readBytes = 100 * 1024 * 1024
+    expect(progress.isStalled(STALL_MS)).to.equal(false)
+    node.readBytes += 500_000
+    expect([progress.isStalled(1.5 * STALL_MS), progress.isStalled(2 * STALL_MS)]).to.deep.equal([false, true])
+    expect(shown).to.deep.equal(['has read 100 MiB'])
+  })
+
+  it('reads only the lines of this process, also after a rotation', () => {
+    const file = join(dir(), 'log')
+    writeFileSync(file, 'earlier\n')
+    const signs = signsOf(process.pid, file, 8)
+    appendFileSync(file, 'now\n')
+    expect(signs.log()).to.equal('now\n')
+    writeFileSync(file, 'anew\n')
+    expect(signs.log()).to.equal('anew\n')
+  })
+})
