@@ -1,5 +1,5 @@
-// The streams that carry records. Weir's own programs open them over direct connections; other clients use the same
-// methods over gRPC.
+// The streams that carry records or heartbeats. Weir's own programs open them over direct connections; other clients
+// use the same methods over gRPC.
 
 import { fetchResponseParts, methods, replicaResponseParts } from './protos.ts'
 
@@ -7,9 +7,13 @@ import { fetchResponseParts, methods, replicaResponseParts } from './protos.ts'
 export type DirectMethods = ReadonlyMap<string, (response: never) => readonly Uint8Array[]>
 
 const { fetchStream, produceStream } = methods.data
+const { watch } = methods.brokerLink
+const { exchange } = methods.raft
 
 export const directMethods: DirectMethods = new Map<string, (response: never) => readonly Uint8Array[]>([
   [methods.replica.fetchStream.path, replicaResponseParts],
   [fetchStream.path, fetchResponseParts],
-  [produceStream.path, (response) => [produceStream.encodeResponse(response)]]
+  [produceStream.path, (response) => [produceStream.encodeResponse(response)]],
+  [watch.path, (response) => [watch.encodeResponse(response)]],
+  [exchange.path, (response) => [exchange.encodeResponse(response)]]
 ])

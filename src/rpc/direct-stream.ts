@@ -14,8 +14,8 @@ export interface DirectStreamOptions extends DialOptions {
   readonly maxMessageBytes: number
   /** How long the server may take to answer the first frame, ms. */
   readonly openTimeoutMs: number
-  /** The server accepted the connection, but does not support this stream on it. */
-  readonly onUnsupported: () => void
+  /** The server accepted the connection, but does not support this stream on it: it said so, or it hung up. */
+  readonly onUnsupported: (how: 'refused' | 'silent') => void
   /** The connection is closed. */
   readonly onClose: () => void
 }
@@ -45,13 +45,13 @@ export function openDirect<Req, Res>(
     },
     failure: (bytes) => {
       const how = statusFromText(bytes.toString())
-      if (how.code === status.UNIMPLEMENTED) options.onUnsupported()
+      if (how.code === status.UNIMPLEMENTED) options.onUnsupported('refused')
       stream.closed(streamErrorOfStatus(how, path))
       connection.end()
     },
     close: (why) => {
       answered()
-      if (silent) options.onUnsupported()
+      if (silent) options.onUnsupported('silent')
       options.onClose()
       stream.closed(new NetworkError('UNAVAILABLE', `${path}: ${address}: ${why}`))
     }

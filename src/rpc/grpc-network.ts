@@ -23,7 +23,7 @@ export interface GrpcNetworkOptions {
   readonly maxRequestBytes?: number
   /** Called when a handler fails with an error that is no WeirError. Its caller gets UNKNOWN_SERVER_ERROR. */
   readonly onUnexpected?: (error: unknown, path: string) => void
-  /** The streams that use direct connections. Default: those that carry records. */
+  /** The streams that use direct connections. Default: those that carry records or heartbeats. */
   readonly direct?: DirectMethods
   /** Default: all connections are plain. */
   readonly tls?: NetworkTls | undefined

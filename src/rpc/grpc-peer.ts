@@ -38,6 +38,8 @@ export class GrpcPeer implements Peer {
   #closed = false
   /** True when the last direct connection met an HTTP/2 proxy or an older server: the next stream uses gRPC. */
   #wantsHttp2 = false
+  /** Paths that this server, of an earlier release, serves by gRPC only. To try again would delay each reconnection. */
+  readonly #refusedDirect = new Set<string>()
 
   constructor(address: string, options: PeerOptions) {
     this.address = address
@@ -88,6 +90,7 @@ export class GrpcPeer implements Peer {
       decode: (bytes) => method.decodeResponse(bytes)
     }
     const mayBeDirect = !this.#wantsHttp2 && !this.#closed && parseAddress(this.address) !== undefined
+      && !this.#refusedDirect.has(method.path)
     if (mayBeDirect && this.#options.direct.has(method.path)) return this.#openDirect(method)
     this.#wantsHttp2 = false
     const call = this.#start(method.path, Infinity)
@@ -125,7 +128,11 @@ export class GrpcPeer implements Peer {
     const { authorization, certificates, maxMessageBytes } = this.#options
     const direct = openDirect(this.address, method, {
       authorization, certificates, maxMessageBytes,
-      openTimeoutMs: OPEN_TIMEOUT_MS, onUnsupported: () => { this.#wantsHttp2 = true },
+      openTimeoutMs: OPEN_TIMEOUT_MS,
+      onUnsupported: (how) => {
+        if (how === 'refused') this.#refusedDirect.add(method.path)
+        else this.#wantsHttp2 = true
+      },
       onClose: () => { this.#direct.delete(direct) } })
     this.#direct.add(direct)
     return direct.stream

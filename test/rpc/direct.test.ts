@@ -163,7 +163,7 @@ describe('direct connections', () => {
       const over = () => new Promise<boolean>((resolve) => {
         peer.open(METHOD).handle({ message: () => {}, close: (error) => { resolve(error === undefined) } })
       })
-      expect([await over(), await over()]).to.deep.equal([false, true])
+      expect([await over(), await over(), await over()]).to.deep.equal([false, true, true])
       peer.close()
       await older.close(0)
     })
