@@ -28,7 +28,7 @@ const quarantine = (name, what, ...homes) => ({
 const SHELL = ['src/os/', 'src/cli/', 'src/testing/']
 const HARMLESS = ['path', 'url', 'util', 'buffer', 'events']
 const NODE_HOMES = {
-  'fs|fs/promises': ['src/rpc/protos[.]ts$', 'src/config/', 'src/records/codec-libraries[.]ts$'],
+  'fs|fs/promises': ['src/rpc/proto-files[.]ts$', 'src/config/', 'src/records/codec-libraries[.]ts$'],
   'net|tls': ['src/rpc/dialling[.]ts$'],
   'https?': ['src/console/', 'src/observe/endpoint[.]ts$'],
   'zlib': ['src/records/compression[.]ts$'],

@@ -1,8 +1,6 @@
 // Entry point of a broker process: `node --initial-old-space-size=128 dist/broker/main.js --config FILE`.
 // What the flag is for: src/node/flags.ts.
 
-import { configFileOf, runNode } from '../src/node/run.ts'
-import { readArguments } from '../src/os/process.ts'
-import { brokerProgram } from './program.ts'
+import { launchNode } from '../src/node/launch.ts'
 
-await runNode(brokerProgram, configFileOf(readArguments(), 'broker'))
+await launchNode('broker', process.argv.slice(2))

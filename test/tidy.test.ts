@@ -11,7 +11,9 @@ const COLUMNS = 120
 /** What may stand without being imported. */
 const ROOTS = [
   'controller/main.ts', 'broker/main.ts', 'src/cli/main.ts', 'src/cli/drill-member/main.ts', 'src/client/index.ts',
-  'src/testing/cluster.ts'
+  'src/testing/cluster.ts',
+  // The bundles begin with these.
+  'controller/program.ts', 'broker/program.ts'
 ]
 const IS_TEST_ROOT = /^test\/(.*\.test|.*\/main)\.ts$/
 

@@ -2,7 +2,7 @@
 
 import { loadSync, type PackageDefinition } from '@grpc/proto-loader'
 
-import { PROTO_DIRECTORY, PROTO_FILES } from './protos.ts'
+import { PROTO_DIRECTORY, PROTO_FILES } from './proto-files.ts'
 
 /** With those of `others`, and with field names as written. Reads the files each time. */
 export function packageDefinition(others: readonly string[] = []): PackageDefinition {

@@ -1,10 +1,6 @@
-// Loads proto/*.proto: one Method for each rpc.
+// Makes one Method for each rpc of proto/*.proto.
 
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-
-import protobuf from 'protobufjs'
+import type protobuf from 'protobufjs'
 import type { MethodDefinition } from '@grpc/proto-loader'
 
 import { assert } from '../base/assert.ts'
@@ -20,22 +16,9 @@ import type { ReplicaDefinition } from './generated/weir/v1/Replica.ts'
 import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts'
 import type { Message } from './message.ts'
 import type { FetchStreamResponse, ReplicaResponse } from './messages.ts'
+import { protoRoot as root } from './proto-root.ts'
 
 const PACKAGE = 'weir.v1'
-export const PROTO_FILES = [
-  'data.proto', 'groups.proto', 'admin.proto', 'transactions.proto', 'link.proto', 'replica.proto', 'raft.proto']
-
-/** proto/ is in the root of the package: two directories above the sources, three or four above the compiled files. */
-const found = ['../../proto', '../../../proto', '../../../../proto']
-  .map((path) => fileURLToPath(new URL(path, import.meta.url)))
-  .find((path) => existsSync(join(path, PROTO_FILES[0]!)))
-assert(found !== undefined, 'the directory proto/ is missing in the installed package')
-export const PROTO_DIRECTORY = found
-
-const root = new protobuf.Root()
-root.resolvePath = (_origin, target) => join(PROTO_DIRECTORY, target)
-root.loadSync(PROTO_FILES)
-root.resolveAll()
 
 /** Messages with large data: their repeated field, and the field of its items that holds the data. */
 const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {

@@ -1,0 +1,73 @@
+// Runs a bundled script with V8's code cache. The cache is a file beside the script, so only those who may change the
+// script can change it. Where that directory cannot be written, each start compiles the script.
+
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { open, rename, rm } from 'node:fs/promises'
+import { createRequire } from 'node:module'
+import { fileURLToPath } from 'node:url'
+import { Script } from 'node:vm'
+
+import { noop } from '../base/async.ts'
+import { errnoOf } from './disk-error.ts'
+
+const DIGEST_BYTES = 32
+const SAVE_AFTER_MS = 1_500
+
+export interface Bundle {
+  readonly exports: unknown
+  /** Whether the code came from the cache. */
+  readonly isCached: boolean
+  /** Saves the code that is compiled by now. Does nothing when the file cannot be written. */
+  saveCache(): Promise<void>
+}
+
+/** The script sees `module` and `require` as CommonJS does, and its own URL as `bundleUrl`. */
+export function loadBundle(url: URL): Bundle {
+  const filename = fileURLToPath(url)
+  const cacheFile = `${filename}.${process.version}-${process.arch}.cache`
+  const source = readFileSync(filename)
+  const cachedData = readCache(cacheFile, source)
+  const script = new Script(`(function (module, require, bundleUrl) {${source.toString()}\n})`, {
+    filename, ...cachedData === undefined ? {} : { cachedData } })
+  const module = { exports: {} }
+  const run = script.runInThisContext() as (module: object, require: unknown, bundleUrl: string) => void
+  run(module, createRequire(url), url.href)
+  return {
+    exports: module.exports, isCached: script.cachedDataRejected === false,
+    saveCache: () => writeCache(cacheFile, source, script) }
+}
+
+/** Waits until the functions that a start needs are compiled. Does not keep the process alive. */
+export function saveCacheSoon(bundle: Bundle): void {
+  setTimeout(() => { void bundle.saveCache() }, SAVE_AFTER_MS).unref()
+}
+
+/** V8 compares only the length of the source, and would run damaged code. So the file begins with a digest of both. */
+function digestOf(source: Buffer, code: Buffer): Buffer {
+  return createHash('sha256').update(source).update(code).digest()
+}
+
+function readCache(path: string, source: Buffer): Buffer | undefined {
+  try {
+    const bytes = readFileSync(path)
+    const code = bytes.subarray(DIGEST_BYTES)
+    return digestOf(source, code).equals(bytes.subarray(0, DIGEST_BYTES)) ? code : undefined
+  } catch (error) {
+    if (errnoOf(error) === undefined) throw error
+    return undefined
+  }
+}
+
+async function writeCache(path: string, source: Buffer, script: Script): Promise<void> {
+  const temporary = `${path}.${process.pid}`
+  try {
+    const file = await open(temporary, 'w', 0o644)
+    const code = script.createCachedData()
+    await file.writeFile(Buffer.concat([digestOf(source, code), code])).finally(() => file.close())
+    await rename(temporary, path)
+  } catch (error) {
+    if (errnoOf(error) === undefined) throw error
+    await rm(temporary, { force: true }).catch(noop)
+  }
+}

@@ -1,0 +1,17 @@
+// Names the files of the protocol, and finds their directory.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+import { assert } from '../base/assert.ts'
+
+export const PROTO_FILES = [
+  'data.proto', 'groups.proto', 'admin.proto', 'transactions.proto', 'link.proto', 'replica.proto', 'raft.proto']
+
+/** proto/ is in the root of the package: two directories above the sources, three or four above the compiled files. */
+const found = ['../../proto', '../../../proto', '../../../../proto']
+  .map((path) => fileURLToPath(new URL(path, import.meta.url)))
+  .find((path) => existsSync(join(path, PROTO_FILES[0]!)))
+assert(found !== undefined, 'the directory proto/ is missing in the installed package')
+export const PROTO_DIRECTORY = found
