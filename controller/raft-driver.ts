@@ -4,14 +4,13 @@
 
 import { deferred, withTimeout, type Deferred } from '../src/base/async.ts'
 import { weirError } from '../src/base/error-code.ts'
-import type { Logger, Metrics, Random, Timer, Timers } from '../src/ports.ts'
+import type { Logger, Metrics, Random, Timers } from '../src/ports.ts'
 import type { CommittedEntry, Leadership } from './active-controller.ts'
-import { RaftNode } from './raft/node.ts'
+import { HEARTBEAT_TICKS, RaftTicker } from './raft-ticker.ts'
+import { isOfLeader, RaftNode } from './raft/node.ts'
 import type { Message, Ready, Snapshot, SnapshotMeta } from './raft/types.ts'
 import type { RaftStore } from './store/raft-store.ts'
 
-/** Ticks in one heartbeat interval. */
-const HEARTBEAT_TICKS = 3
 const TUNING = {
   maxInflightMessages: 64,
   maxAppendBytes: 1024 * 1024,
@@ -53,6 +52,7 @@ export class RaftDriver {
   readonly #needs: RaftDriverNeeds
   readonly #stateMachine: StateMachine
   readonly #node: RaftNode
+  readonly #ticker: RaftTicker
   readonly #tuning: typeof TUNING
   readonly #reads = new Map<number, Deferred<void>>()
   #lastRead = 0
@@ -61,7 +61,6 @@ export class RaftDriver {
   #applied: SnapshotMeta = { index: 0, term: 0 }
   #bytesSinceSnapshot = 0
   #snapshotIndex: number
-  #timer: Timer | undefined
   /** This node's own snapshot that is being written, while the loop goes on. */
   #snapshotting: Promise<void> | undefined
   #running = false
@@ -80,18 +79,17 @@ export class RaftDriver {
       stateMachine.restore(snapshot.index, snapshot.data)
     }
     this.#tuning = { ...TUNING, ...needs.tuning }
-    const tickMs = this.#tickMs
+    const tickMs = needs.heartbeatIntervalMs / HEARTBEAT_TICKS
     this.#node = new RaftNode({
       id: needs.nodeId, voters: needs.voters,
       electionTicks: Math.max(HEARTBEAT_TICKS + 1, Math.ceil(needs.electionTimeoutMs / tickMs)),
       heartbeatTicks: HEARTBEAT_TICKS, ...this.#tuning,
       random: (bound) => needs.random.below(bound), hardState, voterState, entries, snapshot,
       applied: this.#applied.index })
+    this.#ticker = new RaftTicker({ timers: needs.timers, tickMs, node: this.#node, tick: () => { this.#tick() } })
   }
 
-  get #tickMs(): number { return this.#needs.heartbeatIntervalMs / HEARTBEAT_TICKS }
-
-  start(): void { this.#scheduleTick() }
+  start(): void { this.#ticker.start() }
 
   status(): ReturnType<RaftNode['status']> { return this.#node.status() }
   /** The part of `status` that is cheap to read. */
@@ -135,13 +133,20 @@ export class RaftDriver {
   /** Takes messages of other controllers. */
   step(messages: readonly Message[]): void {
     if (this.#closed) return
-    for (const message of messages) this.#node.step(message)
+    const node = this.#node
+    const isNew = !node.canVote
+    for (const message of messages) node.step(message)
+    // A new cluster has no leader to wait for.
+    if (isNew && node.canVote && node.term === 0 && this.#needs.nodeId === this.#needs.voters[0]) node.campaign()
+    this.#ticker.changed(messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term))
     this.#schedule()
   }
 
   /** The connection from `nodeId` to this node broke. */
   connectionLost(nodeId: number): void {
-    if (!this.#closed) this.#node.leaderLost(nodeId)
+    if (this.#closed) return
+    this.#node.leaderLost(nodeId)
+    this.#ticker.changed(false)
   }
 
   unreachable(nodeId: number): void {
@@ -166,7 +171,7 @@ export class RaftDriver {
 
   #stop(): void {
     this.#closed = true
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    this.#ticker.stop()
     this.#refuseReads()
   }
 
@@ -184,14 +189,11 @@ export class RaftDriver {
 
   // ---- loop -----------------------------------------------------------------------------------------------
 
-  #scheduleTick(): void {
-    this.#timer = this.#needs.timers.after(this.#tickMs, () => {
-      this.#scheduleTick()
-      this.#node.tick()
-      this.#standDownWhileWriting()
-      this.#logWhyNonVoting()
-      this.#schedule()
-    })
+  #tick(): void {
+    this.#node.tick()
+    this.#standDownWhileWriting()
+    this.#logWhyNonVoting()
+    this.#schedule()
   }
 
   /** Logs from time to time why this node takes no part in elections. */

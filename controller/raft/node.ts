@@ -225,6 +225,19 @@ export class RaftNode {
   /** Whether this node may vote and lead. */
   get canVote(): boolean { return this.#state.voterState.canVote }
 
+  /** A leader needs no tick before its next heartbeat or check of the quorum; 1 for the other roles. */
+  get ticksUntilDue(): number {
+    const { electionElapsed, leadership, settings } = this.#state
+    if (leadership === undefined) return 1
+    return Math.min(settings.heartbeatTicks - leadership.heartbeatElapsed, settings.electionTicks - electionElapsed)
+  }
+
+  /** Whether this is a voting follower that has had no tick since the last message of its leader. */
+  get hasJustHeardLeader(): boolean {
+    const { electionElapsed, leaderId, role } = this.#state
+    return role === 'follower' && leaderId !== 0 && electionElapsed === 0 && this.canVote
+  }
+
   status(): RaftStatus {
     const { settings, term, role, leaderId, log, leadership } = this.#state
     return {
@@ -274,7 +287,7 @@ function campaignOrder(id: number, { id: own, voters }: RaftSettings): number {
   return voters.filter(before).length
 }
 
-function isOfLeader(kind: MessageKind): boolean {
+export function isOfLeader(kind: MessageKind): boolean {
   return kind === 'append' || kind === 'heartbeat' || kind === 'snapshot'
 }
 

@@ -31,6 +31,27 @@ describe('raft driver', () => {
     expect(leader.leadership.term).to.equal(1)
   })
 
+  it('needs no election timeout for the first leader of a new cluster', async () => {
+    await begin(3)
+    expect(bench.time.monotonicMs() - 1_000).to.be.below(150)
+  })
+
+  it('wakes an idle quorum little more than once for each heartbeat', async () => {
+    await begin(3)
+    await bench.time.advance(500)
+    let wakeUps = 0
+    for (const timers of new Set(bench.nodes.map(({ ports }) => ports.timers))) {
+      const after = timers.after.bind(timers)
+      // Shorter timers are those of the fake network.
+      timers.after = (delayMs, fire) => after(delayMs, () => {
+        if (delayMs > 5) wakeUps++
+        fire()
+      })
+    }
+    await bench.time.advance(100 * 45)
+    expect(wakeUps).to.be.within(100, 130)
+  })
+
   it('replicates in order to every node', async () => {
     await begin(3)
     const words = Array.from({ length: 40 }, (_unset, at) => `w${at}`)
