@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { open, rename, rm } from 'node:fs/promises'
+import { rename, rm, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
@@ -62,9 +62,10 @@ function readCache(path: string, source: Buffer): Buffer | undefined {
 async function writeCache(path: string, source: Buffer, script: Script): Promise<void> {
   const temporary = `${path}.${process.pid}`
   try {
-    const file = await open(temporary, 'w', 0o644)
+    // The empty file first: to collect the code takes some time, in vain where nothing can be written.
+    await writeFile(temporary, '', { mode: 0o644 })
     const code = script.createCachedData()
-    await file.writeFile(Buffer.concat([digestOf(source, code), code])).finally(() => file.close())
+    await writeFile(temporary, [digestOf(source, code), code])
     await rename(temporary, path)
   } catch (error) {
     if (errnoOf(error) === undefined) throw error

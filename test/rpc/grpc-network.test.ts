@@ -286,7 +286,7 @@ describe('calls over gRPC', () => {
     expect(await once(known, 'data')).to.deep.equal([serving])
     listener.setServing(false)
     expect(await once(known, 'data')).to.deep.equal([{ status: 'NOT_SERVING' }])
-    for (const call of [known, unknown]) call.cancel()
+    for (const one of [known, unknown]) one.cancel()
     client.close()
   })
 
