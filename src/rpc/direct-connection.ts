@@ -7,6 +7,8 @@ import { after, every } from './time.ts'
 
 /** Most bytes written to the socket and not yet accepted by the operating system. */
 export const INFLIGHT_BYTES_MAX = 512 * 1024
+/** To copy so few bytes costs less than a write of several buffers. */
+const COPIED_BYTES_MAX = 512
 const KEEPALIVE_MS = 10_000
 /** The connection counts as dead after this many keepalive periods without any data. */
 const MISSED_MAX = 2
@@ -88,11 +90,17 @@ export class DirectConnection {
    */
   send(kind: number, parts: readonly Uint8Array[], done?: () => void): void {
     const socket = this.#socket
-    const all = [frameHead(kind, parts.reduce((sum, part) => sum + part.length, 0)), ...parts]
+    const length = parts.reduce((sum, part) => sum + part.length, 0)
+    const all = [frameHead(kind, length), ...parts]
+    const written = (error?: Error | null) => { if (!error) done?.() }
+    if (length <= COPIED_BYTES_MAX) {
+      socket.write(Buffer.concat(all), written)
+      return
+    }
     const last = all.pop()!
     socket.cork()
     for (const part of all) socket.write(part)
-    socket.write(last, (error) => { if (!error) done?.() })
+    socket.write(last, written)
     socket.uncork()
   }
 
