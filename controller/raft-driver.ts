@@ -139,6 +139,7 @@ export class RaftDriver {
     // A new cluster has no leader to wait for.
     if (isNew && node.canVote && node.term === 0 && this.#needs.nodeId === this.#needs.voters[0]) node.campaign()
     this.#ticker.changed(messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term))
+    this.#standDownWhileWriting()
     this.#schedule()
   }
 
@@ -202,7 +203,8 @@ export class RaftDriver {
     const { leaderId, unheard, replaced } = this.#node.status()
     const waitsFor = leaderId > 0 ? 'to catch up with the leader'
       : replaced.length > 0 ? 'a leader: a data.dir was emptied. If this cluster never worked, empty those of all '
-        + 'controllers; else start the controllers that have their data'
+        + 'controllers; else start the controllers that have their data. If no majority has, run '
+        + '`weir quorum recover` on one that has, and empty the others'
         : 'all controllers: the first start of a cluster needs each of them, later a majority will do'
     this.#needs.logger.warn('no vote yet', {
       waitsFor, unheard: unheard.join(), replaced: replaced.join() })
