@@ -84,6 +84,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
   'BrokerLink/Watch': of({ brokerId: 1, brokerEpoch: 0, metadataOffset: 0 }),
   'BrokerLink/AlterPartitions': of({ brokerId: 1, brokerEpoch: 0, partitions: [] }),
   'BrokerLink/AllocateProducerIds': of({ brokerId: 1, brokerEpoch: 0 }),
+  'BrokerLink/ReportLogEnds': of({ brokerId: 1, brokerEpoch: 0, logEnds: [] }),
   'BrokerLink/FailReplicas': of({ brokerId: 1, brokerEpoch: 0, replicas: [] }),
   'Replica/FetchStream': of({ open: { replicaId: 1, brokerEpoch: 0 } }),
   'Replica/ReadCopy': of({ topicId: '', partition: 0, offset: 0, endOffset: 1, leaderEpoch: 0 }),

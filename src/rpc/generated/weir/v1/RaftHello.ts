@@ -1,11 +1,16 @@
 // Original file: proto/raft.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 export interface RaftHello {
   'from'?: (number);
   'to'?: (number);
   'clusterId'?: (string);
   'votersHash'?: (string);
+  'recoveryEpoch'?: (number | string | Long);
+  'canVote'?: (boolean);
+  '_recoveryEpoch'?: "recoveryEpoch";
+  '_canVote'?: "canVote";
 }
 
 export interface RaftHello__Output {
@@ -13,4 +18,8 @@ export interface RaftHello__Output {
   'to': (number);
   'clusterId': (string);
   'votersHash': (string);
+  'recoveryEpoch'?: (number);
+  'canVote'?: (boolean);
+  '_recoveryEpoch'?: "recoveryEpoch";
+  '_canVote'?: "canVote";
 }
