@@ -19,6 +19,7 @@ import { BrokerCalls } from './cluster/broker-calls.ts'
 import { ControllerLink } from './cluster/controller-link.ts'
 import { BrokerLifecycle, type BrokerState } from './cluster/broker-lifecycle.ts'
 import { InternalTopics } from './cluster/internal-topics.ts'
+import { LogEndReports } from './cluster/log-end-reports.ts'
 import { MetadataLoader } from './cluster/metadata-loader.ts'
 import { ProducerIdManager } from './cluster/producer-id-manager.ts'
 import { adminService } from './listener/grpc/admin-service.ts'
@@ -216,6 +217,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     offsetsTopic(config), transactionsTopic(config)])
   const parts = {
     visitorFault: security.visitorFault, repairs,
+    logEndReports: new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch }),
     groupLag: new GroupLagMetrics({ clock, timers, metrics: ports.metrics, groups, brokerCalls }),
     metadata, link, brokerCalls, lifecycle, isrUpdates, failedReplicas, replicas, ...coordinators, internalTopics,
     kafka: kafkaListener({
@@ -320,6 +322,7 @@ async function stop(config: BrokerConfig, parts: Parts, listener: Listener, logs
   parts.failedReplicas.close()
   parts.repairs.close()
   parts.groupLag.close()
+  parts.logEndReports.close()
   parts.groupShards.close()
   parts.transactionShards.close()
   parts.internalTopics.close()

@@ -18,6 +18,7 @@ import { alterPartition } from './alter-partition.ts'
 import { addPartitions, createTopics, deleteTopics } from './topic-commands.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
 import { alterQuotas } from './quota-commands.ts'
+import { electNewestLogs } from './quorum-recovery.ts'
 import { alterUsers } from './user-commands.ts'
 
 export type { CommandResult, Decision } from './command-result.ts'
@@ -38,8 +39,7 @@ const HANDLERS = {
   formCluster, createTopics, deleteTopics, addPartitions, alterConfigs, registerBroker, unregisterBroker,
   fenceBroker, unfenceBroker, drainBroker, resumeBroker, alterPartition, electLeaders, rebalanceLeaders,
   movePartitions, decommissionBroker, allocateProducerIds, failReplicas, leaveFullBrokers, alterUsers,
-  leaveDamagedReplicas,
-  createAcls, deleteAcls, alterQuotas
+  createAcls, deleteAcls, alterQuotas, electNewestLogs, leaveDamagedReplicas
 }
 
 export type CommandKind = keyof typeof HANDLERS

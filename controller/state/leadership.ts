@@ -4,6 +4,7 @@
 import { fault, ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicByName, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
+import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { activeIn, electLeader, uncleanElectionEnabled, type CanLead, type Elected } from './election.ts'
 import { accept, type CommandResult, type Decision } from './command-result.ts'
 
@@ -47,7 +48,7 @@ export function removeFromPartitions(
 /** Makes `brokerId`, which may lead from now on, leader of the leaderless partitions in whose ISR it is. */
 export function electWhereLeaderless(image: MetadataImage, brokerId: number): PartitionChangeRecord[] {
   return changePartitions(image, (topic, old) => {
-    if (old.leader !== -1 || !old.replicas.includes(brokerId)) return undefined
+    if (old.leader !== -1 || !old.replicas.includes(brokerId) || awaitsLogEnds(old)) return undefined
     const elected = electLeader(old, (id) => id === brokerId, uncleanElectionEnabled(image, topic.id))
     return elected.leader === -1 ? undefined : electedChange(elected, undefined)
   })

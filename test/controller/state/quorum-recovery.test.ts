@@ -1,0 +1,56 @@
+// The metadata after a recovery of the quorum, and the election by the ends of logs.
+
+import { expect } from 'chai'
+
+import { recoveredImage, type ReportedLogEnd } from '../../../controller/state/quorum-recovery.ts'
+import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
+import { StateCluster } from './cluster.ts'
+
+describe('metadata of a recovered quorum', () => {
+  const EPOCH = RECOVERY_GAP + 100
+  let cluster: StateCluster
+  beforeEach(() => { cluster = new StateCluster().brokers(1, 2, 3) })
+
+  function recover(): void {
+    cluster.image = recoveredImage(cluster.image, EPOCH)
+    cluster.brokers(1, 2, 3)
+  }
+
+  /** The leader after the reports of brokers 1, 2 and so on. */
+  function elect(...reports: readonly Partial<ReportedLogEnd>[]): number {
+    const ends = new Map(reports.map((end, at) => (
+      [at + 1, { brokerEpoch: cluster.epoch(at + 1), leaderEpoch: EPOCH, lastEpoch: 5, endOffset: 10, ...end }])))
+    cluster.run({ kind: 'electNewestLogs', partitions: [{ topicId: cluster.topicId(), partition: 0, ends }] })
+    return cluster.partition().leader
+  }
+
+  it('elects once, by last epoch before length, whatever the ISR was', () => {
+    cluster.topic([1, 2, 3], [1])
+    recover()
+    expect(elect({ lastEpoch: 4, endOffset: 99 }, {}, { endOffset: 11 })).to.equal(3)
+    expect(cluster.partition()).to.deep.include({ isr: [3], leaderEpoch: EPOCH + 1 })
+    expect(elect({}, {}, {})).to.equal(3)
+  })
+
+  it('waits for a current report of every replica, and for the newest to be active', () => {
+    cluster.topic([2, 1, 3])
+    recover()
+    expect([elect({}, {}), elect({}, {}, { brokerEpoch: 1 }), elect({}, {}, { leaderEpoch: 5 })])
+      .to.deep.equal([-1, -1, -1])
+    cluster.fence(3)
+    expect([elect({}, {}, { endOffset: 11 }), elect({}, {}, {})]).to.deep.equal([-1, 2])
+  })
+
+  it('does not take the first broker that comes where unclean elections are allowed', () => {
+    cluster.create('t', { configs: [{ key: 'unclean.leader.election.enable', value: 'true' }] })
+    recover()
+    expect(cluster.partition().leader).to.equal(-1)
+  })
+
+  it('leaves a partition whose last in-sync replica was lost to the operator', () => {
+    cluster.topic([1, 2, 3], [1]).fence(1)
+    cluster.register(1, { incarnationId: 'new', directoryId: 'another' })
+    recover()
+    expect(elect({}, {}, {})).to.equal(-1)
+  })
+})
