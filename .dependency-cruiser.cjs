@@ -88,7 +88,7 @@ module.exports = {
     only('src/rpc/', ports, sockets, 'src/base/'),
     only('src/client/', ports, 'src/(base|records|rpc|os)/'),
     only('src/console/', ports, 'src/(base|client|observe|os)/'),
-    only('src/cli/', 'src/', '(controller|broker)/program[.]ts$'),
+    only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum-recovery[.]ts$'),
     only('src/node/', ports, 'src/(base|config|observe|os|rpc)/'),
     only('src/drill/', ports, 'src/(base|client)/'),
     only('src/bench/', ports, 'src/(base|client|drill|records|rpc)/'),

@@ -6,12 +6,14 @@ import type { RaftEnvelope, RaftHello, RaftMessage, RaftReceipt } from '../src/r
 import { methods } from '../src/rpc/protos.ts'
 import { decodeMessage, encodeMessage, SnapshotAssembly } from './raft-codec.ts'
 import type { Message } from './raft/types.ts'
+import type { RecoveryGate } from './recovery-gate.ts'
 
 const RECONNECT_MS = 30
 /** Bytes of entries after which an envelope is closed, far below the largest message allowed. */
 const ENVELOPE_BYTES = 512 * 1024
 /** Minimum time between two log lines about the same reason, as a refused controller reconnects at once. */
 const REFUSAL_LOG_MS = 10_000
+const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
 
 export interface RaftTransportNeeds {
   readonly nodeId: number
@@ -20,6 +22,8 @@ export interface RaftTransportNeeds {
   readonly clock: Clock
   readonly network: Network
   readonly logger: Logger
+  /** Default: a quorum that is never recovered. */
+  readonly recovery?: RecoveryGate
   /** Told to the other controllers: the volume of data.dir is nearly full. */
   isNearlyFull(): boolean
   /** host:port of a controller; empty = not known yet. */
@@ -45,6 +49,8 @@ interface Link {
   retryAtMs: number
   /** What the last envelope says of this controller's volume. */
   nearlyFull: boolean
+  /** What the hello of this stream says. */
+  recoveryEpoch: number
 }
 
 export class RaftTransport {
@@ -63,7 +69,7 @@ export class RaftTransport {
       if (to === needs.nodeId) continue
       this.#links.set(to, {
         to, peer: undefined, stream: undefined, blocked: false, chunks: [], carriedSnapshot: false, retryAtMs: -1,
-        nearlyFull: false })
+        nearlyFull: false, recoveryEpoch: 0 })
     }
   }
 
@@ -101,6 +107,11 @@ export class RaftTransport {
   }
 
   #openStream(link: Link): Link['stream'] {
+    if (link.recoveryEpoch !== this.#recoveryEpoch) {
+      link.stream?.destroy(JOINED_RECOVERY)
+      link.stream = undefined
+      link.recoveryEpoch = this.#recoveryEpoch
+    }
     if (link.stream !== undefined || this.#closed) return link.stream
     const address = this.#needs.addressOf(link.to)
     if (address === '' || this.#needs.clock.monotonicMs() < link.retryAtMs) return undefined
@@ -135,14 +146,20 @@ export class RaftTransport {
     return stream
   }
 
+  get #recoveryEpoch(): number { return this.#needs.recovery?.epoch ?? 0 }
+
   #hello(to: number): RaftHello {
+    const { nodeId, clusterId, recovery, voters } = this.#needs
+    const recoveryEpoch = this.#recoveryEpoch
     return {
-      from: this.#needs.nodeId, to, clusterId: this.#needs.clusterId, votersHash: votersHash(this.#needs.voters) }
+      from: nodeId, to, clusterId, votersHash: quorumName(voters, recoveryEpoch),
+      ...recoveryEpoch === 0 ? {} : { recoveryEpoch, canVote: recovery?.canVote === true } }
   }
 
   /** Takes the stream that another controller opened. */
   accept(stream: MessageStream<RaftReceipt, RaftEnvelope>): void {
     let from: number | undefined
+    let recoveryEpoch = 0
     const assembly = new SnapshotAssembly()
     this.#accepted.add(stream)
     stream.handle({
@@ -155,13 +172,18 @@ export class RaftTransport {
             return
           }
           from = hello.from
+          recoveryEpoch = hello.recoveryEpoch ?? 0
+        }
+        if (recoveryEpoch !== this.#recoveryEpoch) {
+          stream.destroy(JOINED_RECOVERY)
+          return
         }
         this.#lastHeardMs.set(from, this.#needs.clock.monotonicMs())
         if (nearlyFull) this.#nearlyFull.add(from)
         else this.#nearlyFull.delete(from)
         const sender = from
         const received = messages.filter((one) => one.from === sender).map((one) => decodeMessage(one, assembly))
-          .filter((message) => message !== undefined)
+          .filter((message) => message !== undefined).filter((message) => this.#needs.recovery?.passes(message) ?? true)
         if (received.length > 0) this.#needs.receive(received)
       },
       end: () => { stream.end() },
@@ -176,8 +198,10 @@ export class RaftTransport {
     const { nodeId, clusterId, voters } = this.#needs
     if (hello.clusterId !== clusterId) return `cluster.id ${hello.clusterId} is not ${clusterId}`
     if (hello.to !== nodeId) return `looks for controller ${hello.to}, this is ${nodeId}: check controllers=`
-    if (hello.votersHash !== votersHash(voters)) return 'its list of controllers differs from ours: check controllers='
-    return voters.includes(hello.from) ? undefined : `controller ${hello.from} is no voter`
+    if (hello.votersHash !== quorumName(voters, hello.recoveryEpoch ?? 0)) {
+      return 'its list of controllers differs from ours: check controllers='
+    }
+    return voters.includes(hello.from) ? this.#needs.recovery?.admit(hello) : `controller ${hello.from} is no voter`
   }
 
   #logRefusal(from: number | undefined, reason: string): void {
@@ -221,6 +245,11 @@ function envelopes(messages: readonly Message[]): readonly RaftMessage[][] {
     room -= bytes
   }
   return all
+}
+
+/** Has the recovery epoch in it, so that releases that know nothing of recoveries refuse a recovered controller. */
+function quorumName(voters: readonly number[], recoveryEpoch: number): string {
+  return recoveryEpoch === 0 ? votersHash(voters) : `${votersHash(voters)}@${recoveryEpoch}`
 }
 
 /** Equal on two controllers if their sets of voters are equal: the sorted ids. */

@@ -19,6 +19,7 @@ import type { BrokerSessions } from './broker-sessions.ts'
 import { MetadataFeed } from './metadata-feed.ts'
 import { RaftDriver, type StateMachine } from './raft-driver.ts'
 import { RaftTransport, votersHash } from './raft-transport.ts'
+import { RecoveryGate } from './recovery-gate.ts'
 import { accessService } from './service/access-service.ts'
 import { brokerService, type BrokerStream } from './service/broker-service.ts'
 import { clusterService } from './service/cluster-service.ts'
@@ -146,8 +147,9 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     takeSnapshot: () => controller.takeSnapshot(),
     restore: (index, data) => { controller.restore(index, data) } }
   const directory = dataDirectory(config, ports, store)
+  const recovery: RecoveryGate = new RecoveryGate({ store, logger, status: () => driver.status(), die: ports.die })
   const transport: RaftTransport = new RaftTransport({
-    nodeId, clusterId: config['cluster.id'], voters: config.controllers.map(({ id }) => id), clock, network,
+    nodeId, clusterId: config['cluster.id'], voters: config.controllers.map(({ id }) => id), clock, network, recovery,
     logger, addressOf, isNearlyFull: () => directory.isNearlyFull, receive: (messages) => { driver.step(messages) },
     unreachable: (id) => { driver.unreachable(id) },
     connectionLost: (id) => { driver.connectionLost(id) },
@@ -167,7 +169,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const logins = loginsBy(config, ports, () => controller.image, audit)
   const services = {
     access, authorizer, config, controller, controllers, delays, driver, feed, brokerStreams, forwarder, logins,
-    quotas: new Quotas(clock, () => controller.image.quotas), sessions, transport }
+    quotas: new Quotas(clock, () => controller.image.quotas), recovery, sessions, transport }
   return {
     config, controller, directory, driver, transport, forwarder, delays, brokerStreams,
     handlers: handlersOf({ ...ports, logger }, services), visitorFault: visitorFault(logins, access) }
@@ -186,6 +188,7 @@ interface Services {
   readonly brokerStreams: Set<BrokerStream>
   readonly forwarder: Forwarder
   readonly logins: Logins | undefined
+  readonly recovery: RecoveryGate
   readonly sessions: BrokerSessions
   readonly transport: RaftTransport
 }

@@ -31,7 +31,7 @@ export interface BrokerLifecycleNeeds {
   /** State of the data directory, for each heartbeat. */
   storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged'>
   onState(state: BrokerState): void
-  /** A refusal that no retry can change: another cluster's id, or another broker with the same node.id. */
+  /** A refusal that no retry can change: another cluster's id, a node.id in use, metadata of a lost quorum. */
   onRefused(reason: string): void
 }
 
@@ -155,6 +155,7 @@ export class BrokerLifecycle {
           this.#unansweredHeartbeats = 0
           const code = message.status?.code ?? 0
           if (code === ErrorCode.STALE_BROKER_EPOCH) this.#brokerEpoch = -1
+          if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#needs.onRefused(message.status?.message ?? '')
           if (code === ErrorCode.NOT_CONTROLLER) hint = message.status?.leader?.address || undefined
           worked = code === 0 && metadata.accept(message)
           if (worked) {

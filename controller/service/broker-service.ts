@@ -11,6 +11,7 @@ import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
+import { LogEndElections } from '../log-end-elections.ts'
 import type { FeedBatch, FeedReader, MetadataFeed } from '../metadata-feed.ts'
 import { canTransferAny } from '../state/commands.ts'
 
@@ -27,10 +28,13 @@ export interface BrokerServiceNeeds {
   readonly logger: Logger
   /** Open streams, which are ended when this controller stops being active. */
   readonly brokerStreams: Set<BrokerStream>
+  /** Metadata offsets below `epoch` are those of a quorum that was lost. */
+  readonly recovery: { readonly epoch: number }
 }
 
 export function brokerService(needs: BrokerServiceNeeds): readonly Handler[] {
   const { controller } = needs
+  const elections = new LogEndElections(controller, needs.logger)
   return [
     unary(methods.brokerLink.register, (request) => register(needs, request)),
     stream(methods.brokerLink.watch, (incoming) => { new BrokerStream(needs, incoming).start() }),
@@ -39,6 +43,11 @@ export function brokerService(needs: BrokerServiceNeeds): readonly Handler[] {
       checkCount(replicas)
       return { status: okStatus,
         leaderEpochs: await controller.submit({ kind: 'failReplicas', brokerId, brokerEpoch, replicas }) }
+    }),
+    unary(methods.brokerLink.reportLogEnds, async (request) => {
+      checkCount(request.logEnds)
+      await elections.report(request)
+      return { status: okStatus }
     }),
     unary(methods.brokerLink.allocateProducerIds, async ({ brokerId, brokerEpoch }) => {
       const block = await controller.submit({ kind: 'allocateProducerIds', brokerId, brokerEpoch })
@@ -112,6 +121,11 @@ export class BrokerStream {
     const { controller, sessions, feed } = this.#needs
     if (!controller.isActive) return this.#refuse(controller.notController())
     const { brokerId, brokerEpoch, metadataOffset } = message
+    // A running broker would delete the replicas that the new quorum does not know. One that starts sets them aside.
+    if (metadataOffset >= 0 && metadataOffset < this.#needs.recovery.epoch) {
+      return this.#refuse(fault('INCONSISTENT_CLUSTER_ID',
+        `its metadata, at offset ${metadataOffset}, are from before the quorum was recovered: start it again`))
+    }
     if (controller.image.brokers.get(brokerId)?.epoch !== brokerEpoch) return this.#refuseStale(brokerId, brokerEpoch)
     if (metadataOffset > feed.endOffset) {
       return this.#refuse(fault('INVALID_REQUEST',

@@ -14,9 +14,11 @@ export interface Identity {
   readonly votersHash: string
   /** Random id, drawn when the directory is made. */
   readonly directoryId: string
+  /** See controller/quorum-recovery.ts; 0 = the quorum was never recovered. */
+  readonly recoveryEpoch: number
 }
 
-export type WantedIdentity = Omit<Identity, 'directoryId'>
+export type WantedIdentity = Omit<Identity, 'directoryId' | 'recoveryEpoch'>
 
 const VERSION = '1'
 const ROLE = 'controller'
@@ -43,9 +45,10 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
   if (text === undefined) return undefined
   const found = new Map(parseProperties(text))
   const directoryId = found.get('directory.id')
+  const recoveryEpoch = Number(found.get('recovery.epoch') ?? 0)
   // The other lines are compared with the settings below. Files of older releases have no directory.check.
   const whole = text.endsWith('\n') && directoryId !== undefined
-    && (found.get('directory.check') ?? checksumOf(directoryId)) === checksumOf(directoryId)
+    && (found.get('directory.check') ?? checksumOf(directoryId, 0)) === checksumOf(directoryId, recoveryEpoch)
   if (found.get('version') !== VERSION || !whole) {
     throw weirError('KAFKA_STORAGE_ERROR', `${path} is not an identity file of version ${VERSION}`,
       'restore the file from a backup; without one, treat the directory as lost: start with an empty data.dir while '
@@ -58,7 +61,7 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
   for (const [name, value] of expected) {
     if (found.get(name) !== value) throw mismatch(path, name, found.get(name), value)
   }
-  return { ...wanted, directoryId }
+  return { ...wanted, directoryId, recoveryEpoch }
 }
 
 /** Resolves when the file is durable. */
@@ -66,10 +69,14 @@ export function writeIdentity(disk: Disk, dir: string, identity: Identity): Prom
   return writeSmallFile(disk, identityPathIn(dir), encodeProperties({
     'version': VERSION, 'cluster.id': identity.clusterId, 'node.id': identity.nodeId, 'role': ROLE,
     'voters.hash': identity.votersHash, 'directory.id': identity.directoryId,
-    'directory.check': checksumOf(identity.directoryId) }))
+    ...identity.recoveryEpoch === 0 ? {} : { 'recovery.epoch': identity.recoveryEpoch },
+    'directory.check': checksumOf(identity.directoryId, identity.recoveryEpoch) }))
 }
 
-function checksumOf(directoryId: string): string { return crc32c(new TextEncoder().encode(directoryId)).toString(16) }
+function checksumOf(directoryId: string, recoveryEpoch: number): string {
+  const text = recoveryEpoch === 0 ? directoryId : `${directoryId} ${recoveryEpoch}`
+  return crc32c(new TextEncoder().encode(text)).toString(16)
+}
 
 export function lockPathIn(dir: string): string { return `${dir}/lock` }
 

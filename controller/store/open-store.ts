@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path'
 
-import type { Result } from '../../src/base/error-code.ts'
+import { weirError, type Result } from '../../src/base/error-code.ts'
 import {
   DiskError, type Disk, type DiskLock, type KeyValueStore, type KvOp, type Logger, type OpenKeyValueStore, type Random,
   type Timers
@@ -30,6 +30,8 @@ export interface RaftStoreOptions {
   readonly timers: Timers
   /** Draws the id of a new directory. */
   readonly random: Pick<Random, 'id'>
+  /** Also opens a store whose recovery was interrupted. */
+  readonly forRecovery?: boolean
 }
 
 /** The parts of an open store. */
@@ -46,6 +48,7 @@ export interface StoreParts {
 export interface OpenedStore {
   readonly parts: StoreParts
   readonly directoryId: string
+  readonly recoveryEpoch: number
   readonly state: StoreState
   readonly loaded: Loaded
 }
@@ -77,12 +80,17 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     undo.push(() => kv.close())
     const snapshots = await SnapshotFiles.open(disk, `${dir}/snapshots`)
     const { state, loaded } = await checkStore(options, { kv, guard, snapshots })
+    const recoveryEpoch = identity?.recoveryEpoch ?? 0
+    if (state.lastIndex > 0 && state.lastTerm < recoveryEpoch && options.forRecovery !== true) {
+      throw weirError('KAFKA_STORAGE_ERROR', `the recovery of the quorum in ${dir} was interrupted`,
+        'run `weir quorum recover` again')
+    }
     const directoryId = identity?.directoryId ?? await claimDirectory(options, state)
     // Also in an old directory: the process that made it may have been killed before its names were durable.
     await disk.syncDir(dir)
     const voterState = { storeId: storeIdOf(directoryId), ...state.voterState }
     const parts = { kv, guard, snapshots, lock, volume, held: await identities(disk, dir) }
-    return { parts, directoryId, state, loaded: { ...loaded, voterState } }
+    return { parts, directoryId, recoveryEpoch, state, loaded: { ...loaded, voterState } }
   } catch (error) {
     for (const step of undo.toReversed()) await step()
     // Files that contradict each other count as damaged state.
@@ -184,6 +192,6 @@ async function claimDirectory(options: RaftStoreOptions, state: StoreState): Pro
   }
   const directoryId = random.id()
   await syncParents(disk, dir)
-  await writeIdentity(disk, dir, { nodeId, clusterId, votersHash, directoryId })
+  await writeIdentity(disk, dir, { nodeId, clusterId, votersHash, directoryId, recoveryEpoch: 0 })
   return directoryId
 }

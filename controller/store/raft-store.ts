@@ -7,7 +7,7 @@ import { WeirError, fault, weirError } from '../../src/base/error-code.ts'
 import type { Disk, DiskSpace, KvOp } from '../../src/ports.ts'
 import type { Entry, HardState, Snapshot, SnapshotMeta, VoterState } from '../raft/types.ts'
 import { isForLackOfSpace } from './full-volume.ts'
-import { identityPathIn } from './directory-identity.ts'
+import { identityPathIn, writeIdentity, type Identity } from './directory-identity.ts'
 import { guardRecordOf, type Loaded } from './load-store.ts'
 import { STATE_KEY, encodeEntry, encodeState, entryKey, type StoreState } from './log-codec.ts'
 import { LogSummary } from './log-summary.ts'
@@ -40,12 +40,15 @@ export class RaftStore {
   /** Runs one compaction at a time, beside `#writes`. */
   readonly #compactions = new SerialQueue()
   #state: StoreState
+  #identity: Identity
   #failure: unknown
   #closed = false
 
-  private constructor({ disk, dir }: RaftStoreOptions, opened: OpenedStore) {
+  private constructor({ disk, dir, clusterId, nodeId, votersHash }: RaftStoreOptions, opened: OpenedStore) {
     this.loaded = opened.loaded
-    this.directoryId = opened.directoryId
+    const { directoryId, recoveryEpoch } = opened
+    this.directoryId = directoryId
+    this.#identity = { clusterId, nodeId, votersHash, directoryId, recoveryEpoch }
     this.#disk = disk
     this.#dir = dir
     this.#parts = opened.parts
@@ -76,6 +79,26 @@ export class RaftStore {
    */
   save(change: Change): Promise<void> {
     return this.#writes.run(() => this.#guarded(() => this.#save(change)))
+  }
+
+  /** See controller/quorum-recovery.ts. */
+  get recoveryEpoch(): number { return this.#identity.recoveryEpoch }
+
+  /** Sets `recoveryEpoch` at once. It is durable before any later `save` is. Rejects as `save`. */
+  joinRecovery(recoveryEpoch: number): Promise<void> {
+    this.#identity = { ...this.#identity, recoveryEpoch }
+    return this.#writes.run(() => this.#guarded(() => writeIdentity(this.#disk, this.#dir, this.#identity)))
+  }
+
+  /**
+   * Replaces the log by a snapshot of `data` and gives up the vote, in one write. The epoch goes first: the old quorum
+   * must never meet this log. No Raft node may use the store. Rejects as `save`.
+   */
+  async becomeSeed(epoch: number, data: Uint8Array): Promise<void> {
+    await this.joinRecovery(epoch)
+    this.#state = { ...this.#state, voterState: { canVote: false, initialVoters: [] } }
+    await this.save({
+      hardState: { term: epoch, vote: 0, commit: epoch }, entries: [], snapshot: { index: epoch, term: epoch, data } })
   }
 
   /**
@@ -158,7 +181,7 @@ export class RaftStore {
     if (stays && entries.length === 0 && snapshot === undefined) return
     this.#checkVoterState(voterState)
     this.#checkHardState(hardState)
-    const from = this.#log.firstIndex
+    const { firstIndex: from, lastIndex: lastBefore } = this.#log
     let ops = snapshot === undefined ? [] : await this.#install(snapshot)
     const meta = snapshot ?? this.#state.snapshot
     if (entries.length > 0) this.#checkEntries(entries, hardState, meta)
@@ -173,7 +196,7 @@ export class RaftStore {
     // the next start.
     await this.#parts.guard.write(guardRecordOf(this.#state))
     if (snapshot === undefined) return
-    await this.#deleteCompacted(from, this.#log.firstIndex, (task) => task())
+    await this.#deleteCompacted(from, Math.min(this.#log.firstIndex, lastBefore + 1), (task) => task())
     await this.#pruneSnapshots()
   }
 

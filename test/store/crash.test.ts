@@ -3,10 +3,14 @@
 
 import { expect } from 'chai'
 
+import { recoverQuorum } from '../../controller/quorum-recovery.ts'
 import type { RaftStore } from '../../controller/store/raft-store.ts'
+import { encodeRecord, joinRecords } from '../../src/metadata/codec.ts'
+import { decodeSnapshot } from '../../src/metadata/snapshot.ts'
 import { DiskError, type Disk, type DiskFile, type DiskLock, type KeyValueStore } from '../../src/ports.ts'
 import {
-  change, contentOf, entries, entry, hard, memoryBench, refusal, reopened, snapshot, type Content, type MemoryBench
+  change, contentOf, entries, entry, hard, memoryBench, optionsIn, refusal, reopened, snapshot, type Content,
+  type MemoryBench
 } from './bench.ts'
 
 /** Each step is acknowledged before the next one begins. */
@@ -221,5 +225,52 @@ describe('RaftStore and crashes', () => {
     await store.close()
     bench.losePower()
     expect((await refusal(bench.open())).message).to.match(/lost writes/)
+  })
+})
+
+describe('a recovery of the quorum and crashes', () => {
+  const yes = () => Promise.resolve(true)
+
+  /** What a start finds after the crash. */
+  async function crashed(crash: Crash, losesPower: boolean): Promise<string> {
+    const bench = memoryBench()
+    const { dir, disk, stores } = bench
+    const old = await bench.open()
+    await old.save(change({
+      hardState: hard(1, 1, 0), voterState: { storeId: 1, canVote: true, initialVoters: [] },
+      entries: [{ index: 1, term: 1, data: joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c-1' })]) }] }))
+    await old.close()
+    const effects = new Effects(crash)
+    await recoverQuorum(optionsIn(dir, {
+      disk: mortalDisk(disk, effects), openKeyValueStore: async (path) => mortalStore(await stores.open(path), effects)
+    }), 0, yes).catch((error: unknown) => { if (!effects.dead) throw error })
+    for (const lock of effects.locks) await lock.release()
+    if (losesPower) bench.losePower()
+    let found = effects.dead ? 'recovered' : 'no crash'
+    const store = await bench.open().catch(async (error: unknown) => {
+      expect(error).to.have.property('message').contain('was interrupted')
+      found = 'interrupted'
+      await recoverQuorum(optionsIn(dir, { disk, openKeyValueStore: stores.open }), 0, yes)
+      return bench.open()
+    })
+    await store.close()
+    const { loaded, recoveryEpoch } = store
+    if (recoveryEpoch === 0) {
+      expect([loaded.entries.length, loaded.voterState.canVote, effects.dead]).to.deep.equal([1, true, true])
+      return 'as before'
+    }
+    expect([loaded.snapshot!.term, loaded.voterState.canVote]).to.deep.equal([recoveryEpoch, false])
+    expect(decodeSnapshot(loaded.snapshot!.data, recoveryEpoch).clusterId).to.equal('c-1')
+    return found
+  }
+
+  it('leaves the old store, the new one, or one that asks for the recovery again', async () => {
+    const seen = new Set<string>()
+    for (let at = 1; !seen.has('no crash'); at++) {
+      for (const when of ['before', 'after'] as const) {
+        for (const losesPower of [false, true]) seen.add(await crashed({ at, when }, losesPower))
+      }
+    }
+    expect([...seen]).to.deep.equal(['as before', 'interrupted', 'recovered', 'no crash'])
   })
 })

@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 
 import { integer } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
+import type { RecoverOptions } from '../quorum-recover.ts'
 import { facts, table } from '../table.ts'
 
 export function addQuorum(program: Command, cli: CommandLine): void {
@@ -11,6 +12,13 @@ export function addQuorum(program: Command, cli: CommandLine): void {
   quorum.command('status').description('leader, term, and how far every controller is').action(cli.action(status))
   quorum.command('transfer').argument('<id>', 'controller', option(integer(0, 2 ** 31 - 1)))
     .description('make another controller the active one').action(cli.action(transfer))
+  quorum.command('recover')
+    .description('after most controllers lost their disks: make this one, which is stopped, the seed of a new quorum')
+    .requiredOption('--config <file>', 'the file with which this controller runs')
+    .option('--dry-run', 'only show what it holds, and what may be lost')
+    .option('--yes', 'do not ask')
+    .action(cli.action(async (run, options: RecoverOptions) => (
+      (await import('../quorum-recover.ts')).recover(run, options))))
 }
 
 async function status(run: CommandRun): Promise<void> {

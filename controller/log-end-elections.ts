@@ -1,0 +1,45 @@
+// Collects where the logs of replicas end after a recovery of the quorum, and asks for the elections that need this.
+// Reports are not replicated: brokers repeat them until a partition has its leader.
+
+import { partitionOf } from '../src/metadata/image.ts'
+import { awaitsLogEnds } from '../src/metadata/recovered-partition.ts'
+import type { Logger } from '../src/ports.ts'
+import type { ReportLogEndsRequest } from '../src/rpc/messages.ts'
+import type { ActiveController } from './active-controller.ts'
+import type { ReportedLogEnd } from './state/quorum-recovery.ts'
+
+interface Reported { readonly topicId: string; readonly partition: number; readonly ends: Map<number, ReportedLogEnd> }
+
+export class LogEndElections {
+  readonly #controller: ActiveController
+  readonly #logger: Logger
+  readonly #reported = new Map<string, Reported>()
+
+  constructor(controller: ActiveController, logger: Logger) {
+    this.#controller = controller
+    this.#logger = logger
+  }
+
+  /** Rejects as `ActiveController.submit` does. */
+  async report({ brokerId, brokerEpoch, logEnds }: ReportLogEndsRequest): Promise<void> {
+    const changed = new Map<string, Reported>()
+    for (const { topicId, partition, ...end } of logEnds) {
+      if (!this.#waitsFor(brokerId, topicId, partition)) continue
+      const key = `${topicId}/${partition}`
+      const reported = this.#reported.get(key) ?? { topicId, partition, ends: new Map<number, ReportedLogEnd>() }
+      reported.ends.set(brokerId, { ...end, brokerEpoch })
+      this.#reported.set(key, reported)
+      changed.set(key, reported)
+    }
+    const partitions = await this.#controller.submit({ kind: 'electNewestLogs', partitions: [...changed.values()] })
+    if (partitions > 0) this.#logger.info('the replicas with the newest logs lead', { partitions })
+    for (const [key, { topicId, partition }] of changed) {
+      if (!this.#waitsFor(brokerId, topicId, partition)) this.#reported.delete(key)
+    }
+  }
+
+  #waitsFor(brokerId: number, topicId: string, partition: number): boolean {
+    const image = partitionOf(this.#controller.image, topicId, partition)
+    return image !== undefined && awaitsLogEnds(image) && image.replicas.includes(brokerId)
+  }
+}

@@ -1,0 +1,41 @@
+// What a controller does when it meets one of another recovery of the quorum.
+
+import { expect } from 'chai'
+
+import { plainMessage } from '../../controller/raft/types.ts'
+import { RecoveryGate } from '../../controller/recovery-gate.ts'
+import { FakeLogger } from '../support/fake-ports.ts'
+
+describe('recovery gate', () => {
+  /** This store is of recovery 50. */
+  function meet(own: { canVote: boolean; last: number }, other: { recoveryEpoch?: number; canVote?: boolean }) {
+    let died = false
+    const store = { recoveryEpoch: 50, joinRecovery: async (epoch: number) => { store.recoveryEpoch = epoch } }
+    const gate = new RecoveryGate({ store, logger: new FakeLogger(), status: () => own, die: () => { died = true } })
+    const admitted = gate.admit({ from: 2, to: 1, clusterId: 'c', votersHash: '', ...other }) === undefined
+    return { admitted, died, epoch: gate.epoch, gate }
+  }
+  const EMPTY = { canVote: false, last: 0 }
+  const VOTER = { canVote: true, last: 55 }
+  const REFUSED = { admitted: false, died: false, epoch: 50 }
+
+  it('lets only an empty store join, and only a later recovery', () => {
+    expect(meet(EMPTY, { recoveryEpoch: 60 })).to.include({ admitted: true, died: false, epoch: 60 })
+    expect(meet(EMPTY, {})).to.include(REFUSED)
+    expect(meet({ canVote: false, last: 50 }, { recoveryEpoch: 60 })).to.include(REFUSED)
+    expect(meet({ canVote: true, last: 0 }, { recoveryEpoch: 60 })).to.include(REFUSED)
+  })
+
+  it('ends a controller for a later quorum that has formed, not for a seed that waits or an earlier quorum', () => {
+    expect(meet(VOTER, { recoveryEpoch: 60, canVote: true })).to.include({ ...REFUSED, died: true })
+    expect(meet(VOTER, { recoveryEpoch: 60, canVote: false })).to.include(REFUSED)
+    expect(meet(VOTER, { recoveryEpoch: 40, canVote: true })).to.include(REFUSED)
+  })
+
+  it('drops the campaign of a store without the snapshot of the seed', () => {
+    const { gate } = meet(EMPTY, { recoveryEpoch: 50 })
+    const passing = (logTerm: number) => (['pre-vote', 'vote', 'append'] as const)
+      .filter((kind) => gate.passes(plainMessage(kind, 2, 1, 51, { logTerm })))
+    expect([passing(0), passing(50)]).to.deep.equal([['append'], ['pre-vote', 'vote', 'append']])
+  })
+})
