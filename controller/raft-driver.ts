@@ -138,8 +138,9 @@ export class RaftDriver {
     for (const message of messages) node.step(message)
     // A new cluster has no leader to wait for.
     if (isNew && node.canVote && node.term === 0 && this.#needs.nodeId === this.#needs.voters[0]) node.campaign()
-    this.#ticker.changed(messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term))
-    this.#standDownWhileWriting()
+    const fromLeader = messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term)
+    // A deposed leader whose write hangs needs a tick to stand down.
+    this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#needs.nodeId)
     this.#schedule()
   }
 

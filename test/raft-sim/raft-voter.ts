@@ -34,6 +34,8 @@ export interface VoterNeeds {
 const DIR = '/data'
 const META = '/data/meta'
 const TICK_MS = 1
+/** The driver sleeps through so many ticks at most. */
+const SLEEP_TICKS_MAX = 4
 /** The driver's timeout of reads. Shorter waits are for space on a full volume. */
 const READ_TIMEOUT_MS = 2_000
 const NO_VOTER_STATE: VoterState = { storeId: 0, canVote: false, initialVoters: [] }
@@ -66,6 +68,7 @@ export class SimVoter implements Watched {
   #kvIo: (() => void)[] = []
   #turns: (() => void)[] = []
   #tick: (() => void) | undefined
+  #ticksLeft = 0
 
   constructor(id: number, needs: VoterNeeds) {
     this.id = id
@@ -242,6 +245,7 @@ export class SimVoter implements Watched {
   // ---- driven by RaftWorld ---------------------------------------------------------------------------
 
   tick(): void {
+    if (--this.#ticksLeft > 0) return
     const fire = this.#tick
     this.#tick = undefined
     fire?.()
@@ -272,8 +276,10 @@ export class SimVoter implements Watched {
     return {
       after: (delayMs, fire) => {
         // Time-outs of reads never come; a full volume has space again at once.
-        if (delayMs === TICK_MS) this.#tick = fire
-        else if (delayMs < READ_TIMEOUT_MS) this.#turns.push(fire)
+        if (delayMs <= SLEEP_TICKS_MAX * TICK_MS) {
+          this.#tick = fire
+          this.#ticksLeft = Math.ceil(delayMs / TICK_MS)
+        } else if (delayMs < READ_TIMEOUT_MS) this.#turns.push(fire)
         return { id: fire }
       },
       cancel: ({ id }) => { if (this.#tick === id) this.#tick = undefined },

@@ -35,8 +35,8 @@ function parsedProtos(): string {
 async function writeBundle(kind: string): Promise<readonly string[]> {
   const { metafile, outputFiles } = await build({
     stdin: { resolveDir: repoPath('dist'), contents: `
-      import { configFileOf, runNode } from './src/node/run.js'
-      import { ${kind}Program } from './${kind}/program.js'
+      import { configFileOf, runNode } from ${JSON.stringify(builtPath('src/node/run.ts'))}
+      import { ${kind}Program } from ${JSON.stringify(builtPath(`${kind}/program.ts`))}
       export const run = (args) => runNode(${kind}Program, configFileOf(args, '${kind}'))` },
     absWorkingDir: repoPath('.'), bundle: true, platform: 'node', format: 'cjs', external: EXTERNAL,
     // A script from V8's code cache cannot use `import()`.
