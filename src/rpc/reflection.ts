@@ -1,10 +1,13 @@
-// The standard reflection service, for tools such as grpcurl. Its library and the descriptors take 100 ms to load, so
+// The standard reflection service, for tools such as grpcurl. Its library and the descriptors take long to load, so
 // they are loaded on the first request.
 
 import type { Server, ServerDuplexStream, UntypedServiceImplementation, ServiceDefinition } from '@grpc/grpc-js'
 import type { MessageTypeDefinition, PackageDefinition } from '@grpc/proto-loader'
 
 import { noop } from '../base/async.ts'
+import { after } from './time.ts'
+
+const PAUSE_MS = 5
 
 /** Tools use one or the other version. */
 const METHODS = [
@@ -42,11 +45,18 @@ export function addReflection(server: Pick<Server, 'register'>, services: readon
 
 function same(bytes: Buffer): Buffer { return bytes }
 
+/** Lets heartbeats pass between the steps of loading. In one piece it could last as long as a broker's session. */
+async function thenPause<T>(step: T | Promise<T>): Promise<T> {
+  const result = await step
+  await new Promise<void>((resolve) => { after(PAUSE_MS, resolve) })
+  return result
+}
+
 async function load(services: readonly string[]): Promise<ReadonlyMap<string, Loaded>> {
-  const { ReflectionService } = await import('@grpc/reflection')
-  const { protoPath: healthProto } = await import('grpc-health-check')
-  const { packageDefinition } = await import('./package-definition.ts')
-  descriptors ??= await withMapEntries(packageDefinition([healthProto]))
+  const { ReflectionService } = await thenPause(import('@grpc/reflection'))
+  const { protoPath: healthProto } = await thenPause(import('grpc-health-check'))
+  const { packageDefinition } = await thenPause(import('./package-definition.ts'))
+  descriptors ??= await thenPause(withMapEntries(await thenPause(packageDefinition([healthProto]))))
   const loaded = new Map<string, Loaded>()
   // The library can only add itself to a server, so this one records what it adds.
   const recorder = {
