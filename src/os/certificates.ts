@@ -114,7 +114,13 @@ const CIPHERS = `TLS_AES_128_GCM_SHA256:${DEFAULT_CIPHERS}`
 export function contextOptions(pem: Pem): SecureContextOptions {
   return {
     ...Object.fromEntries(Object.entries(pem).filter(([, content]) => content !== undefined)), ciphers: CIPHERS,
-    honorCipherOrder: true }
+    honorCipherOrder: true, ...pem.crl === undefined ? {} : { crl: revocationLists(pem.crl) } }
+}
+
+/** Node.js reads only the first list of a text, and each authority needs its own. */
+function revocationLists(file: Buffer): string[] {
+  const text = file.toString()
+  return text.match(/-----BEGIN X509 CRL-----[^-]*(?:-----END X509 CRL-----)?/g) ?? [text]
 }
 
 // ---- nodes ------------------------------------------------------------------------------------------------

@@ -20,7 +20,7 @@ export interface TlsAcceptance {
   readonly allowsPlain: boolean
   /** Whether clients must have a certificate of a trusted authority. Those of nodes are asked for in any case. */
   readonly needsCertificate: boolean
-  /** A connection was refused before its first request. */
+  /** A connection, or its certificate alone, was refused before its first request. */
   onRefused(peer: string, why: string): void
 }
 
@@ -33,6 +33,10 @@ export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): 
   const handshakes = new Handshakes()
   server.on('secureConnection', (socket) => {
     handshakes.end(socket)
+    if (!socket.authorized && socket.getPeerX509Certificate() !== undefined) {
+      of.onRefused(socket.remoteAddress ?? 'unknown',
+        `its certificate is refused: ${String(socket.authorizationError)}; it counts as a client without one`)
+    }
     accept(socket)
   })
   server.on('tlsClientError', (error, socket) => {

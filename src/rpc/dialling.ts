@@ -2,11 +2,9 @@
 // that accepts is src/os/sockets.ts.
 
 import { connect, isIP } from 'node:net'
-import { checkServerIdentity, connect as connectTls } from 'node:tls'
+import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 
-import {
-  Channel, credentials, experimental, type ChannelCredentials, type ChannelOptions, type VerifyOptions
-} from '@grpc/grpc-js'
+import { Channel, ChannelCredentials, credentials, type ChannelOptions, type experimental } from '@grpc/grpc-js'
 
 import { bareHost, parseAddress } from '../base/address.ts'
 import { noop } from '../base/async.ts'
@@ -15,8 +13,6 @@ import type { Socket } from '../os/sockets.ts'
 
 /** Size of the buffer that every read of a socket uses again. */
 const READ_BYTES = 256 * 1024
-/** Where a name must stand, and there is only an address. */
-const NO_NAME = 'ip.invalid'
 
 export interface DialOptions {
   /** With them a connection has TLS. */
@@ -33,49 +29,56 @@ export function dialSocket(
   address: string, { certificates }: DialOptions, take: (bytes: Uint8Array) => void, onReady: () => void): Socket {
   const { host, port } = parseAddress(address)!
   const to = {
-    host: bareHost(host), port, noDelay: true, onread: {
+    host: bareHost(host), port, onread: {
       buffer: Buffer.allocUnsafeSlow(READ_BYTES),
       callback: (count: number, buffer: Uint8Array) => {
         take(buffer.subarray(0, count))
         return true
       } } }
-  if (certificates === undefined) return connect(to, onReady)
-  return connectTls({ ...to, secureContext: certificates.current.context, ...serverName(to.host) }, onReady)
+  const socket = certificates === undefined ? connect(to, onReady)
+    : connectTls({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
+  // A socket with TLS ignores the option `noDelay`. Its acknowledgements would wait up to 40 ms for those of TCP.
+  return socket.setNoDelay()
 }
 
-/** TLS has no names for IP addresses. */
-function serverName(host: string): { readonly servername?: string } {
-  return isIP(host) === 0 ? { servername: host } : {}
+/** The certificate of the server must have `host`. TLS forbids to send an IP address as the name of the server. */
+function tlsOptions(host: string, certificates: Certificates): ConnectionOptions {
+  return { host, secureContext: certificates.current.context, ...isIP(host) === 0 ? { servername: host } : {} }
 }
 
 /** Connects on the first call, and again by need. */
 export function dialChannel(address: string, { certificates }: DialOptions, options: ChannelOptions): Channel {
-  if (certificates === undefined) return new Channel(address, credentials.createInsecure(), options)
-  const host = bareHost(parseAddress(address)!.host)
-  if (isIP(host) === 0) return new Channel(address, secure(certificates, {}), options)
-  // gRPC would send the address as the name of the server, which TLS forbids. The certificate must have the address.
-  return new Channel(address, secure(certificates, {
-    checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate)
-  }), { ...options, 'grpc.ssl_target_name_override': NO_NAME })
+  return new Channel(address, certificates === undefined ? credentials.createInsecure()
+    : new RenewingCredentials(bareHost(parseAddress(address)!.host), certificates), options)
 }
 
-/** gRPC reads the fields of both updates for each connection, and so gets the newest certificates. */
-function secure(certificates: Certificates, verify: VerifyOptions): ChannelCredentials {
-  const newest = () => certificates.current.pem
-  const authorities = {
-    // Without authorities gRPC takes those that Node.js trusts, as for other connections.
-    get caCertificate() { return newest().ca! }
+/** The credentials that come with gRPC either keep their first certificates, or know no revocation lists. */
+class RenewingCredentials extends ChannelCredentials {
+  readonly #host: string
+  readonly #certificates: Certificates
+
+  constructor(host: string, certificates: Certificates) {
+    super()
+    this.#host = host
+    this.#certificates = certificates
   }
-  const own = {
-    get certificate() { return newest().cert! },
-    get privateKey() { return newest().key! }
+
+  override _isSecure(): boolean { return true }
+
+  override _equals(other: ChannelCredentials): boolean { return other === this }
+
+  override _createSecureConnector(): experimental.SecureConnector {
+    return {
+      connect: (plain) => new Promise((resolve, reject) => {
+        const socket = connectTls(
+          { socket: plain, ALPNProtocols: ['h2'], ...tlsOptions(this.#host, this.#certificates) },
+          () => { resolve({ socket, secure: true }) })
+        socket.on('error', (error: NodeJS.ErrnoException) => {
+          reject(error.code === 'ERR_SSL_WRONG_VERSION_NUMBER' ? new Error('the server answers without TLS') : error)
+        })
+        socket.once('close', () => { reject(new Error('the connection ended during the handshake of TLS')) })
+      }),
+      waitForReady: () => Promise.resolve(), getCallCredentials: () => credentials.createEmpty(), destroy: noop
+    }
   }
-  const provider: experimental.CertificateProvider = {
-    addCaCertificateListener: (listener) => { listener(authorities) },
-    removeCaCertificateListener: noop,
-    addIdentityCertificateListener: (listener) => { listener(own) },
-    removeIdentityCertificateListener: noop
-  }
-  return experimental.createCertificateProviderChannelCredentials(
-    provider, newest().cert === undefined ? null : provider, verify)
 }

@@ -1,6 +1,5 @@
 // Connections with TLS, over gRPC and direct ones: who gets in, who does not and why, and renewed certificates.
 
-import { createPrivateKey, webcrypto, X509Certificate } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
@@ -15,6 +14,8 @@ import { stream, unary, type Listener, type MessageStream } from '../../src/port
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import type { ServerTls } from '../../src/rpc/node-certificate.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import { until } from '../support/ledger.ts'
+import { revocationList } from '../support/revocation-list.ts'
 import { scratch } from '../support/scratch.ts'
 
 const CALL_MS = 2_000
@@ -106,26 +107,59 @@ describe('connections with TLS', function () {
     expect(refusals.join()).to.include('peer did not return a certificate').and.include('without TLS')
   })
 
-  it('are refused with a revoked certificate', async () => {
-    const revoked = await clientCertificates(dir)
-    const { ca, cert } = revoked.current.pem
-    const { serialNumber: serial } = new X509Certificate(cert!)
-    const der = createPrivateKey(readFileSync(join(dir, 'ca.key'))).export({ type: 'pkcs8', format: 'der' })
-    const signingAlgorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
-    const { X509Certificate: Certificate, X509CrlGenerator } = await import('@peculiar/x509')
-    const list = await X509CrlGenerator.create({
-      issuer: new Certificate(ca!.toString()).subject, thisUpdate: new Date(Date.now() - 1_000),
-      nextUpdate: new Date(Date.now() + 3_600_000), entries: [{ serialNumber: serial, revocationDate: new Date() }],
-      signingAlgorithm,
-      signingKey: await webcrypto.subtle.importKey('pkcs8', der, signingAlgorithm, true, ['sign']) })
-    const crl = join(dir, 'crl.pem')
-    // The library leaves out the first word of the label, which OpenSSL wants.
-    writeFileSync(crl, list.toString('pem').replaceAll(/(BEGIN|END) CRL/g, '$1 X509 CRL'))
-    const file = join(dir, 'broker-1.pem')
-    await listen({ certificates: new Certificates({ cert: file, key: file, ca: join(dir, 'ca.pem'), crl }) })
+  /** Those of broker 1, with these revocation lists and authorities. */
+  function revoking(lists: string, ca = join(dir, 'ca.pem')): Certificates {
+    const [file, crl] = [join(dir, 'broker-1.pem'), join(newDir(), 'crl.pem')]
+    writeFileSync(crl, lists)
+    return new Certificates({ cert: file, key: file, ca, crl })
+  }
+
+  it('are refused with a revoked certificate, whichever list of the file has it', async () => {
+    const [revoked, otherDir] = [await nodeCertificates(3), newDir()]
+    const other = await clientCertificates(otherDir)
+    const both = join(otherDir, 'both.pem')
+    writeFileSync(both, Buffer.concat([other.current.pem.ca!, node.current.pem.ca!]))
+    await listen({ certificates: revoking(
+      await revocationList(otherDir) + await revocationList(dir, revoked.current.pem.cert!), both) })
     expect(await call(revoked)).to.not.equal('ok')
     expect(refusals.join()).to.include('REVOKED')
     expect(await call(await clientCertificates(dir)), 'one that is not in the list').to.equal('ok')
+  })
+
+  it('are refused by a node that dials one with a revoked certificate', async () => {
+    const revoked = await nodeCertificates(4)
+    await listen({ certificates: revoked })
+    const dial = revoking(await revocationList(dir, revoked.current.pem.cert!))
+    expect(await call(dial)).to.include('revoked')
+    const peer = grpcNetwork({ tls: { dial } }).dial(listener.address)
+    expect(await echo(peer.open(fetchStream)).catch(String)).to.include('revoked')
+    peer.close()
+    expect(callers).to.deep.equal([])
+    expect(await call(revoking(await revocationList(dir))), 'with an empty list').to.equal('ok')
+  })
+
+  it('are refused on both sides with a certificate that has expired since the start', async () => {
+    const expired = await nodeCertificates(5)
+    await secureNodes(dir, 'c1', [{ kind: 'broker', id: 5, hosts: ['127.0.0.1'] }], -0.01)
+    const file = join(dir, 'broker-5.pem')
+    expect(() => new Certificates({ cert: file, key: file, ca: '', crl: '' })).to.throw('has ended')
+    await until(() => Promise.resolve(expired.daysLeft < 0 ? undefined : 'the file was not read again'))
+    await listen()
+    expect(await call(expired)).to.not.equal('ok')
+    expect(refusals.join()).to.include('CERT_HAS_EXPIRED')
+    await listener.close(0)
+    await listen({ needsCertificate: false })
+    await call(expired)
+    expect(callers, 'where clients need no certificate, it is no node').to.deep.equal(['', ''])
+    expect(refusals.join()).to.include('CERT_HAS_EXPIRED')
+    await listener.close(0)
+    await listen({ certificates: expired })
+    expect(await call(client)).to.include('certificate has expired')
+  })
+
+  it('fail on a port without TLS', async () => {
+    listener = await grpcNetwork().listen('127.0.0.1:0', [])
+    expect(await call(client)).to.include('TLS')
   })
 
   it('are refused by clients when the server is not the one that they dialled', async () => {

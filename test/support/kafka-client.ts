@@ -33,7 +33,7 @@ export class KafkaClient {
     return new Promise((resolve, reject) => {
       const connected = () => { resolve(new KafkaClient(socket)) }
       const socket: Socket = tls === undefined ? connect({ host, port, noDelay: true }, connected)
-        : connectTls({ host, port, ...tls }, connected)
+        : connectTls({ host, port, ...tls }, connected).setNoDelay()
       socket.once('error', reject)
     })
   }
