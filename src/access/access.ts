@@ -1,6 +1,6 @@
 // The permissions of a node, from its configuration.
 
-import type { Acl } from '../metadata/acl.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import { Authorizer } from './authorizer.ts'
 import type { Audit } from './audit.ts'
 
@@ -11,10 +11,11 @@ export interface AccessConfig {
 
 /** Undefined when nobody is refused anything, because there are no super users. */
 export function authorizerBy(
-  config: AccessConfig, image: () => { readonly acls: ReadonlyMap<string, Acl> }, audit: Audit
+  config: AccessConfig, image: () => Pick<MetadataImage, 'acls' | 'offset'>, audit: Audit
 ): Authorizer | undefined {
   const superUsers = new Set(config['super.users'].split(';').map((name) => name.trim()).filter((name) => name !== ''))
   return superUsers.size === 0 ? undefined : new Authorizer({
-    superUsers, acls: () => image().acls, allowsUnnamed: config['allow.everyone.if.no.acl.found'],
+    superUsers, acls: () => image().acls, hasMetadata: () => image().offset >= 0,
+    allowsUnnamed: config['allow.everyone.if.no.acl.found'],
     onRefused: (who, operation, resource) => { audit.refused(who, operation, resource) } })
 }

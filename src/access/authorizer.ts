@@ -31,6 +31,9 @@ const TOLD: Readonly<Record<Guarded, readonly Operation[]>> = {
   TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE']
 }
 
+/** A node that is starting knows neither users nor ACLs. Clients would take a refusal as final. */
+export const NO_METADATA = fault('LEADER_NOT_AVAILABLE', 'this node has no metadata yet', 'retry')
+
 export interface Access {
   /** False when nobody is refused anything. */
   readonly isEnforced: boolean
@@ -55,6 +58,8 @@ export interface Decision {
 
 export interface AuthorizerNeeds {
   acls(): ReadonlyMap<string, Acl>
+  /** False while the node is starting. */
+  hasMetadata(): boolean
   /** As ACLs name them. */
   readonly superUsers: ReadonlySet<string>
   /** Allows everything on a resource that no ACL names. */
@@ -95,6 +100,7 @@ export class Authorizer implements Access {
   fault(who: Principal, action: ActionName, name = ''): Fault | undefined {
     const found = this.#remember(who, action, name)
     if (found === undefined) return undefined
+    if (!this.#needs.hasMetadata()) return NO_METADATA
     const { operation, resource } = ACTIONS[action]
     this.#needs.onRefused(who, operation, resource === 'CLUSTER' ? resource : `${resource}:${name}`)
     return found

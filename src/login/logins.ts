@@ -1,8 +1,9 @@
 // Who may log in: the users that the metadata have, with a password, and those that an identity provider names, with a
 // token.
 
+import { NO_METADATA } from '../access/authorizer.ts'
 import { SerialQueue } from '../base/async.ts'
-import { refuse, weirError, type Result } from '../base/error-code.ts'
+import { refuse, weirError, WeirError, type Result } from '../base/error-code.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ScramCredential, ScramMechanism } from '../metadata/records.ts'
 import { fingerprint, isSameKey, keysOf, saltedPassword } from '../os/scram.ts'
@@ -121,7 +122,7 @@ export class Logins {
   /** To be told about refused logins by SASL. */
   refuse(user: string, peer: string, why: string): void { this.#needs.onRefused(user, peer, why) }
 
-  /** `authorization`: as in the header of that name. Rejects with SASL_AUTHENTICATION_FAILED. */
+  /** `authorization`: as in the header of that name. Rejects with SASL_AUTHENTICATION_FAILED, or NO_METADATA. */
   async withHeader(authorization: string, peer: string): Promise<Login> {
     const [, scheme, value = ''] = /^(Basic|Bearer) +([A-Za-z0-9+/=._~-]+)$/i.exec(authorization) ?? []
     if (scheme === undefined) throw noLogin()
@@ -131,6 +132,7 @@ export class Logins {
       this.refuse('', peer, login.fault.message)
       throw weirError('SASL_AUTHENTICATION_FAILED', login.fault.message)
     }
+    if (this.#needs.image().offset < 0) throw new WeirError(NO_METADATA)
     const text = Buffer.from(value, 'base64').toString()
     const colon = text.indexOf(':')
     const user = text.slice(0, colon)

@@ -27,7 +27,7 @@ describe('an authorizer', () => {
   }
 
   const start = (allowsUnnamed = false) => new Authorizer({
-    acls: () => acls, superUsers: new Set(['User:root, "the" ✓ admin']), allowsUnnamed,
+    acls: () => acls, hasMetadata: () => true, superUsers: new Set(['User:root, "the" ✓ admin']), allowsUnnamed,
     onRefused: (who, operation, resource) => { refused.push(`${who.name} ${operation} ${resource}`) } })
 
   beforeEach(() => {

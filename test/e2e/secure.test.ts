@@ -1,6 +1,7 @@
 // A cluster with TLS, as `weir up --secure` makes it, and a plain one that turns TLS on by rolling restarts.
 
 import { readFileSync } from 'node:fs'
+import { dirname } from 'node:path'
 
 import { expect } from 'chai'
 import { Kafka, logLevel, type SASLOptions } from 'kafkajs'
@@ -9,10 +10,14 @@ import { noop } from '../../src/base/async.ts'
 import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { secureClient, secureNodes } from '../../src/cli/secure-files.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
+import { metadata, saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
 import { Certificates } from '../../src/os/certificates.ts'
+import { NetworkError } from '../../src/ports.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { startCluster } from '../../src/testing/cluster.ts'
+import { KafkaClient } from '../support/kafka-client.ts'
+import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
 const TOPIC = 't'
@@ -93,6 +98,52 @@ describe('a secure cluster', function () {
     expect(logs, 'refused logins are told').to.include('"User:alice"')
   })
 
+  it('takes a name with commas, quotes, spaces, pattern characters or any letters as it is', async () => {
+    const file = readClientFile(cluster.clientFile!)
+    const weir = await connect(file)
+    const ca = file.tls!.ca!
+    const users = ['Doe, "J" = x', 'Zoë 李', 'Z*', '.+']
+    for (const [index, user] of users.entries()) {
+      await weir.admin.createTopic({ name: `own-${index}`, partitions: 1, replicationFactor: 1 })
+      await weir.admin.setUser(user, `${user}: password`)
+      await weir.admin.addAcls([
+        { principal: `User:${user}`, operation: 'READ', resourceType: 'TOPIC', resourceName: `own-${index}` }])
+    }
+    await weir.close()
+    for (const [index, user] of users.entries()) {
+      const password = `${user}: password`
+      // The library that makes certificates takes a quote as it is only behind a backslash.
+      const certified = readClientFile(await secureClient(dirname(ca), user.replaceAll('"', '\\"'), cluster, 1))
+      for (const options of [certified, { bootstrap: cluster.bootstrap, tls: { ca }, user, password }]) {
+        await using own = await connect(options)
+        expect((await own.admin.listTopics()).map(({ name }) => name), user).to.deep.equal([`own-${index}`])
+      }
+      const admin = new Kafka({
+        brokers: cluster.kafkaBootstrap, logLevel: logLevel.NOTHING, retry: { retries: 0 },
+        ssl: { ca: readFileSync(ca) }, sasl: { mechanism: 'scram-sha-256', username: user, password } }).admin()
+      const listed = await admin.listTopics().catch(String)
+      await admin.disconnect()
+      expect(listed, user).to.deep.equal([`own-${index}`])
+    }
+  })
+
+  it('serves no request after a login by SCRAM that stops at any step', async () => {
+    const ca = readFileSync(readClientFile(cluster.clientFile!).tls!.ca!)
+    const messages = ['n,,n=alice,r=nonce', 'c=biws,r=nonce'].map((text) => ({ authBytes: Buffer.from(text) }))
+    for (let steps = 0; steps <= messages.length; steps++) {
+      for (const hangsUp of [true, false]) {
+        const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!, { ca })
+        expect(await client.send(saslHandshake, 1, { mechanism: 'SCRAM-SHA-256' })).to.include({ errorCode: 0 })
+        for (const message of messages.slice(0, steps)) await client.send(saslAuthenticate, 2, message)
+        if (hangsUp) client.close()
+        else {
+          const answer = client.send(metadata, 1, { topics: [] }).catch(noop)
+          expect(await Promise.race([answer, client.closed]), `after ${steps} messages`).to.equal(undefined)
+        }
+      }
+    }
+  })
+
   it('lets no client speak for a node', async () => {
     const { ca, cert } = readClientFile(cluster.clientFile!).tls!
     const certificates = new Certificates({ ca: ca!, cert: cert!, key: cert!, crl: '' })
@@ -100,6 +151,28 @@ describe('a secure cluster', function () {
     await expectRefused(peer.call(methods.replica.knownEpoch, { topicId: '', partition: 0 }, 2_000),
       'CLUSTER_AUTHORIZATION_FAILED')
     peer.close()
+  })
+
+  // It leaves the cluster without a controller, so it comes last.
+  it('tells users to come again while a broker that starts knows neither them nor their ACLs', async () => {
+    const ca = readClientFile(cluster.clientFile!).tls!.ca!
+    const cert = readClientFile(await secureClient(dirname(ca), 'bob', cluster, 1)).tls!.cert!
+    const broker = cluster.brokers[0]!
+    for (const node of [...cluster.controllers, broker]) {
+      node.expectEnd()
+      node.kill('SIGKILL')
+      await node.exited
+    }
+    await broker.start()
+    for (const own of [cert, '']) {
+      const peer = grpcNetwork({ tls: { dial: new Certificates({ ca, cert: own, key: own, crl: '' }),
+        authorization: () => `Basic ${btoa('alice:second-Secret')}` } }).dial(broker.grpc)
+      const call = () => peer.call(methods.transactions.initProducerId, { transactionalId: '', timeoutMs: 0 }, 2_000)
+      await until(
+        () => call().then(String, (error) => (error instanceof NetworkError ? error.message : undefined)), 30_000)
+      await expectRefused(call(), 'LEADER_NOT_AVAILABLE').finally(() => { peer.close() })
+    }
+    cluster.killAll()
   })
 
   async function expectRefused(call: Promise<unknown>, name = 'REQUEST_TIMED_OUT'): Promise<void> {
@@ -155,6 +228,13 @@ describe('a plain cluster', function () {
     const secure = await connect(file)
     acknowledged.push(...await roll(secure, 'required'))
     expect(await valuesOf(secure)).to.deep.equal(acknowledged)
+    for (const { address } of nodes) {
+      const peer = grpcNetwork().dial(address)
+      const refused = await peer.call(methods.admin.describeCluster, {}, 2_000).catch((error: unknown) => error)
+      peer.close()
+      expect(refused, `a plain call to ${address}`).to.be.instanceOf(NetworkError)
+    }
+    console.log(`    ${acknowledged.length} records acknowledged during ${3 * nodes.length} restarts, 0 lost`)
     await secure.close()
     await cluster.close()
   })
