@@ -59,6 +59,11 @@ export class ConsumerFetcher {
     this.#pool = new CreditPool(maxBufferedBytes, () => cluster.brokerCount)
     this.#discovery = new LeaderDiscovery(cluster, lifetime, {
       isNeeded: () => [...this.#partitions].some(({ active, subscription }) => active && subscription === undefined),
+      refused: (error) => {
+        for (const partition of this.#partitions) {
+          if (partition.active && partition.subscription === undefined) events.stopped(partition, error)
+        }
+      },
       refreshed: () => { for (const partition of this.#partitions) this.update(partition) }
     })
     this.#unwatch = cluster.watch((topic) => { this.#topicChanged(topic) })

@@ -1,6 +1,6 @@
 // Turns network errors into WeirError, and says which errors another attempt may mend.
 
-import { fault, WeirError } from '../base/error-code.ts'
+import { ErrorCode, fault, WeirError } from '../base/error-code.ts'
 import { NetworkError } from '../ports.ts'
 
 /** Converts a NetworkError; everything else is returned as it is. */
@@ -23,6 +23,11 @@ export function asWeirError(error: unknown): unknown {
     default:
       return error
   }
+}
+
+/** True when the cluster does not take the password or the token of this client. */
+export function isLoginRefusal(error: unknown): error is WeirError {
+  return error instanceof WeirError && error.code === ErrorCode.SASL_AUTHENTICATION_FAILED
 }
 
 /** True when another attempt, or another node, may succeed. */

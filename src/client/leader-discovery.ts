@@ -1,5 +1,7 @@
 // Refreshes the metadata until every needed leader is known: at once, then with growing pauses.
 
+import type { WeirError } from '../base/error-code.ts'
+import { isLoginRefusal } from './errors.ts'
 import type { Lifetime } from './lifetime.ts'
 import type { ClusterClient } from './cluster-client.ts'
 
@@ -11,6 +13,8 @@ export interface LeaderDiscoveryEvents {
   isNeeded(): boolean
   /** Called after each successful refresh, and after the cluster's watchers learned what changed. */
   refreshed(): void
+  /** The login of this client is over, so that no leader would serve it. */
+  refused(error: WeirError): void
 }
 
 export class LeaderDiscovery {
@@ -42,6 +46,7 @@ export class LeaderDiscovery {
         () => { this.#failure = undefined },
         (error: unknown) => { this.#failure = error })
       if (this.#over) return
+      if (isLoginRefusal(this.#failure)) return this.#events.refused(this.#failure)
       this.#events.refreshed()
       if (!this.#events.isNeeded()) return
       await this.#lifetime.sleep(pauseMs).catch(() => { /* the check below sees that it ended */ })

@@ -68,5 +68,5 @@ function allFailed(asked: readonly string[], failures: readonly unknown[]): Erro
   const name = told === undefined ? 'NETWORK_EXCEPTION' : told.name
   const reason = (told ?? last) instanceof Error ? (told ?? last as Error).message : 'no broker is known'
   return new WeirError(fault(name, `no broker gave metadata; asked ${asked.join(', ')}: ${reason}`,
-    'check `bootstrap`, and that the nodes run'), last)
+    'check `bootstrap`, that the nodes run, and that `tls` is given, with a valid certificate, if they want it'), last)
 }

@@ -11,6 +11,7 @@ import type { Codec } from '../records/compression.ts'
 import type { ProducePartition, ProduceResult } from '../rpc/messages.ts'
 import { faultOf } from '../rpc/status-codec.ts'
 import type { Batch } from './batches.ts'
+import { isLoginRefusal } from './errors.ts'
 import type { ProducerIdSource } from './producer-ids.ts'
 import { LeaderDiscovery } from './leader-discovery.ts'
 import type { Lifetime } from './lifetime.ts'
@@ -68,6 +69,7 @@ export class Sender {
     this.#events = events
     this.#discovery = new LeaderDiscovery(cluster, lifetime, {
       isNeeded: () => this.#isLeaderMissing(),
+      refused: (error) => { this.#failAll(error) },
       refreshed: () => {
         for (const queue of [...this.#active]) {
           if (queue.sentCount === 0 && this.#leaderAddress(queue) !== '') this.schedule(queue)
@@ -103,9 +105,13 @@ export class Sender {
   /** Fails every batch without a result and closes the streams. */
   close(error: WeirError): void {
     this.#unwatch()
-    for (const queue of [...this.#active]) for (const batch of [...queue.batches]) this.#fail(queue, batch, error)
+    this.#failAll(error)
     for (const stream of this.#streams.values()) stream.close()
     this.#streams.clear()
+  }
+
+  #failAll(error: WeirError): void {
+    for (const queue of [...this.#active]) for (const batch of [...queue.batches]) this.#fail(queue, batch, error)
   }
 
   // ---- sending --------------------------------------------------------------------------------------------
@@ -314,6 +320,7 @@ export class Sender {
     const nowMs = this.#cluster.nowMs
     for (const queue of [...this.#active]) this.#expire(queue, nowMs)
     for (const stream of this.#streams.values()) this.#watchSilence(stream)
+    if (isLoginRefusal(this.#producerIds?.failure)) this.#discovery.start()
     this.#ticking = this.#active.size > 0
     if (this.#ticking) this.#lifetime.after(TICK_MS, () => { this.#tick() })
   }

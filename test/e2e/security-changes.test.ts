@@ -3,18 +3,23 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect as connectTls } from 'node:tls'
 
 import { expect } from 'chai'
 import { Kafka, logLevel } from 'kafkajs'
 
+import { parseAddress } from '../../src/base/address.ts'
 import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { secureNodes } from '../../src/cli/secure-files.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
+import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
 const SETTINGS = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256' }
 const PASSWORD = 'secret'
 const LIMIT_MS = 2_000
+
+type Act = () => Promise<unknown>
 
 describe('changes of security under load', function () {
   this.timeout(60_000)
@@ -44,16 +49,51 @@ describe('changes of security under load', function () {
 
   const asUser = (user: string) => connect({ bootstrap: cluster.bootstrap, tls, user, password: PASSWORD })
 
-  /** Calls `act` again and again until it fails; how long that took, ms. */
-  async function untilRefused(act: () => Promise<unknown>): Promise<number> {
+  /** What a producer and a consumer do next, whose streams are open. */
+  async function busy(weir: Weir): Promise<readonly Act[]> {
+    const [producer, consumer] = [weir.producer(), weir.consumer({ topics: ['t'], from: 'start' })]
+    const acts = [() => producer.send({ topic: 't', value: 'v' }), () => consumer.poll(LIMIT_MS)]
+    for (const act of acts) await act()
+    return acts
+  }
+
+  /** Calls each of `acts` again and again until it fails, with the error `name`; how long that took, ms. */
+  async function untilRefused(name: string, acts: readonly Act[]): Promise<number> {
     const startMs = performance.now()
-    for (;;) {
+    await Promise.all(acts.map(async (act) => {
       try {
-        await act()
-      } catch {
-        return performance.now() - startMs
+        for (;;) await act()
+      } catch (error) {
+        expect(error).to.have.property('name', name)
       }
+    }))
+    return performance.now() - startMs
+  }
+
+  function serialNumberAt(address: string): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const socket = connectTls({ ...parseAddress(address)!, ca: readFileSync(tls.ca) }, () => {
+        resolve(socket.getPeerCertificate().serialNumber)
+        socket.destroy()
+      })
+      socket.on('error', reject)
+    })
+  }
+
+  /** Gives every node a new certificate. Returns how long it took until every port showed it, ms. */
+  async function renew(): Promise<number> {
+    const nodes = [...cluster.controllers, ...cluster.brokers]
+    const addresses = [...nodes.flatMap(({ grpc, http }) => [grpc, http]), ...cluster.kafkaBootstrap]
+    const former = await Promise.all(addresses.map(serialNumberAt))
+    const { clusterId } = await admin.admin.describeCluster()
+    await secureNodes(join(cluster.data, 'secure'), clusterId, nodes.map(({ id, kind }) => (
+      { kind, id, hosts: ['127.0.0.1', 'localhost'] })), 30)
+    const startMs = performance.now()
+    for (const address of addresses) {
+      await until(async () => (
+        former.includes(await serialNumberAt(address)) ? `${address} has the old one` : undefined))
     }
+    return performance.now() - startMs
   }
 
   it('hold within two seconds, and disturb nobody else', async () => {
@@ -77,23 +117,21 @@ describe('changes of security under load', function () {
       load(() => kafkaProducer.send({ topic: 't', messages: [{ value: 'v' }] }))])
 
     const [leaver, reader] = await Promise.all([asUser('leaver'), asUser('reader')])
+    const [ofLeaver, ofReader] = [await busy(leaver), await busy(reader)]
     await admin.admin.removeUser('leaver')
-    const removedMs = await untilRefused(() => leaver.producer().send({ topic: 't', value: 'v' }))
+    const removedMs = await untilRefused('SASL_AUTHENTICATION_FAILED', [
+      ...ofLeaver, () => leaver.producer().send({ topic: 't', value: 'v' })])
     await admin.admin.removeAcls({ principal: 'User:reader' })
-    const forbiddenMs = await untilRefused(() => reader.producer().send({ topic: 't', value: 'v' }))
-    const before = readFileSync(join(cluster.data, 'secure', 'broker-1.pem'))
-    const { clusterId } = await admin.admin.describeCluster()
-    await secureNodes(join(cluster.data, 'secure'), clusterId, cluster.brokers.map(({ id, kind }) => (
-      { kind, id, hosts: ['127.0.0.1', 'localhost'] })), 30)
-    expect(readFileSync(join(cluster.data, 'secure', 'broker-1.pem')).equals(before)).to.equal(false)
-    await new Promise((resolve) => { setTimeout(resolve, 1_200) })
+    const forbiddenMs = await untilRefused('TOPIC_AUTHORIZATION_FAILED', ofReader)
+    const renewedMs = await renew()
     const late = await asUser('bystander')
     await late.producer().send({ topic: 't', value: 'v' })
     over.abort()
     await others
     console.log(`    a removed user is out after ${Math.round(removedMs)} ms, an ACL is gone after `
-      + `${Math.round(forbiddenMs)} ms; ${served} requests of others served, 0 failed`)
-    expect(Math.max(removedMs, forbiddenMs)).to.be.lessThan(LIMIT_MS)
+      + `${Math.round(forbiddenMs)} ms, new certificates are in use after ${Math.round(renewedMs)} ms; `
+      + `${served} requests of others served, 0 failed`)
+    expect(Math.max(removedMs, forbiddenMs, renewedMs)).to.be.lessThan(LIMIT_MS)
     await Promise.all([kafkaProducer.disconnect(), ...[bystander, leaver, reader, late].map((weir) => weir.close())])
   })
 })
