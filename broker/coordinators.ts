@@ -15,7 +15,7 @@ import { GroupCoordinator, type GroupAdmission } from './group/group-coordinator
 import type { Partition } from './replica/partition.ts'
 import type { MarkerNeeds } from './replica/write-marker.ts'
 import { transactionRuntime } from './transaction-coordinator.ts'
-import { joinTransactionOver } from './transaction/join-transaction.ts'
+import { forOffsetCommits, joinTransactionOver } from './transaction/join-transaction.ts'
 import { TransactionCoordinator } from './transaction/transaction-coordinator.ts'
 
 export interface CoordinatorNeeds {
@@ -42,7 +42,7 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: Coordi
     return admission === undefined ? undefined : {
       mustWait: (producer) => admission.mustWait(producer),
       run: (producer, ask, admit) => { admission.run(producer, ask, admit) },
-      ask: (transaction, producer) => joinTransaction(transaction, producer, place!) }
+      ask: (transaction, producer) => joinTransaction(transaction, producer, place!).then(forOffsetCommits) }
   }
   const onMarker: MarkerNeeds['onMarker'] = ({ index, topicId }, producerId, isCommitted) => {
     if (image().topicIdByName.get(OFFSETS_TOPIC) !== topicId) return

@@ -61,3 +61,9 @@ export function joinTransactionOver({ brokerCalls, clock, image, timers }: JoinN
 function forProducers(refused: Fault): Fault {
   return refused.code === ErrorCode.PRODUCER_FENCED ? { ...refused, code: ErrorCode.INVALID_PRODUCER_EPOCH } : refused
 }
+
+/** The answer for offsets of a group. Clients give up after NOT_ENOUGH_REPLICAS, which they know of Produce only. */
+export function forOffsetCommits(refused: Fault | undefined): Fault | undefined {
+  return refused?.code === ErrorCode.NOT_ENOUGH_REPLICAS
+    ? { ...refused, code: ErrorCode.COORDINATOR_NOT_AVAILABLE } : refused
+}

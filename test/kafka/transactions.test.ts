@@ -213,3 +213,23 @@ describe('transactions of Kafka clients', function () {
     expect(await refused(id, 900_001)).to.equal('INVALID_TRANSACTION_TIMEOUT')
   })
 })
+
+describe('a transaction without a coordinator', function () {
+  this.timeout(60_000)
+
+  it('has its offsets refused with a code after which clients try again', async () => {
+    await using cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name: 't' }] })
+    const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
+    await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: ['g'] })
+    await until(async () => {
+      const { groups } = await client.send(offsetFetch, 8, { groups: [{ groupId: 'g', topics: null }] })
+      return groups[0]!.errorCode === 0 ? undefined : 'the group has no coordinator'
+    })
+    const { topics } = await client.send(txnOffsetCommit, OLD.txnOffsetCommit, {
+      transactionalId: 'lonely', producerId: 1, producerEpoch: 0, groupId: 'g', generationIdOrMemberEpoch: -1,
+      memberId: '', groupInstanceId: null,
+      topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 5 }] }] })
+    client.close()
+    expect(errorName(topics[0]!.partitions[0]!.errorCode)).to.equal('COORDINATOR_NOT_AVAILABLE')
+  })
+})
