@@ -42,7 +42,7 @@ export interface ShardContext<R> {
    * Appends `records` as one batch, which is in the log as a whole or not at all, and replays them, all in this turn.
    * Resolves when they are replicated. A fault that comes at once (COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR,
    * RECORD_LIST_TOO_LARGE) means that nothing happened; after a later one the records may still count. `producer`: the
-   * one in whose transaction the records are.
+   * one in whose transaction the records are. Without records it waits for those that were written before.
    */
   write(records: readonly R[], producer?: TransactionalProducer): Promise<Result<undefined>>
   /**

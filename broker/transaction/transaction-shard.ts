@@ -129,8 +129,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
   async #complete(transaction: Transaction): Promise<void> {
     const { state } = transaction
     const { clock, timers } = this.#context
-    // Whoever sees a marker must never hear of another decision.
-    while (!(await this.#context.replicated()).ok) await sleep(timers, RETRY_MS)
+    // Whoever sees a marker must never hear of another decision. A replicated one is final whoever leads by now, so the
+    // replicas need not be asked for that.
+    while (!(await this.#context.write([])).ok) await sleep(timers, RETRY_MS)
     if (transaction.state !== state) return
     await this.#needs.markers.write({
       producerId: state.producerId, producerEpoch: state.producerEpoch, isCommitted: state.status === 'PrepareCommit',
