@@ -28,7 +28,7 @@ export function transactionRuntime(
   config: BrokerConfig, ports: Ports, { brokerCalls, image, producerIds }: TransactionParts): TransactionRuntime {
   const { clock, timers, random, logger, metrics } = ports
   const needs = {
-    markers: transactionMarkers(brokerCalls, random),
+    markers: transactionMarkers(brokerCalls, image, random),
     newProducerId: () => newProducerId(producerIds),
     settings: {
       timeoutMaxMs: config['transaction.max.timeout.ms'], expirationMs: config['transactional.id.expiration.ms'] }

@@ -3,9 +3,11 @@
 import { backoffMs, sleep } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
+import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { Random, Timers } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
+import { MarkerQueue } from './marker-queue.ts'
 import type { TransactionPartitions } from './records.ts'
 import type { Place } from './transitions.ts'
 
@@ -32,24 +34,46 @@ const UNKNOWN_MAX = 12
 const NOT_NEEDED: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.TRANSACTION_COORDINATOR_FENCED])
 
-export function transactionMarkers(calls: BrokerCalls, random: Random): TransactionMarkers {
+export function transactionMarkers(calls: BrokerCalls, image: () => MetadataImage, random: Random): TransactionMarkers {
+  /** Resolves with error codes. It looks for the leaders again, since the markers may have waited. */
+  const send = async (markers: readonly (Marker & Place)[]) => (
+    await calls.askLeaders(methods.replica.writeMarkers, markers, { principal: NODE, timeoutMs: TIMEOUT_MS })
+  ).map((answer) => ('code' in answer ? answer.code : answer.status?.code ?? 0))
+  /** By broker id, so that a silent broker holds up no other. */
+  const queues = new Map<number, MarkerQueue<Marker & Place, number>>()
+  const queueOf = (leader: number) => {
+    if (!queues.has(leader)) queues.set(leader, new MarkerQueue(send))
+    return queues.get(leader)!
+  }
   return {
     write: async (marker, partitions, timers) => {
       let left: readonly Place[] = [...partitions].flatMap(([topic, ids]) => (
         Array.from(ids, (partition) => ({ topic, partition }))))
       for (let attempt = 1; left.length > 0; attempt++) {
-        const answers = await calls.askLeaders(methods.replica.writeMarkers,
-          left.map((place) => ({ ...place, ...marker })), { principal: NODE, timeoutMs: TIMEOUT_MS })
-        left = left.filter((_place, index) => {
-          const answer = answers[index]!
-          const code = 'code' in answer ? answer.code : answer.status?.code ?? 0
-          if (code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return attempt < UNKNOWN_MAX
-          return code !== 0 && !NOT_NEEDED.has(code)
-        })
+        left = (await Promise.all(Array.from(byLeader(image(), left), async ([leader, places]) => {
+          const codes = await queueOf(leader).write(places.map((place) => ({ ...place, ...marker })))
+          return places.filter((_place, index) => isStillNeeded(codes[index]!, attempt))
+        }))).flat()
         if (left.length === 0) return
         await sleep(timers, backoffMs({
           attempt, firstMs: RETRY_MS, maxMs: RETRY_MAX_MS, unit: random.uint32() / 2 ** 32 }))
       }
     }
   }
+}
+
+function isStillNeeded(code: number, attempt: number): boolean {
+  if (code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return attempt < UNKNOWN_MAX
+  return code !== 0 && !NOT_NEEDED.has(code)
+}
+
+/** Those without a leader are under -1. */
+function byLeader(image: MetadataImage, places: readonly Place[]): ReadonlyMap<number, readonly Place[]> {
+  const found = new Map<number, Place[]>()
+  for (const place of places) {
+    const leader = topicByName(image, place.topic)?.partitions[place.partition]?.leader ?? -1
+    if (!found.has(leader)) found.set(leader, [])
+    found.get(leader)!.push(place)
+  }
+  return found
 }

@@ -1,0 +1,46 @@
+// The markers on their way to one broker. Only a few calls are under way at a time, and the markers that come meanwhile
+// share the next one. With a call each, thousands of transactions that end together would all run out of time.
+
+import { deferred, type Deferred } from '../../src/base/async.ts'
+
+const CALLS_MAX = 16
+/** A call takes no markers of further transactions once it has so many. */
+const MARKERS_PER_CALL = 200
+
+interface Call<M, A> { readonly markers: M[]; readonly answers: Deferred<readonly A[]> }
+
+export class MarkerQueue<M, A> {
+  readonly #send: (markers: readonly M[]) => Promise<readonly A[]>
+  /** Each transaction that is ending has its markers in one of them at most. */
+  readonly #waiting: Call<M, A>[] = []
+  #running = 0
+
+  /** `send` resolves with an answer for each marker, in their order. */
+  constructor(send: (markers: readonly M[]) => Promise<readonly A[]>) {
+    this.#send = send
+  }
+
+  async write(markers: readonly M[]): Promise<readonly A[]> {
+    let call = this.#waiting.at(-1)
+    if (call === undefined || call.markers.length >= MARKERS_PER_CALL) {
+      call = { markers: [], answers: deferred() }
+      this.#waiting.push(call)
+    }
+    const from = call.markers.length
+    for (const marker of markers) call.markers.push(marker)
+    if (this.#running < CALLS_MAX) void this.#run()
+    return (await call.answers.promise).slice(from, from + markers.length)
+  }
+
+  async #run(): Promise<void> {
+    this.#running++
+    for (let call = this.#waiting.shift(); call !== undefined; call = this.#waiting.shift()) {
+      try {
+        call.answers.resolve(await this.#send(call.markers))
+      } catch (error) {
+        call.answers.reject(error)
+      }
+    }
+    this.#running--
+  }
+}
