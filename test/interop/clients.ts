@@ -16,8 +16,10 @@ export type Ability = 'administer' | 'set timestamps' | 'write null headers' | '
   | 'tell null from empty'
   /** The form of snappy that Java and others write. */
   | 'read framed snappy'
+  /** With offsets of a group, and with aborts. */
+  | 'transactions'
   /** KIP-848, in which the coordinator assigns partitions. */
-  | 'transactions' | 'new group protocol'
+  | 'new group protocol'
   | 'static members' | 'cooperative rebalances' | 'commit by hand' | 'commit metadata'
 
 /** `env` has what a client needs for a secure cluster: see test/clients/README.md. */
@@ -89,7 +91,7 @@ const kcat: Client = {
 
 /** A gRPC client generated from proto/. It reads what Kafka clients wrote, and the reverse. */
 const grpc: Client = {
-  name: 'weir-grpc', protocol: 'grpc', lacks: ['administer', 'write idempotently', 'transactions', 'reset'],
+  name: 'weir-grpc', protocol: 'grpc', lacks: ['administer', 'write idempotently', 'reset'],
   find: async () => {
     const installed = await installPythonStubs()
     if ('missing' in installed) return installed
@@ -110,7 +112,7 @@ export const CLIENTS: readonly Client[] = [
     'write null headers', 'new group protocol', 'static members', 'cooperative rebalances'] }),
   node('platformatic', {
     runtime: `node-${process.platform}-${process.arch}`, lacks: [
-      'read framed snappy', 'transactions', 'cooperative rebalances', 'commit metadata'] }),
+      'read framed snappy', 'cooperative rebalances', 'commit metadata'] }),
   grpc
 ]
 

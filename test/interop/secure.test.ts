@@ -2,7 +2,7 @@
 // them: once with a certificate, once with the password of a user who may do little.
 
 import { expect } from 'chai'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseEnv } from 'node:util'
 
@@ -10,7 +10,7 @@ import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { builtPath } from '../support/paths.ts'
 import { isSelected, SELECTED as clients, type Client, type Found } from './clients.ts'
-import { run, skip, tailOf } from './external-program.ts'
+import { run, skip, tailOf, versionOf } from './external-program.ts'
 import { findKafka, KafkaTools } from './kafka-tools.ts'
 import type { Program, Rec } from './program.ts'
 import { Results } from './results.ts'
@@ -24,6 +24,7 @@ const GROUP_MS = 60_000
 const USER = 'alice'
 /** What a client shows, and the name of its files. */
 const WAYS = [['a certificate', 'admin'], ['a password', USER]] as const
+const transactionsWith = (way: string) => `transactions with ${way}`
 const RECORDS = Array.from({ length: 20 }, (_, number): Rec => ({
   key: null, value: Buffer.from(String(number)).toString('base64'), headers: [], time: 1_700_000_000_000 + number }))
 
@@ -43,6 +44,7 @@ describe('interop: a secure cluster', function () {
     await command('user', 'set', USER, '--files', files)
     await command('acl', 'add', USER, 'read,write', `topic:${USER}-*`)
     await command('acl', 'add', USER, 'read', `group:${USER}-*`)
+    await command('acl', 'add', USER, 'write', `transactional-id:${USER}-*`)
   })
   after(async () => {
     await weir?.close()
@@ -55,6 +57,34 @@ describe('interop: a secure cluster', function () {
     expect(ended.code, tailOf(ended)).to.equal(0)
   }
 
+  /** The values in the topic `name` as base64, once the transaction of the same name is over. */
+  async function committedIn(name: string): Promise<string[]> {
+    await within(GROUP_MS, async () => {
+      const { state } = await weir.admin.describeTransaction(name)
+      return state === 'CompleteCommit' ? undefined : state
+    })
+    const values: string[] = []
+    for await (const { value } of weir.consumer({
+      topics: [name], from: 'start', until: 'end', isolation: 'read_committed' })) {
+      values.push(Buffer.from(value!).toString('base64'))
+    }
+    return values
+  }
+
+  // It has one transaction for all of its input, and no offsets in it.
+  for (const [way, user] of isSelected('kcat') ? WAYS : []) {
+    it(`commits a transaction of kcat with ${way}`, async function () {
+      if (versionOf('kcat', '-V') === undefined) return skip(this, 'no kcat on the PATH')
+      const [name, input] = [`${user}-kcat-transaction`, join(files, 'input.txt')]
+      writeFileSync(input, 'one\ntwo\n')
+      await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
+      const ended = await run('kcat', ['-F', join(files, `${user}.conf`), '-b', cluster.kafkaBootstrap.join(','),
+        '-P', '-t', name, '-m', '30', '-X', `transactional.id=${name}`, '-l', input], { timeoutMs: COMMAND_MS })
+      expect(ended.code, tailOf(ended)).to.equal(0)
+      expect((await committedIn(name)).map(atob)).to.deep.equal(['one', 'two'])
+    })
+  }
+
   describe('serves every client', () => {
     const results = new Results()
     const sideBySide = new SideBySide()
@@ -63,13 +93,19 @@ describe('interop: a secure cluster', function () {
     before(() => {
       sideBySide.start(clients.flatMap((client) => {
         const what = found.get(client)!
-        return 'missing' in what ? [] : [WAYS.map(([way, user]) => ({ name: `${client.name} with ${way}`, run: () =>
-          use(client, start(client, what, user), `${user}-${client.name}`) }))]
+        return 'missing' in what ? [] : [WAYS.flatMap(([way, user]) => {
+          const name = `${user}-${client.name}`
+          let started: Program | undefined
+          const program = () => (started ??= start(client, what, user))
+          const plain = { name: `${client.name}: ${way}`, run: () => use(client, program(), name) }
+          return client.lacks.includes('transactions') ? [plain] : [plain,
+            { name: `${client.name}: ${transactionsWith(way)}`, run: () => transact(program(), `${name}-bills`) }]
+        })]
       }))
     })
     after(async () => {
       await Promise.all(programs.map((program) => program.close()))
-      results.print('client', WAYS.map(([way]) => way))
+      results.print('client', WAYS.flatMap(([way]) => [way, transactionsWith(way)]))
     })
 
     function start(client: Client, { start: startProgram }: Extract<Found, { start: unknown }>, name: string): Program {
@@ -100,6 +136,18 @@ describe('interop: a secure cluster', function () {
       expect(partitions.map(({ offset }) => offset)).to.deep.equal([RECORDS.length])
     }
 
+    /** Commits a transaction, aborts one, and commits another. Each has records and an offset of a group. */
+    async function transact(program: Program, name: string): Promise<void> {
+      await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
+      for (const [from, offset, committed] of [[0, 5, true], [5, 10, false], [10, RECORDS.length, true]] as const) {
+        await program.transact({
+          transactionalId: name, topic: name, group: name, records: RECORDS.slice(from, offset), offset, committed })
+      }
+      expect(await committedIn(name)).to.deep.equal(RECORDS.toSpliced(5, 5).map(({ value }) => value))
+      const { partitions } = await weir.admin.describeGroup(name)
+      expect(partitions.map(({ offset }) => offset)).to.deep.equal([RECORDS.length])
+    }
+
     for (const client of clients) {
       describe(client.name, () => {
         before(function () {
@@ -107,7 +155,11 @@ describe('interop: a secure cluster', function () {
           if ('missing' in what) skip(this, what.missing)
         })
         afterEach(function () { results.note(client.name, this.currentTest!.title, this.currentTest) })
-        for (const [way] of WAYS) it(way, () => sideBySide.outcomeOf(`${client.name} with ${way}`))
+        for (const [way] of WAYS) {
+          for (const title of client.lacks.includes('transactions') ? [way] : [way, transactionsWith(way)]) {
+            it(title, () => sideBySide.outcomeOf(`${client.name}: ${title}`))
+          }
+        }
       })
     }
   })

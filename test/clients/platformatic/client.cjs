@@ -27,12 +27,37 @@ function codeOf(error) {
   return -1
 }
 
+function messagesOf({ topic, partition, ...command }) {
+  return recordsOf(command).map(({ key, value, headers, time }) => ({
+    topic, partition, key, value, timestamp: BigInt(time),
+    headers: new Map(headers.map(([name, bytes]) => [Buffer.from(name), bytes])) }))
+}
+
+async function transact(command) {
+  const { transactionalId, topic, partition, group: groupId } = command
+  // By default it claims to be producer 0 in epoch 0, which is fenced when the transactional id was used before.
+  const producer = new Producer({
+    ...common, idempotent: true, transactionalId, producerId: -1n, producerEpoch: -1, autocreateTopics: false })
+  const reader = new Consumer({ ...common, groupId })
+  try {
+    const coordinatorId = await reader.findGroupCoordinator()
+    const transaction = await producer.beginTransaction()
+    await transaction.send({ messages: messagesOf(command) })
+    await transaction.addConsumer(reader)
+    // It takes the last message that was read, here by a reader that is no member.
+    await transaction.addOffset({ topic, partition, offset: BigInt(command.offset - 1),
+      metadata: { consumer: { groupId, coordinatorId, generationId: -1, memberId: '' } } })
+    await (command.committed ? transaction.commit() : transaction.abort())
+    return {}
+  } finally {
+    await Promise.all([producer.close(), reader.close()])
+  }
+}
+
 async function produce({ topic, partition, acks, codec, idempotent, ...command }) {
   const producer = new Producer({ ...common, idempotent, autocreateTopics: false })
   try {
-    const messages = recordsOf(command).map(({ key, value, headers, time }) => ({
-      topic, partition, key, value, timestamp: BigInt(time),
-      headers: new Map(headers.map(([name, bytes]) => [Buffer.from(name), bytes])) }))
+    const messages = messagesOf({ topic, partition, ...command })
     const { offsets } = await producer.send({ messages, acks, compression: codec })
     return { offset: acks === 0 ? null : Number(offsets[0].offset) }
   } finally {
@@ -132,7 +157,7 @@ class Member {
 let member
 
 const operations = {
-  produce, read, offset,
+  produce, transact, read, offset,
   join: (command) => { member = new Member(command); return {} },
   poll: (command) => member.poll(command),
   commit: (command) => member.commit(command),

@@ -18,6 +18,8 @@ import data_pb2  # noqa: E402
 import data_pb2_grpc  # noqa: E402
 import groups_pb2  # noqa: E402
 import groups_pb2_grpc  # noqa: E402
+import transactions_pb2  # noqa: E402
+import transactions_pb2_grpc  # noqa: E402
 from contract import CA, CERT, PASSWORD, USER, record, records_of, serve  # noqa: E402
 from group_member import Member  # noqa: E402
 
@@ -64,6 +66,7 @@ def data(address):
 ADDRESS = sys.argv[1].split(",")[0]
 seed = data(ADDRESS)
 groups = groups_pb2_grpc.GroupsStub(channel(ADDRESS))
+transactions = transactions_pb2_grpc.TransactionsStub(channel(ADDRESS))
 
 
 def leader_of(topic, partition):
@@ -77,13 +80,16 @@ def metadata(_):
     return {"brokers": len(seen.brokers), "topics": {topic.name: len(topic.partitions) for topic in seen.topics}}
 
 
+def record_list(records, codec):
+    return data_pb2.RecordList(compression=codec, records=[
+        common_pb2.Record(key=key, value=value, timestamp=timestamp,
+                          headers=[common_pb2.Header(key=name, value=value) for name, value in headers])
+        for key, value, headers, timestamp in records])
+
+
 def produce(c):
-    records = [common_pb2.Record(key=key, value=value, timestamp=timestamp,
-                                 headers=[common_pb2.Header(key=name, value=value) for name, value in headers])
-               for key, value, headers, timestamp in records_of(c)]
     partition = data_pb2.ProducePartition(
-        topic=c["topic"], partition=c["partition"],
-        records=data_pb2.RecordList(records=records, compression=c["codec"]))
+        topic=c["topic"], partition=c["partition"], records=record_list(records_of(c), c["codec"]))
     answer = leader_of(c["topic"], c["partition"]).Produce(data_pb2.ProduceRequest(
         acks=c["acks"], timeout_ms=10_000, partitions=[partition]), timeout=TIMEOUT_S)
     return {"offset": checked(answer.partitions[0]).base_offset if c["acks"] else None}
@@ -104,10 +110,10 @@ def content(message, field):
     return getattr(message, field) if message.HasField(field) else None
 
 
-def fetch(topic, partition, position, max_wait_ms):
+def fetch(topic, partition, position, max_wait_ms, isolation="READ_UNCOMMITTED"):
     """What there is from `position` on, as arguments of `record`, and the position after it."""
     answer = leader_of(topic, partition).Fetch(data_pb2.FetchRequest(
-        max_wait_ms=max_wait_ms, min_bytes=1, max_bytes=BYTES_MAX, form=data_pb2.RECORDS,
+        max_wait_ms=max_wait_ms, min_bytes=1, max_bytes=BYTES_MAX, form=data_pb2.RECORDS, isolation=isolation,
         partitions=[data_pb2.FetchPartition(
             topic=topic, partition=partition, offset=position, max_bytes=BYTES_MAX)]), timeout=TIMEOUT_S)
     result = checked(answer.partitions[0])
@@ -131,6 +137,41 @@ def committed(c):
     return {"offset": found.offset, "metadata": found.metadata} if found.offset >= 0 else {"offset": None}
 
 
+def named(name, producer):
+    return common_pb2.Transaction(
+        transactional_id=name, producer_id=producer.producer_id, producer_epoch=producer.producer_epoch)
+
+
+def begin(name, timeout_ms=0):
+    """Fences earlier producers with this transactional id, and returns the first transaction."""
+    return named(name, transactions.InitProducerId(
+        transactions_pb2.InitProducerIdRequest(transactional_id=name, timeout_ms=timeout_ms), timeout=TIMEOUT_S))
+
+
+def send(transaction, topic, partition, records, group, source, position):
+    """Puts records into the transaction, and the position of the group in the same partition of `source`."""
+    checked(leader_of(topic, partition).Produce(data_pb2.ProduceRequest(
+        acks=-1, timeout_ms=10_000, transaction=transaction, partitions=[data_pb2.ProducePartition(
+            topic=topic, partition=partition, base_sequence=0, records=record_list(records, "none"))]),
+        timeout=TIMEOUT_S).partitions[0])
+    checked(groups.CommitOffsets(groups_pb2.CommitOffsetsRequest(group=group, transaction=transaction, partitions=[
+        groups_pb2.OffsetToCommit(topic=source, partition=partition, offset=position)]),
+        timeout=TIMEOUT_S).partitions[0])
+
+
+def end(transaction, commit):
+    """Returns the next transaction."""
+    return named(transaction.transactional_id, transactions.EndTransaction(
+        transactions_pb2.EndTransactionRequest(transaction=transaction, commit=commit), timeout=TIMEOUT_S))
+
+
+def transact(c):
+    transaction = begin(c["transactionalId"])
+    send(transaction, c["topic"], c["partition"], records_of(c), c["group"], c["topic"], c["offset"])
+    end(transaction, c["committed"])
+    return {}
+
+
 member = None
 
 
@@ -142,6 +183,7 @@ def join(c):
 
 OPERATIONS = {"metadata": metadata, "produce": produce, "offset": offset, "read": read, "join": join,
               "poll": lambda c: member.poll(c), "commit": lambda c: member.commit(c),
-              "committed": committed, "leave": lambda c: member.leave(c)}
+              "committed": committed, "transact": transact, "leave": lambda c: member.leave(c)}
 
-serve(lambda c: OPERATIONS[c["op"]](c), lambda error: getattr(error, "code", -1) if isinstance(error, Refused) else -1)
+if __name__ == "__main__":
+    serve(lambda c: OPERATIONS[c["op"]](c), lambda error: error.code if isinstance(error, Refused) else -1)

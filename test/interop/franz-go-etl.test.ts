@@ -1,0 +1,41 @@
+// Two tests of franz-go's own suite: three groups, each with members that come and go, copy records from topic to
+// topic, without and with transactions; none may be lost, doubled or out of order.
+
+import { expect } from 'chai'
+import { join } from 'node:path'
+
+import { isSelected } from './clients.ts'
+import { ClusterUnderTest } from './cluster-under-test.ts'
+import { run, skip, tailOf } from './external-program.ts'
+import { buildGoTests } from './installed.ts'
+
+const RECORDS = 5_000
+const TEST_MS = 300_000
+/** Assignors, with the classic protocol and with KIP-848, with and without static members. */
+const VARIANTS = 6
+
+describe('interop: franz-go\'s own tests', function () {
+  if (!isSelected('franz-go')) return
+  this.timeout(TEST_MS)
+  let program = ''
+
+  before(async function () {
+    this.timeout(600_000)
+    const built = await buildGoTests('test/clients/franz-go', 'github.com/twmb/franz-go/pkg/kgo')
+    if ('missing' in built) return skip(this, built.missing)
+    program = join(built.directory, 'program')
+  })
+
+  for (const name of ['TestGroupETL', 'TestTxnEtl']) {
+    it(name, async () => {
+      await using cluster = await ClusterUnderTest.open()
+      const ended = await run('env', [`KGO_SEEDS=${cluster.bootstrap}`, `KGO_TEST_RF=${cluster.replicas}`,
+        `KGO_TEST_RECORDS=${RECORDS}`, program, `-test.run=^${name}$`, '-test.v'], { timeoutMs: TEST_MS })
+      const results = ended.out.match(/^ *--- .*$/gm) ?? []
+      console.log(results.join('\n'))
+      const remarks = ended.out.match(/^ *\w+_test\.go:\d+: (?!deleting ).*$/gm) ?? []
+      expect(ended.code, [...remarks, tailOf(ended)].join('\n')).to.equal(0)
+      expect(results.filter((line) => line.includes(`PASS: ${name}/`))).to.have.length(VARIANTS)
+    })
+  }
+})
