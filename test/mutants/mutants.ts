@@ -179,6 +179,10 @@ export const MUTANTS: readonly Mutant[] = [
       file: 'broker/group/classic-group.ts', find: 'const found = this.#findInGeneration({ ...request, generationId })',
       replace: 'const found = this.members.find(request)' }]
   }, {
+    id: 24, title: 'only the last batch of a producer is known when it comes again', breaks: 'I3, I1',
+    simulator: 'cluster', budget: 50,
+    edits: [{ file: 'broker/log/producer-state.ts', find: 'const WINDOW = 5', replace: 'const WINDOW = 1' }]
+  }, {
     id: 25, title: 'compaction drops deletions at once', breaks: 'K2', simulator: 'cluster', budget: 100,
     edits: [{
       file: 'broker/log/batch-retention.ts',
@@ -196,24 +200,30 @@ export const MUTANTS: readonly Mutant[] = [
       file: 'broker/log/cleaned-segment.ts', find: 'await this.#segment.seal()', replace: 'this.#segment.sealIndexes()'
     }]
   }, {
-    id: 28, title: 'records get into a partition that the transaction does not know of', breaks: 'T3',
+    id: 28, title: 'records get into a partition that the transaction does not know of', breaks: 'T10',
     simulator: 'cluster', budget: 50,
     edits: [{
       file: `${REPLICA}/transaction-admission.ts`,
       find: 'return this.#asking.has(producerId) || !this.#log.transactions.has(producerId)',
       replace: 'return this.#asking.has(producerId) || producerId < 0' }]
   }, {
-    id: 29, title: 'offsets that are committed in a transaction count before its end', breaks: 'T1',
+    id: 29, title: 'offsets that are committed in a transaction count before its end', breaks: 'T7',
     simulator: 'cluster', budget: 50,
     edits: [{
       file: 'broker/group/group-shard.ts', find: 'this.#pending.add(producerId, record, offset)',
       replace: 'this.replay(record, offset)' }]
   }, {
-    id: 30, title: 'readers of committed records are not held back by open transactions', breaks: 'T2',
+    id: 30, title: 'readers of committed records are not held back by open transactions', breaks: 'T2, T3',
     simulator: 'cluster', budget: 50,
     edits: [{
       file: 'broker/log/partition-log.ts',
       find: 'return this.#producers.stableBefore(this.#highWatermark)',
       replace: 'return this.#highWatermark' }]
+  }, {
+    id: 31, title: 'a late end of the transaction before ends the open one', breaks: 'T6', simulator: 'cluster',
+    budget: 50,
+    edits: [{
+      file: 'broker/transaction/transitions.ts', find: 'if (isRepeated) return refuseWith(fenced(end, state))',
+      replace: '' }]
   }
 ]

@@ -27,7 +27,8 @@ const OBSERVED = [
   'a repeated batch is in the log once', 'a record is in the log although its send failed',
   'a record with acks=1 is lost with its leader', 'a replica is removed from a partition',
   'a commit of a former generation is refused', 'a producer is fenced by another one',
-  'a transaction fails, and its input comes again'
+  'a transaction fails, and its input comes again', 'a transaction commits after it has read others',
+  'a late end of a transaction is refused'
 ] as const
 
 const RARE_STATES = [...LOGGED, ...OBSERVED] as const

@@ -4,8 +4,11 @@
 
 import type { GroupConsumer, TransactionalProducer, Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
+import { TransactionHistory } from './checkers/transaction-history.ts'
 import { textOf } from './history.ts'
+import { MUTUAL_TOPIC, readMutually } from './mutual-readers.ts'
 import type { WorkloadNeeds } from './workload-needs.ts'
+import { ZombieProducer } from './zombie-producer.ts'
 
 const SOURCE = 'txsource'
 const COPY = 'txcopy'
@@ -15,13 +18,17 @@ const TRANSACTION_MS = 4_000
 const SEND_TIMEOUT_MS = 15_000
 /** From the end of the workload until everything is copied, ms. */
 const COPIED_WITHIN_MS = 30_000
+/** Time limit of a transaction that is left open in the healed cluster, and how much later it must be over, ms. */
+const ABANDONED_MS = 500
+const ENDED_WITHIN_MS = 2_000
 /** Logs in which a loss spoils the promise. */
-const LOGS = /^(txsource|txcopy|__consumer_offsets|__transaction_state)-/
+const LOGS = /^(txsource|txcopy|txmutual|__consumer_offsets|__transaction_state)-/
 /** Written by transactions that are never committed. */
 const ABORTED = 'aborted'
 
 export class TransactionsUnderTest {
   readonly #needs: WorkloadNeeds
+  readonly #history = new TransactionHistory()
   #isReady = false
 
   constructor(needs: WorkloadNeeds) {
@@ -53,7 +60,7 @@ export class TransactionsUnderTest {
     const { cluster: { world }, isStopping, note } = this.#needs
     while (!isStopping() && !this.#isReady) {
       try {
-        for (const name of [SOURCE, COPY]) {
+        for (const name of [SOURCE, COPY, MUTUAL_TOPIC]) {
           await weir.admin.createTopic({
             name, partitions: PARTITIONS, configs: { 'min.insync.replicas': '2', 'segment.bytes': '4000',
               'max.message.bytes': '2000' }, ifNotExists: true })
@@ -66,10 +73,24 @@ export class TransactionsUnderTest {
     }
   }
 
+  async #whenReady(): Promise<void> {
+    while (!this.#needs.isStopping() && !this.#isReady) await this.#needs.cluster.world.sleep(100)
+  }
+
+  async readMutually(name: string, weir: Weir): Promise<void> {
+    await this.#whenReady()
+    await readMutually(this.#needs, this.#history, name, weir)
+  }
+
+  async sendLate(): Promise<void> {
+    await this.#whenReady()
+    await new ZombieProducer(this.#needs, this.#history, (rule, what) => { this.#fail(rule, what) }).run()
+  }
+
   /** Copies until the workload stops. Now and then it is replaced by another worker with its transactional id. */
   async work(name: string, connect: (host: string) => Promise<Weir>): Promise<void> {
     const { cluster: { world }, isStopping, note, plan: { script } } = this.#needs
-    while (!isStopping() && !this.#isReady) await world.sleep(100)
+    await this.#whenReady()
     for (let life = 0; !isStopping(); life++) {
       const random = script.randomFor(`${name} life ${life}`)
       // Two workers with one id fence each other again and again.
@@ -176,6 +197,31 @@ export class TransactionsUnderTest {
       }
       await this.#copy(producer, consumer, (what) => { script.tell('last', what) })
     }
+    await this.#checkTimeLimit(weir)
+    await this.#checkHistory(weir)
     await weir.close()
+  }
+
+  async #checkTimeLimit(weir: Weir): Promise<void> {
+    const { cluster: { world }, note } = this.#needs
+    const transactionalId = 'sleeper'
+    await weir.producer({ transactionalId, transactionTimeoutMs: ABANDONED_MS }).transaction(async (transaction) => {
+      await transaction.send({ topic: MUTUAL_TOPIC, partition: 0, value: ABORTED })
+      await world.sleep(ABANDONED_MS + ENDED_WITHIN_MS)
+      const { state } = await weir.admin.describeTransaction(transactionalId)
+      if (state !== 'CompleteAbort') this.#fail('T8', `${ENDED_WITHIN_MS} ms after its time a transaction is ${state}`)
+    }).catch(note)
+  }
+
+  async #checkHistory(weir: Weir): Promise<void> {
+    const { world } = this.#needs.cluster
+    const deadlineMs = world.nowMs + COPIED_WITHIN_MS
+    // A transaction that is still open would hide the committed ones behind it.
+    while ((await weir.admin.listTransactions()).some(({ state }) => /^(Ongoing|Prepare)/.test(state))) {
+      if (world.nowMs > deadlineMs) return this.#fail('T8', 'a transaction stays open after the healing')
+      await world.sleep(500)
+    }
+    const [anomaly] = this.#history.anomalies((await this.#readAll(weir, MUTUAL_TOPIC)).flat())
+    if (anomaly !== undefined) this.#fail('reads and writes', anomaly)
   }
 }

@@ -12,6 +12,7 @@ import { unit } from './links.ts'
 import type { Plan } from './plan.ts'
 import { TransactionsUnderTest } from './transactions.ts'
 import { STALE_CLIENT, StaleClient, type Place } from './stale-client.ts'
+import { ZOMBIE } from './zombie-producer.ts'
 
 /** Longer than most faults last, so that most sends succeed. */
 const DELIVERY_TIMEOUT_MS = 15_000
@@ -66,6 +67,10 @@ export class Workload {
       const { transactions } = this
       this.#run('source', async () => { await transactions.feed(await this.#connect('source')) })
       for (const name of ['wa', 'wb']) this.#run(name, () => transactions.work(name, (host) => this.#connect(host)))
+      for (const name of ['ma', 'mb']) {
+        this.#run(name, async () => { await transactions.readMutually(name, await this.#connect(name)) })
+      }
+      this.#run(ZOMBIE, () => transactions.sendLate())
       this.#run('committed', async () => { await transactions.read(await this.#connect('committed')) })
     }
     for (const member of this.group.members) this.#run(member.name, () => member.run())

@@ -5,6 +5,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import type { SimCluster } from '../cluster.ts'
 import { MetadataImages } from './metadata-images.ts'
 import { MetadataSanity } from './metadata-sanity.ts'
+import { ProducerLogs } from './producer-logs.ts'
 import { RaftSafety } from './raft-safety.ts'
 import { Replication } from './replication.ts'
 
@@ -13,6 +14,7 @@ export class ClusterCheckers {
   readonly images: MetadataImages
   readonly metadata: MetadataSanity
   readonly replication: Replication
+  readonly #producers: ProducerLogs
   readonly #cluster: SimCluster
   #stableTerm: number | undefined
 
@@ -22,6 +24,7 @@ export class ClusterCheckers {
     this.images = new MetadataImages(cluster)
     this.metadata = new MetadataSanity(cluster)
     this.replication = new Replication(cluster)
+    this.#producers = new ProducerLogs(cluster.world, this.replication.lossy)
     const byName = new Map(cluster.nodes.map((node) => [node.name, node]))
     cluster.network.onMessage = (host, path, message) => {
       if (isRepeated(message, cluster.image?.requests)) {
@@ -37,6 +40,7 @@ export class ClusterCheckers {
       if (node === undefined) return
       if (node.kind === 'broker') {
         this.replication.check(node)
+        this.#producers.check(node, node.broker?.replicas.partitions() ?? [])
         if (node.broker !== undefined) this.images.check(node, node.broker.metadata.image)
       } else {
         this.raft.check(node)
@@ -66,6 +70,7 @@ export class ClusterCheckers {
 
   /** Runs the checks for the end of a run, when the cluster is at rest. */
   checkAtEnd(): void {
+    this.#producers.checkAtEnd()
     if (this.#stableTerm !== undefined && this.#term !== this.#stableTerm) {
       this.#cluster.world.fail('liveness', `controllers were elected in term ${this.#term} although all were well`)
     }

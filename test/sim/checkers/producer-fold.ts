@@ -1,0 +1,78 @@
+// Works out from the batches of one log what its broker must know of producers and transactions, and checks the order
+// of their epochs and sequences on the way. Every transaction in the simulator has an epoch of its own.
+
+import type { PartitionLog } from '../../../broker/log/partition-log.ts'
+
+export interface ProducerBatch {
+  readonly producerId: number
+  readonly epoch: number
+  readonly base: number
+  readonly next: number
+  /** Of its first record; -1 in markers, and in what coordinators write. */
+  readonly sequence: number
+  readonly kind: 'idempotent' | 'transactional' | 'COMMIT' | 'ABORT'
+}
+
+export type ProducerKnowledge = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset' | 'aborted'> & {
+  readonly activeProducers: readonly Pick<PartitionLog['activeProducers'][number],
+    'producerId' | 'producerEpoch' | 'lastSequence' | 'currentTxnStartOffset'>[] }
+
+/** `marker` is Infinity while it is open. */
+interface Span { readonly producerId: number; readonly first: number; marker: number; isAborted: boolean }
+interface Producer { epoch: number; lastSequence: number; open: Span | undefined }
+
+export class ProducerFold {
+  readonly #fail: (what: string) => void
+  readonly #producers = new Map<number, Producer>()
+  /** In the order of their first offsets. */
+  readonly #spans: Span[] = []
+
+  constructor(fail: (what: string) => void) {
+    this.#fail = fail
+  }
+
+  take({ base, epoch, kind, next, producerId, sequence }: ProducerBatch): void {
+    const fail = (rule: string, what: string) => { this.#fail(`${rule}: producer ${producerId} at ${base} ${what}`) }
+    // The first batch of a producer may have any sequence.
+    const known = this.#producers.get(producerId)
+      ?? { epoch, lastSequence: Math.max(sequence - 1, -1), open: undefined }
+    this.#producers.set(producerId, known)
+    if (epoch < known.epoch) fail('I5', `has epoch ${epoch} after ${known.epoch}`)
+    if (kind === 'COMMIT' || kind === 'ABORT') {
+      if (known.open !== undefined) Object.assign(known.open, { marker: base, isAborted: kind === 'ABORT' })
+      known.open = undefined
+    } else if (known.open !== undefined && epoch > known.epoch) {
+      fail('T6', `writes with epoch ${epoch} into the transaction of epoch ${known.epoch}`)
+    } else if (known.open === undefined && kind === 'transactional') {
+      known.open = { producerId, first: base, marker: Infinity, isAborted: false }
+      this.#spans.push(known.open)
+    }
+    if (epoch !== known.epoch) Object.assign(known, { epoch, lastSequence: -1 })
+    if (sequence < 0) return
+    if (sequence !== known.lastSequence + 1) {
+      fail(sequence <= known.lastSequence ? 'I1' : 'I2', `has sequence ${sequence} after ${known.lastSequence}`)
+    }
+    known.lastSequence = sequence + next - base - 1
+  }
+
+  /** Call it when all batches of the log were taken. */
+  compare(log: ProducerKnowledge): void {
+    const active = new Map(log.activeProducers.map((one) => [one.producerId, one]))
+    if (active.size > this.#producers.size) this.#fail('I4: the broker knows producers that are not in the log')
+    for (const [id, { epoch, lastSequence, open }] of this.#producers) {
+      const [known, first] = [active.get(id), open?.first ?? -1]
+      if (known?.producerEpoch !== epoch || known.lastSequence !== lastSequence
+        || known.currentTxnStartOffset !== first) {
+        this.#fail(`I4: producer ${id} has epoch ${epoch}, sequence ${lastSequence} and a transaction from ${first}; `
+          + `the broker knows ${JSON.stringify(known)}`)
+      }
+    }
+    const { aborted, highWatermark, lastStableOffset } = log
+    const stable = Math.min(highWatermark, this.#spans.find(({ marker }) => marker >= highWatermark)?.first ?? Infinity)
+    if (lastStableOffset !== stable) this.#fail(`T3: the last stable offset is ${lastStableOffset}, not ${stable}`)
+    for (const { first, isAborted, producerId } of this.#spans) {
+      if (aborted.within(first, first + 1).some((one) => one.producerId === producerId) === isAborted) continue
+      this.#fail(`T9: a fetch at ${first} is told that its transaction is ${isAborted ? 'not ' : ''}aborted`)
+    }
+  }
+}

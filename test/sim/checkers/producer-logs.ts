@@ -1,0 +1,91 @@
+// Reads the log of every leader as it grows, for the checkers of producers and transactions.
+
+import type { Partition } from '../../../broker/replica/partition.ts'
+import { transactionCodec } from '../../../broker/transaction/record-codec.ts'
+import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import { baseSequence, isControl, isTransactional, producerEpoch, producerId } from '../../../src/records/batch.ts'
+import { markerAt, recordsOf } from '../../../src/records/record.ts'
+import { COMPACTED_TOPIC } from './keyed-history.ts'
+import { LogScanner, type BatchView } from './log-scanner.ts'
+import type { BrokerNode, ObservedCluster } from './observed-cluster.ts'
+import { logDir } from './partition-history.ts'
+import { ProducerFold, type ProducerBatch } from './producer-fold.ts'
+import { TransactionDecisions } from './transaction-decisions.ts'
+
+/** One leader in one epoch. */
+interface Reading {
+  readonly leaderEpoch: number
+  readonly scanner: LogScanner
+  readonly fold: ProducerFold
+  highWatermark: number
+}
+
+export class ProducerLogs {
+  readonly #world: ObservedCluster['world']
+  readonly #lossy: ReadonlySet<string>
+  readonly #readings = new WeakMap<Partition, Reading>()
+  readonly #decisions = new TransactionDecisions((what) => { this.#fail('', what) })
+
+  /** `lossy`: the logs that may have lost acknowledged records. */
+  constructor(world: ObservedCluster['world'], lossy: ReadonlySet<string>) {
+    this.#world = world
+    this.#lossy = lossy
+  }
+
+  check(node: BrokerNode, partitions: Iterable<Partition>): void {
+    for (const partition of partitions) {
+      const { log, role, topic } = partition
+      // A broker rightly knows more than what is left after a deletion or a compaction.
+      if (role === 'leader' && !log.offline && log.logStartOffset === 0 && topic !== COMPACTED_TOPIC) {
+        this.#read(node, partition)
+      }
+    }
+  }
+
+  checkAtEnd(): void { this.#decisions.checkAtEnd() }
+
+  #read(node: BrokerNode, partition: Partition): void {
+    const { index, leaderEpoch, log, topic } = partition
+    let reading = this.#readings.get(partition)
+    const end = topic === TRANSACTIONS_TOPIC ? log.highWatermark : log.logEndOffset
+    const isKnown = reading?.leaderEpoch === leaderEpoch
+    if (isKnown && reading!.scanner.next === end && reading!.highWatermark === log.highWatermark) return
+    const name = `${topic}-${index}`
+    if (reading === undefined || !isKnown || reading.scanner.isStale) {
+      reading = {
+        leaderEpoch, highWatermark: -1, scanner: new LogScanner(node.disk, logDir(node, partition), false),
+        fold: new ProducerFold((what) => { this.#fail(name, `${what} (${name} on ${node.name})`) }) }
+      this.#readings.set(partition, reading)
+    }
+    const { fold, scanner } = reading
+    reading.highWatermark = log.highWatermark
+    scanner.advance(end, (view) => {
+      if (topic === TRANSACTIONS_TOPIC) this.#takeStates(view)
+      if (producerId(view.bytes) < 0) return
+      const batch = producerBatch(view)
+      fold.take(batch)
+      this.#decisions.appended(name, batch)
+    })
+    if (scanner.next === log.logEndOffset) fold.compare(log)
+  }
+
+  #takeStates({ bytes }: BatchView): void {
+    for (const { key, value } of recordsOf(bytes, 0)) {
+      const decoded = transactionCodec.decode(key!, value)
+      if (decoded.ok && decoded.value?.value) this.#decisions.replicated(decoded.value.value)
+    }
+  }
+
+  /** Nothing is promised after a loss in `log`, or in that of a coordinator. */
+  #fail(log: string, what: string): void {
+    if ([...this.#lossy].some((one) => one === log || one.startsWith(TRANSACTIONS_TOPIC))) return
+    this.#world.fail('producers', what)
+  }
+}
+
+function producerBatch({ base, bytes, next }: BatchView): ProducerBatch {
+  const kind = isTransactional(bytes) ? 'transactional' : 'idempotent'
+  return {
+    producerId: producerId(bytes), epoch: producerEpoch(bytes), base, next, sequence: baseSequence(bytes),
+    kind: isControl(bytes) ? markerAt(bytes, 0)!.type : kind }
+}

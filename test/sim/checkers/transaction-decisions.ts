@@ -1,0 +1,47 @@
+// Compares what partitions have of transactions with the replicated records of their coordinators.
+
+import type { TransactionState } from '../../../broker/transaction/records.ts'
+import type { ProducerBatch } from './producer-fold.ts'
+
+const nameOf = (producerId: number, epoch: number) => `producer ${producerId} in epoch ${epoch}`
+
+export class TransactionDecisions {
+  readonly #fail: (what: string) => void
+  readonly #registered = new Set<string>()
+  readonly #decided = new Map<string, string>()
+  /** Checked at the end: a batch may be looked at before the record that has allowed it. */
+  readonly #batches: { readonly log: string; readonly batch: ProducerBatch }[] = []
+
+  constructor(fail: (what: string) => void) {
+    this.#fail = fail
+  }
+
+  /** A record below the high watermark of a coordinator's log. */
+  replicated(state: Pick<TransactionState, 'producerId' | 'producerEpoch' | 'status' | 'partitions'>): void {
+    const name = nameOf(state.producerId, state.producerEpoch)
+    if (state.status === 'Ongoing') {
+      for (const [topic, ids] of state.partitions) for (const id of ids) this.#registered.add(`${name} ${topic}-${id}`)
+    } else if (state.status === 'PrepareCommit' || state.status === 'PrepareAbort') {
+      const decision = state.status === 'PrepareCommit' ? 'COMMIT' : 'ABORT'
+      if ((this.#decided.get(name) ?? decision) !== decision) this.#fail(`T4: ${name} is committed and aborted`)
+      this.#decided.set(name, decision)
+    }
+  }
+
+  /** A batch in the log of any leader, replicated or not. */
+  appended(log: string, batch: ProducerBatch): void {
+    if (batch.kind !== 'idempotent') this.#batches.push({ log, batch })
+  }
+
+  checkAtEnd(): void {
+    for (const { batch: { base, epoch, kind, producerId }, log } of this.#batches) {
+      const name = nameOf(producerId, epoch)
+      if (kind === 'transactional') {
+        if (this.#registered.has(`${name} ${log}`)) continue
+        this.#fail(`T10: ${log} at ${base} is in no transaction of ${name}`)
+      } else if (this.#decided.get(name) !== kind) {
+        this.#fail(`T4: ${log} has ${kind} of ${name} at ${base}, decided is ${this.#decided.get(name) ?? 'nothing'}`)
+      }
+    }
+  }
+}

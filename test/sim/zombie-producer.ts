@@ -1,0 +1,136 @@
+// A producer whose requests come again and late: after its transaction has ended, and after another instance has taken
+// over its transactional id. None of them may have an effect.
+
+import { WeirError } from '../../src/base/error-code.ts'
+import { topicByName } from '../../src/metadata/image.ts'
+import { NetworkError, type Method, type Network, type Random } from '../../src/ports.ts'
+import { buildBatch } from '../../src/records/builder.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { faultOf } from '../../src/rpc/status-codec.ts'
+import type { ObservedTransaction, TransactionHistory } from './checkers/transaction-history.ts'
+import { MUTUAL_TOPIC } from './mutual-readers.ts'
+import { WALL_EPOCH_MS } from './sim-ports.ts'
+import type { WorkloadNeeds } from './workload-needs.ts'
+
+/** Its name as a client, and its transactional id. */
+export const ZOMBIE = 'zombie'
+const TRANSACTION_MS = 3_000
+const CALL_MS = 2_000
+/** As many batches as a producer may have in flight. */
+const WINDOW = 5
+
+interface Producer { readonly producerId: number; readonly producerEpoch: number }
+
+export class ZombieProducer {
+  readonly #needs: WorkloadNeeds
+  readonly #history: TransactionHistory
+  readonly #fail: (rule: string, what: string) => void
+  readonly #network: Network
+
+  constructor(needs: WorkloadNeeds, history: TransactionHistory, fail: (rule: string, what: string) => void) {
+    this.#needs = needs
+    this.#history = history
+    this.#fail = fail
+    this.#network = needs.cluster.clientPorts(ZOMBIE).network
+  }
+
+  /** Runs until the workload stops. A round that fails leaves its transaction open. */
+  async run(): Promise<void> {
+    const { cluster: { world }, isStopping, plan: { script } } = this.#needs
+    for (let round = 0; !isStopping(); round++) {
+      const step = `${ZOMBIE} ${round}`
+      const random = script.randomFor(step)
+      if (script.take(step)) await outcomeOf(this.#round(random))
+      for (let seconds = 4 + random.below(10); seconds > 0 && !isStopping(); seconds--) await world.sleep(1_000)
+    }
+  }
+
+  async #round(random: Random): Promise<void> {
+    const former = await this.#initialize()
+    const first = this.#history.begin(ZOMBIE)
+    await this.#writeWindow(former, first)
+    const commit = random.below(2) === 0
+    const isReplaced = random.below(3) === 0
+    const current = await (isReplaced ? this.#initialize() : this.#finish(former, first, commit))
+    const second = this.#history.begin(ZOMBIE)
+    await this.#write(current, second, 0, 0)
+    for (const [what, request] of [
+      ['an end', () => this.#end(former, commit)], ['a batch', () => this.#send(former, 0, WINDOW, 'late')],
+      ['a batch for another partition', () => this.#send(former, 1, 0, 'late')]] as const) {
+      const outcome = await outcomeOf<unknown>(request())
+      if (!(outcome instanceof Error)) {
+        this.#fail(isReplaced ? 'T5' : 'T6',
+          `${what} of epoch ${former.producerEpoch} is accepted in epoch ${current.producerEpoch}`)
+      } else if (outcome.name === 'PRODUCER_FENCED') {
+        this.#needs.cluster.world.coverage.reached('a late end of a transaction is refused')
+      }
+    }
+    await this.#write(current, second, 1, 0)
+    await this.#finish(current, second, !commit)
+  }
+
+  /** Writes a whole window of batches, and then the oldest one again. */
+  async #writeWindow(producer: Producer, observed: ObservedTransaction): Promise<void> {
+    const offset = await this.#write(producer, observed, 0, 0)
+    for (let sequence = 1; sequence < WINDOW; sequence++) await this.#write(producer, observed, 0, sequence)
+    const again = await outcomeOf(this.#send(producer, 0, 0, observed.writes[0]!))
+    if (again instanceof Error ? again.name === 'OUT_OF_ORDER_SEQUENCE_NUMBER' : again !== offset) {
+      this.#fail('I3', `the batch at ${offset} is sent again, and the answer is ${String(again)}`)
+    }
+  }
+
+  #write(producer: Producer, observed: ObservedTransaction, partition: number, sequence: number): Promise<number> {
+    const value = `${observed.name}.${observed.writes.length}`
+    observed.writes.push(value)
+    return this.#send(producer, partition, sequence, value)
+  }
+
+  async #finish(producer: Producer, observed: ObservedTransaction, commit: boolean): Promise<Producer> {
+    if (commit) observed.outcome = 'unknown'
+    const next = await this.#end(producer, commit)
+    if (commit) observed.outcome = 'committed'
+    return next
+  }
+
+  #initialize(): Promise<Producer> {
+    return this.#call(0, methods.transactions.initProducerId, { transactionalId: ZOMBIE, timeoutMs: TRANSACTION_MS })
+  }
+
+  #end(producer: Producer, commit: boolean): Promise<Producer> {
+    return this.#call(
+      0, methods.transactions.endTransaction, { transaction: { transactionalId: ZOMBIE, ...producer }, commit })
+  }
+
+  /** Resolves with the offset. */
+  async #send(producer: Producer, partition: number, baseSequence: number, value: string): Promise<number> {
+    const timestamp = WALL_EPOCH_MS + Math.floor(this.#needs.cluster.world.nowMs)
+    const batch = buildBatch([{ key: null, value: Buffer.from(value), headers: [], timestamp }],
+      { ...producer, baseSequence, transactional: true })
+    const { partitions: [result] } = await this.#call(partition, methods.data.produce, {
+      acks: -1, timeoutMs: CALL_MS, transaction: { transactionalId: ZOMBIE, ...producer },
+      partitions: [{ topic: MUTUAL_TOPIC, partition, leaderEpoch: -1, batch }] })
+    const refused = faultOf(result!.status)
+    if (refused !== undefined) throw new WeirError(refused)
+    return result!.baseOffset
+  }
+
+  /** Calls the leader of `partition`. */
+  async #call<Req, Res>(partition: number, method: Method<Req, Res>, request: Req): Promise<Res> {
+    const { brokers, image } = this.#needs.cluster
+    const leader = topicByName(image!, MUTUAL_TOPIC)?.partitions[partition]?.leader
+    const peer = this.#network.dial((brokers.find(({ id }) => id === leader) ?? brokers[0]!).address)
+    try {
+      return await peer.call(method, request, CALL_MS)
+    } finally {
+      peer.close()
+    }
+  }
+}
+
+/** The result, or the error of the cluster or the network. */
+function outcomeOf<T>(call: Promise<T>): Promise<T | Error> {
+  return call.catch((error: unknown) => {
+    if (error instanceof NetworkError || error instanceof WeirError) return error
+    throw error
+  })
+}
