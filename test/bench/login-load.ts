@@ -1,9 +1,10 @@
-// Logs in to a cluster with SCRAM at a fixed rate, on connections that stay open as when Kafka clients log in again, in
-// a process of its own, until its standard input ends. Then it prints how many logins succeeded, how many failed, and
-// for how long it ran.
+// Logs in to a cluster with SCRAM at a fixed rate, in a process of its own, until its standard input ends. It prints a
+// line when it has warmed up, and at the end a report about the time since then.
 
 import { createHmac, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createSecureContext } from 'node:tls'
 
 import { readClientFile } from '../../src/client/index.ts'
 import { saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
@@ -14,11 +15,21 @@ export const LOGIN_LOAD = 'login-load'
 const MECHANISM = 'SCRAM-SHA-256'
 const TICK_MS = 10
 const CONNECTIONS = 30
+const WARM_UP_MS = 3_000
 
-export interface LoginReport { readonly succeeded: number; readonly failed: number; readonly ms: number }
+/** `open`: as when Kafka clients log in again. `new`: each login has a connection and a whole handshake of TLS. */
+export type Connections = 'open' | 'new'
 
-/** `args`: a client file with user and password, Kafka addresses, logins a second. */
-export async function runLoginLoad([file, addresses, perSecond]: readonly string[]): Promise<void> {
+export interface LoginReport {
+  readonly succeeded: number
+  readonly failed: number
+  readonly ms: number
+  /** Of this process. */
+  readonly cpuMs: number
+}
+
+/** `args`: a client file with user and password, Kafka addresses, logins a second, `Connections`. */
+export async function runLoginLoad([file, addresses, perSecond, connections]: readonly string[]): Promise<void> {
   const { password = '', tls, user = '' } = readClientFile(file!)
   const brokers = addresses!.split(',')
   /** The slow part of a login, which real clients do once for each connection. */
@@ -43,20 +54,39 @@ export async function runLoginLoad([file, addresses, perSecond]: readonly string
     await exchange(`${final},p=${proof.toString('base64')}`)
   }
 
-  const idle = await Promise.all(Array.from({ length: CONNECTIONS }, (_, index) => (
-    KafkaClient.connect(brokers[index % brokers.length]!, { ca: readFileSync(tls!.ca!) }))))
-  let [started, succeeded, failed] = [0, 0, 0]
-  const beganMs = performance.now()
-  const timer = setInterval(() => {
-    const due = (performance.now() - beganMs) * Number(perSecond) / 1000
-    while (started < due && idle.length > 0) {
-      const client = idle.pop()!
-      started++
-      login(client).then(() => { succeeded++ }, () => { failed++ }).finally(() => { idle.push(client) })
+  // One for all connections: it is slow to make.
+  const secureContext = createSecureContext({ ca: readFileSync(tls!.ca!) })
+  await atRate(Number(perSecond), await Promise.all(Array.from({ length: CONNECTIONS }, async (_, index) => {
+    const connect = () => KafkaClient.connect(brokers[index % brokers.length]!, { secureContext })
+    const open = connections === 'open' ? await connect() : undefined
+    return async () => {
+      const client = open ?? await connect()
+      await login(client).finally(() => { if (open === undefined) client.close() })
     }
-  }, TICK_MS)
+  })))
+}
+
+/** Each of `idle` does one login at a time. */
+async function atRate(perSecond: number, idle: (() => Promise<void>)[]): Promise<void> {
+  const begin = () => ({ started: 0, succeeded: 0, failed: 0, beganMs: performance.now(), cpu: process.cpuUsage() })
+  let run = begin()
+  const startDue = () => {
+    while (run.started < (performance.now() - run.beganMs) * perSecond / 1000 && idle.length > 0) {
+      const login = idle.shift()!
+      run.started++
+      login().then(() => { run.succeeded++ }, () => { run.failed++ }).finally(() => {
+        idle.push(login)
+        startDue()
+      })
+    }
+  }
+  setInterval(startDue, TICK_MS)
+  await sleep(WARM_UP_MS)
+  run = begin()
+  process.stdout.write('warm\n')
   await new Promise((resolve) => { process.stdin.resume().once('end', resolve) })
-  clearInterval(timer)
-  const report: LoginReport = { succeeded, failed, ms: performance.now() - beganMs }
-  process.stdout.write(JSON.stringify(report), () => { process.exit() })
+  const { system, user } = process.cpuUsage(run.cpu)
+  const report: LoginReport = {
+    succeeded: run.succeeded, failed: run.failed, ms: performance.now() - run.beganMs, cpuMs: (system + user) / 1000 }
+  process.stdout.write(`${JSON.stringify(report)}\n`, () => { process.exit() })
 }

@@ -16,7 +16,7 @@ import { isMet, linesText, type Line, type RowLine } from './line.ts'
 import { fetchRow, latencyRow, partitionsRow, produceRow, soakRow } from './load-rows.ts'
 import { LOGIN_LOAD, runLoginLoad } from './login-load.ts'
 import { DISK_LOOP, diskLimits, loopbackMbPerSecond, runDiskLoop, runTcpSink, TCP_SINK } from './machine.ts'
-import { securityRow } from './security-rows.ts'
+import { loginsRow, securityRow } from './security-rows.ts'
 import { growthRow, largeLogRow } from './size-rows.ts'
 import { Stage, type Limits } from './stage.ts'
 import { idleRow, inProcessRow, startRow } from './start-rows.ts'
@@ -31,8 +31,8 @@ const ROWS: Readonly<Record<string, Row>> = {
   produce: produceRow, fetch: fetchRow, partitions: partitionsRow,
   compaction: compactionRow, 'kill-leader': killLeaderRow,
   'kill-follower': killFollowerRow, 'kill-controller': killControllerRow, 'pause-leader': pauseLeaderRow,
-  groups: groupsRow, security: (stage) => securityRow(stage, mainFile), soak: soakRow, growth: growthRow,
-  'large-log': largeLogRow
+  groups: groupsRow, security: securityRow, logins: (stage) => loginsRow(stage, mainFile), soak: soakRow,
+  growth: growthRow, 'large-log': largeLogRow
 }
 /** These take many minutes, and the second one 41 GB of disk: they run only when BENCH names them. */
 const ON_REQUEST = new Set(['growth', 'large-log'])

@@ -1,8 +1,8 @@
 // What security costs: the same loads on a plain and on a secure cluster in turn, permissions, and logins beside them.
 
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { dirname } from 'node:path'
+import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import type { BenchContext, Load } from '../../src/bench/context.ts'
@@ -11,11 +11,13 @@ import { benchLatency } from '../../src/bench/latency.ts'
 import { benchProduce } from '../../src/bench/produce.ts'
 import { withTopic } from '../../src/bench/topic.ts'
 import { writeClientFiles } from '../../src/cli/client-files.ts'
+import type { LocalCluster } from '../../src/cli/local-cluster.ts'
 import type { NewAcl } from '../../src/client/access-types.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { median } from '../support/numbers.ts'
 import type { Line } from './line.ts'
-import { LOGIN_LOAD, type LoginReport } from './login-load.ts'
+import { LOGIN_LOAD, type Connections, type LoginReport } from './login-load.ts'
+import { cpuSeconds } from './process-figures.ts'
 import type { Stage } from './stage.ts'
 
 const ROUNDS = 5
@@ -35,22 +37,40 @@ const LOAD: Load = {
   topic: undefined, partitions: 6, replicationFactor: 3, flushMode: 'sync', records: Infinity, durationMs: RUN_MS,
   recordBytes: 1_024, batchBytes: 131_072, acks: 'all', compression: 'none', lingerMs: 5 }
 
+export function securityRow(stage: Stage): Promise<readonly Line[]> {
+  return onSecureCluster(stage, async (secure, cluster, ca) => [
+    ...await beside({ ...await stage.context(), nodes: [] }, secure), await withAcls(secure, cluster.bootstrap, ca)])
+}
+
 /** `mainFile`: the compiled entry, run again for the logins. */
-export async function securityRow(stage: Stage, mainFile: string): Promise<readonly Line[]> {
+export function loginsRow(stage: Stage, mainFile: string): Promise<readonly Line[]> {
+  return onSecureCluster(stage, async (secure, { bootstrap, brokers, clientFile, kafkaBootstrap }, ca) => {
+    await secure.weir.admin.setUser(USER, USER)
+    const file = writeClientFiles(
+      dirname(clientFile!), USER, { bootstrap, kafkaBootstrap, tls: { ca }, user: USER, password: USER })
+    const command = [mainFile, LOGIN_LOAD, file, kafkaBootstrap.join(','), String(LOGINS_PER_SECOND)]
+    const p99 = async () => (await benchLatency(
+      secure, { ...LOAD, batchBytes: 65_536, lingerMs: 2, durationMs: LATENCY_MS }, RATE)).produceMs.p99
+    const brokerCpuMs = () => brokers.reduce((sum, { pid }) => sum + (cpuSeconds(pid) ?? NaN) * 1000, 0)
+    // The first run is that of a cold cluster.
+    await p99()
+    const lines: Line[] = []
+    for (const connections of ['open', 'new'] as const) {
+      lines.push(...await besideLogins(p99, command, connections), await loginCost(brokerCpuMs, command, connections))
+    }
+    return lines
+  })
+}
+
+async function onSecureCluster(
+  stage: Stage, run: (secure: BenchContext, cluster: LocalCluster, ca: string) => Promise<readonly Line[]>
+): Promise<readonly Line[]> {
   const plain = await stage.context()
   const cluster = await stage.newCluster({}, true)
-  const admin = await connect(readClientFile(cluster.clientFile!))
+  const file = readClientFile(cluster.clientFile!)
+  const admin = await connect(file)
   try {
-    const secure: BenchContext = { ...plain, nodes: [], weir: admin }
-    const lines = [
-      ...await beside({ ...plain, nodes: [] }, secure),
-      await withAcls(secure, cluster.bootstrap, readClientFile(cluster.clientFile!).tls!.ca!)]
-    await admin.admin.setUser(USER, USER)
-    const file = writeClientFiles(dirname(cluster.clientFile!), USER, {
-      bootstrap: cluster.bootstrap, kafkaBootstrap: cluster.kafkaBootstrap,
-      tls: { ca: readClientFile(cluster.clientFile!).tls!.ca! }, user: USER, password: USER })
-    return [...lines, ...await besideLogins(secure, [mainFile, LOGIN_LOAD, file, cluster.kafkaBootstrap.join(','),
-      String(LOGINS_PER_SECOND)])]
+    return await run({ ...plain, nodes: [], weir: admin }, cluster, file.tls!.ca!)
   } finally {
     await admin.close()
     cluster.killAll()
@@ -121,18 +141,35 @@ async function withAcls(context: BenchContext, bootstrap: readonly string[], ca:
   }
 }
 
-async function besideLogins(context: BenchContext, command: readonly string[]): Promise<readonly Line[]> {
-  const p99 = async () => (await benchLatency(
-    context, { ...LOAD, batchBytes: 65_536, lingerMs: 2, durationMs: LATENCY_MS }, RATE)).produceMs.p99
-  const alone = [await p99()]
-  const child = spawn(process.execPath, command, { stdio: ['pipe', 'pipe', 'inherit'] })
-  const withLogins = await p99()
-  child.stdin.end()
-  const [output] = await once(child.stdout, 'data') as [Buffer]
-  alone.push(await p99())
-  const { failed, ms, succeeded } = JSON.parse(output.toString()) as LoginReport
+/** Calls `measure` while another process logs in. */
+async function duringLogins(command: readonly string[], connections: Connections, measure: () => Promise<number>
+): Promise<LoginReport & { readonly measured: number }> {
+  const child = spawn(process.execPath, [...command, connections], { stdio: ['pipe', 'pipe', 'inherit'] })
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
+  if ((await lines.next()).done === true) throw new Error('the process that logs in has ended early')
+  const measured = await measure().finally(() => { child.stdin.end() })
+  return { ...JSON.parse((await lines.next()).value as string) as LoginReport, measured }
+}
+
+async function besideLogins(
+  p99: () => Promise<number>, command: readonly string[], connections: Connections): Promise<readonly Line[]> {
+  const before = await p99()
+  const { failed, measured, ms, succeeded } = await duringLogins(command, connections, p99)
+  const alone = (before + await p99()) / 2
   return [
-    { figure: `produce p99 beside ${LOGINS_PER_SECOND} logins/s ÷ without`, value: withLogins / median(alone),
-      unit: '×', aim: { most: 2 }, note: `${median(alone)} ms without` },
-    { figure: '  logins', value: succeeded / ms * 1000, unit: 'per second', note: `${failed} failed` }]
+    { figure: `produce p99 beside logins on ${connections} connections ÷ without`, value: measured / alone,
+      unit: '×', aim: { most: 2 }, note: `${alone.toFixed(1)} ms without` },
+    { figure: '  logins', value: succeeded / ms * 1000, unit: 'per second', aim: { least: 0.98 * LOGINS_PER_SECOND },
+      note: `${failed} failed` }]
+}
+
+/** Tells whether the brokers or the client limit the rate. */
+async function loginCost(cpuMs: () => number, command: readonly string[], connections: Connections): Promise<Line> {
+  const { cpuMs: clientMs, measured, ms, succeeded } = await duringLogins(command, connections, async () => {
+    const beforeMs = cpuMs()
+    await sleep(RUN_MS)
+    return cpuMs() - beforeMs
+  })
+  return { figure: '  CPU of brokers for one login, without other load', value: measured / succeeded, unit: 'ms',
+    note: `client ${(clientMs / succeeded).toFixed(2)} ms, at ${Math.round(succeeded / ms * 1000)} per second` }
 }

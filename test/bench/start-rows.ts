@@ -77,7 +77,7 @@ async function startSecurely(): Promise<number> {
 
 async function up(...options: readonly string[]): Promise<Started> {
   for (let attempt = 1; ; attempt++) {
-    const port = 20_000 + Math.floor(Math.random() * 200) * 100
+    const port = 20_000 + Math.floor(Math.random() * 100) * 100
     const beganMs = performance.now()
     const child = spawn(process.execPath,
       [builtPath('src/cli/main.ts'), 'up', '--ephemeral', ...options, '--port', String(port),

@@ -66,6 +66,7 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
     'transactions-100': transactions(clients, 100, 'flush before ack against page cache',
       { kafka: 'page cache', least: 1.5 }),
     'transactions-fsync': transactions(clients, 10, 'both flush before ack', { kafka: 'fsync', least: 4 }),
+    'transactions-100-fsync': transactions(clients, 100, 'both flush before ack', { kafka: 'fsync', least: 4 }),
     'kill-coordinator': killCoordinator(),
     'latency-linger0': pace(clients, 0), 'latency-linger5': pace(clients, 5),
     'end-to-end': endToEnd(clients),
@@ -191,6 +192,8 @@ function commits(clients: KafkaClients, title: string,
   }
 }
 
+const warmForTransactions = new Set<Side>()
+
 function transactions(clients: KafkaClients, intervalMs: number, title: string,
   of: { readonly kafka: Durability; readonly least: number }): Match {
   return {
@@ -199,15 +202,16 @@ function transactions(clients: KafkaClients, intervalMs: number, title: string,
     run: (side) => withTopic(side, {
       partitions: PARTITIONS, replicas: 3, durability: durabilityOf(side, { weir: 'fsync', kafka: of.kafka })
     }, async (topic) => {
-      const transact = (seconds: number) => (
-        clients.client('transact', side.bootstrap, topic, String(intervalMs), String(seconds)))
-      // The first one makes the topic of all transactions.
-      await transact(1)
+      const transact = (ms: number, seconds: number) => (
+        clients.client('transact', side.bootstrap, topic, String(ms), String(seconds)))
+      // The first one makes the topic of all transactions. `warmUp` has none.
+      if (!warmForTransactions.has(side)) await transact(0, COMMIT_WARM_UP_SECONDS)
+      warmForTransactions.add(side)
       if (side.name === 'Kafka') {
         const flush = of.kafka === 'fsync' ? '1' : ''
         await clients.client('alter', side.bootstrap, TRANSACTIONS_TOPIC, `flush.messages=${flush}`)
       }
-      return transact(RUN_SECONDS)
+      return transact(intervalMs, RUN_SECONDS)
     })
   }
 }
