@@ -93,7 +93,7 @@ async function readNext(cursor: Cursor): Promise<number> {
   const { endOffset, hosted: { log } } = cursor
   const offset = Math.max(cursor.offset, log.logStartOffset)
   try {
-    const { bytes, nextOffset } = await log.scrub(
+    const { bytes, nextOffset } = await log.healing.scrub(
       { offset, endOffset, maxBytes: READ_BYTES, atLeastOneBatch: true, borrows: true })
     giveBack(bytes)
     cursor.offset = bytes.length === 0 ? endOffset : nextOffset

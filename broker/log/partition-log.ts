@@ -3,28 +3,27 @@
 //   logStartOffset <= highWatermark <= logEndOffset,  flushedOffset <= logEndOffset
 //
 // Its segments are in segment-list.ts, reads in log-reader.ts, syncs in durability.ts, compaction in log-compaction.ts,
-// repairs in segment-repair.ts, errors in log-state.ts.
+// scrub and repair in log-healing.ts, errors in log-state.ts.
 
 import { assert } from '../../src/base/assert.ts'
 import { noop, SerialQueue } from '../../src/base/async.ts'
 import { ok, refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
-import { DiskError, type Metrics } from '../../src/ports.ts'
+import type { Metrics } from '../../src/ports.ts'
 import {
-  baseOffset, batchBytes, checkBatch, lastOffset, lastOffsetDelta, maxTimestamp, offsetWithin, partitionLeaderEpoch,
+  batchBytes, lastOffset, lastOffsetDelta, maxTimestamp, offsetWithin, partitionLeaderEpoch,
   setBaseOffset, setLeaderEpoch, setLogAppendTime
 } from '../../src/records/batch.ts'
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
-import { RELATIVE_OFFSET_MAX } from '../../src/storage/index-format.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import type { Damage } from './damage.ts'
 import { Durability, type DurabilityNeeds } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
-import { STALE } from './file-pool.ts'
 import type { Flusher } from './flusher.ts'
 import type { FreeSpace } from './free-space.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import { LogCompaction, type LogCompactionNeeds } from './log-compaction.ts'
 import type { LogConfig } from './log-config.ts'
+import { LogHealing } from './log-healing.ts'
 import { LogReader, type LogReaderNeeds } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import { removeOldSnapshots, removeSnapshots } from './producer-snapshots.ts'
@@ -32,10 +31,10 @@ import type { AbortedTransactions } from './aborted-transactions.ts'
 import type { OpenTransactions } from './open-transactions.ts'
 import type { ActiveProducer, ProducerState, ProducerView } from './producer-state.ts'
 import { reloadProducers, segmentPlace, type LoadedLog } from './recovery.ts'
+import { checkReplicated } from './replicated-batches.ts'
 import { segmentsToDelete } from './retention.ts'
 import { SegmentList } from './segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from './segment-reader.ts'
-import { SegmentRepair, type FetchCopy } from './segment-repair.ts'
 import { mustRoll } from './segment-roll.ts'
 import { Segment } from './segment.ts'
 import { TailCache, type TailBudget } from './tail-cache.ts'
@@ -205,17 +204,8 @@ export class PartitionLog {
    */
   appendReplicated(bytes: Uint8Array): Result<undefined> {
     if (!this.#state.isOpen) return this.#state.refusal()
-    let next = this.#logEndOffset
-    for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
-      const wrong = checkBatch(bytes, at, bytes.length)
-      if (wrong !== undefined) return refuse('CORRUPT_MESSAGE', `replicated batch for offset ${next}: ${wrong}`)
-      const first = at === 0 && this.#segments.isEmpty ? offsetWithin(bytes, at, next) : baseOffset(bytes, at)
-      if (first < next || lastOffset(bytes, at) - next > RELATIVE_OFFSET_MAX) {
-        return refuse('OFFSET_OUT_OF_RANGE',
-          `replicated batch at ${baseOffset(bytes, at)} to ${lastOffset(bytes, at)}, log end offset is ${next}`)
-      }
-      next = lastOffset(bytes, at) + 1
-    }
+    const refused = checkReplicated(bytes, this.#logEndOffset, this.#segments.isEmpty)
+    if (refused !== undefined) return refused
     // The cache is for followers and consumers, which read from the leader.
     this.#tail.clear()
     try {
@@ -418,38 +408,14 @@ export class PartitionLog {
     return this.#segments.all.flatMap(({ damage }) => damage.filter(({ to }) => to.offset > this.#logStartOffset))
   }
 
-  /** As `read`, always from the files. At the start of a segment it checks the indexes, which recovery rebuilds. */
-  async scrub(wanted: ReadRequest): Promise<LogRead> {
-    await this.#runExclusive(async () => {
-      const segment = this.#segments.find(wanted.offset)
-      const isAtStart = wanted.offset === Math.max(segment.baseOffset, this.#logStartOffset)
-      const fault = isAtStart ? await segment.indexFault() : undefined
-      if (fault !== undefined) throw new DiskError(STALE, this.#needs.dir, fault)
-    })
-    return this.#reader.read(wanted, false)
-  }
-
-  /** See `SegmentRepair.run`. */
-  async repair(damage: Damage, fetch: FetchCopy): Promise<void> {
-    const segment = this.#segments.find(damage.from.offset)
-    if (!segment.damage.includes(damage)) return
+  /** For one call; it is made anew each time, since few logs need it at any moment. */
+  get healing(): LogHealing {
     const { dir, files, space } = this.#needs
-    const runExclusive = (act: () => Promise<void> | void) => (
-      this.#runExclusive(async () => { if (this.#segments.all.includes(segment)) await act() }))
-    await new SegmentRepair(segment, {
-      files, epochs: this.#epochs, logStartOffset: this.#logStartOffset, compaction: this.compaction, runExclusive,
+    return new LogHealing({
+      files, epochs: this.#epochs, state: this.#state, segments: this.#segments, reader: this.#reader,
+      producers: this.#producers, compaction: this.compaction, logStartOffset: this.#logStartOffset,
       place: { dir, indexIntervalBytes: this.#config.indexIntervalBytes, minFreeBytes: space.reservedBytes },
-      seal: async () => {
-        await runExclusive(() => { if (segment === this.#segments.active) this.#roll() })
-        await this.flushNow()
-      }
-    }, fetch).run(damage)
-  }
-
-  /** Call it when no damage is left. If the state of the producers lacks these batches, recovery must read them. */
-  damageGone(): void {
-    if (this.#producers.isComplete || !this.isOpen) return
-    this.#state.fail(new DiskError(STALE, this.#needs.dir, 'it is opened again to read the repaired batches'))
+      runExclusive: (act) => this.#runExclusive(act), roll: () => { this.#roll() }, flush: () => this.flushNow() })
   }
 
   // ---- retention ------------------------------------------------------------------------------------------

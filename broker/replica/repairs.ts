@@ -73,7 +73,7 @@ export class Repairs {
       logger.error('records are damaged on this disk', { ...rangeOf(hosted, damage), reason: damage.reason })
     }
     if (known.size > 0) this.#damaged.set(hosted, known)
-    else if (this.#damaged.delete(hosted)) hosted.log.damageGone()
+    else if (this.#damaged.delete(hosted)) hosted.log.healing.finish()
   }
 
   #plan(delayMs: number): void {
@@ -99,7 +99,7 @@ export class Repairs {
     const range = rangeOf(hosted, damage)
     const silent = new Set<number>()
     try {
-      await hosted.log.repair(damage, (request) => this.#fetch(hosted, request, silent))
+      await hosted.log.healing.repair(damage, (request) => this.#fetch(hosted, request, silent))
       if (hosted.log.damage.includes(damage)) return
       metrics.count('weir_log_damage_repaired_total')
       logger.warn('damaged records are repaired', { ...range, afterMs: Math.round(clock.monotonicMs() - foundMs) })

@@ -69,7 +69,7 @@ function allBut(...damaged: readonly number[]): readonly string[] {
 
 async function repair(log: PartitionLog, peer: PartitionLog): Promise<void> {
   for (const damage of log.damage) {
-    await log.repair(damage, async (request) => {
+    await log.healing.repair(damage, async (request) => {
       const { batches, found } = await readCopy(peer, request)
       return found ? batches : undefined
     })
@@ -191,7 +191,7 @@ describe('the repair of a log', () => {
     log.setHighWatermark(4)
     expect(log.lastStableOffset).to.equal(0)
     await repair(log, await started(sound))
-    log.damageGone()
+    log.healing.finish()
     const again = await manager.open(LOG)
     expect([again.lastStableOffset, again.aborted.within(0, 4).length]).to.deep.equal([4, 1])
   })
