@@ -191,7 +191,7 @@ public class Client {
     try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
       producer.initTransactions();
       long began = System.nanoTime(), count = 0;
-      for (int number = -20; number < 0 || System.nanoTime() - began < seconds * 1_000_000_000L; number++) {
+      for (int number = -20; number <= 0 || System.nanoTime() - began < seconds * 1_000_000_000L; number++) {
         if (number == 0) began = System.nanoTime();
         long due = System.nanoTime() + intervalMs * 1_000_000L;
         producer.beginTransaction();
