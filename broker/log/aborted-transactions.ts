@@ -85,14 +85,12 @@ export class AbortedTransactions {
     await this.load(needs, 0, end)
   }
 
-  /** Forgets those whose markers are before `start`, where the log begins. */
+  /** Forgets those whose markers are before `start`, where the first segment of the log begins. */
   async deleteBefore(place: AbortedPlace, start: number): Promise<void> {
     if (this.#all.length === 0) return
     this.#all = this.#all.slice(this.#firstAt(start))
     for (const base of await basesOf(place)) {
-      if (base < start && this.#firstAt(base) === 0 && !this.#all.some(({ lastOffset }) => lastOffset >= base)) {
-        await place.disk.remove(pathOf(place, base))
-      }
+      if (base < start) await place.disk.remove(pathOf(place, base))
     }
   }
 }

@@ -172,7 +172,7 @@ export class ProducerState {
     const expected = newest === undefined ? 0 : sequenceAfter(newest.lastSequence, 1)
     if (first === expected) return APPEND
     const isAborted = (batch: StoredBatch) => this.aborted.has(id, batch.lastOffset)
-    const same = batches.find((batch) => batch.lastSequence === last && firstSequence(batch) === first)
+    const same = batches.findLast((batch) => batch.lastSequence === last && firstSequence(batch) === first)
     if (same !== undefined && !isAborted(same)) {
       const { lastOffset: end, offsetDelta, timestamp } = same
       return ok({ baseOffset: end - offsetDelta, lastOffset: end, timestamp })

@@ -109,6 +109,7 @@ describe('transactions of Kafka clients', function () {
     expect(await end(producer, false)).to.include({ error: 'NONE' })
     // librdkafka, and Java with the old protocol, count on after an abort or begin again, as they see fit.
     expect([await add(producer), await send(producer, 0, 'right')]).to.deep.equal(['NONE', 'NONE'])
+    expect(await send(producer, 0, 'right'), 'a retry').to.equal('NONE')
     expect(await end(producer, true)).to.include({ error: 'NONE' })
     expect(await readCommitted()).to.deep.equal(['right'])
   })
