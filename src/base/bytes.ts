@@ -8,6 +8,8 @@ const EMPTY = new Uint8Array(0)
 // `ignoreBOM` keeps a leading U+FEFF, which is text like any other.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true })
+/** Names and ids: to copy them is much faster than to call the encoder. */
+const SHORT_ASCII = /^[ -~]{0,255}$/
 const encoder = new TextEncoder()
 
 export class ByteReader {
@@ -231,6 +233,12 @@ export class ByteWriter {
 
   /** int16 length (at most 32767 bytes), then UTF-8. */
   string(text: string): void {
+    if (SHORT_ASCII.test(text)) {
+      this.int16(text.length)
+      const at = this.#advance(text.length)
+      for (let index = 0; index < text.length; index++) this.#bytes[at + index] = text.charCodeAt(index)
+      return
+    }
     const bytes = encoder.encode(text)
     if (bytes.length > 0x7fff) throw new RangeError(`string of ${bytes.length} bytes is longer than 32767`)
     this.int16(bytes.length)

@@ -60,12 +60,19 @@ const longText: Field<string> = {
   },
   read: (from) => from.utf8(from.uvarint())
 }
+const NO_IDS: readonly number[] = []
 const ids: Field<readonly number[]> = {
   write: (to, value) => {
     to.uvarint(value.length)
     for (const id of value) to.varint(id)
   },
-  read: (from) => Array.from({ length: from.count(from.uvarint(), 1) }, () => from.varint())
+  read: (from) => {
+    const count = from.count(from.uvarint(), 1)
+    if (count === 0) return NO_IDS
+    const read = new Array<number>(count)
+    for (let index = 0; index < count; index++) read[index] = from.varint()
+    return read
+  }
 }
 const scope: Field<ConfigScope> = {
   write: (to, value) => { flag.write(to, value === 'broker') },

@@ -79,8 +79,9 @@ export class MetadataDelta {
           id: record.topicId, name: record.name, partitions: [], touched: new Set() })
         return
       case 'partition': {
-        const { kind: _kind, topicId, partition, ...image } = record
-        this.#setPartition(topicId, partition, image)
+        const { adding, isr, leader, leaderEpoch, leaderRecovering, partitionEpoch, removing, replicas } = record
+        this.#setPartition(record.topicId, record.partition, {
+          replicas, isr, leader, leaderEpoch, partitionEpoch, adding, removing, leaderRecovering })
         return
       }
       case 'partitionChange': return this.#changePartition(record)
