@@ -27,6 +27,7 @@ function tlsFor(protection: Protection | undefined, tls: TlsAcceptance | undefin
 function connect(socket: Socket, accept: (connection: Connection) => ConnectionHandlers): void {
   const certificate = verifiedName(socket)
   const peer = socket.remoteAddress ?? ''
+  const uncork = () => { socket.uncork() }
   const handlers = accept({
     principal: userPrincipal(certificate === undefined || certificate === '' ? ANONYMOUS.name : certificate, peer),
     isCertified: certificate !== undefined, peer,
@@ -37,14 +38,18 @@ function connect(socket: Socket, accept: (connection: Connection) => ConnectionH
       for (const [index, part] of parts.entries()) {
         socket.write(part, index < last || whenSent === undefined ? undefined : (error) => { if (!error) whenSent() })
       }
-      socket.uncork()
+      // The responses that one flush sets free leave with one write.
+      process.nextTick(uncork)
       // 'drain' follows: sockets with TLS ask for it at a smaller size.
       return socket.writableLength < HIGH_WATER_BYTES
     },
     pause: () => { socket.pause() },
     resume: () => { socket.resume() },
     end: () => { socket.end() },
-    destroy: () => { socket.destroy() }
+    destroy: () => {
+      while (socket.writableCorked > 0) socket.uncork()
+      socket.destroy()
+    }
   })
   socket.on('data', (bytes: Buffer) => { handlers.data(bytes) })
   socket.on('drain', () => { handlers.drain() })
