@@ -200,7 +200,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     brokerId, ports, config, logs, image, brokerEpoch, onUnreachable, recompress: options.recompress ?? recompressHere,
     proposeIsr: (partition, isr) => { isrUpdates.propose(partition, isr) },
     onReplicaFailed: (replica) => { failedReplicas.add(replica) },
-    onLead: (partition) => { coordinators.onLead(partition) }
+    keepAlive: () => { lifecycle.keepAlive() }, onLead: (partition) => { coordinators.onLead(partition) }
   })
   const brokerCalls = new BrokerCalls({ network, image, brokerId, brokerEpoch })
   const repairs = repairsOf(ports, logs, { brokerCalls, brokerId, metadata })

@@ -45,6 +45,7 @@ export class BrokerLifecycle {
   #unansweredHeartbeats = 0
   /** Metadata offset in the last heartbeat. */
   #sentOffset = -1
+  #sentMs = 0
   #wantShutdown = false
   #wantFence = false
   #mayStop = deferred<void>()
@@ -68,6 +69,12 @@ export class BrokerLifecycle {
     if (this.#unreachable.size >= REPORTS_MAX) return
     this.#unreachable.add(brokerId)
     this.#heartbeat()
+  }
+
+  /** Call it within long work: sends the heartbeat whose timer cannot fire, so that a busy broker is not fenced. */
+  keepAlive(): void {
+    const { clock, heartbeatMs } = this.#needs
+    if (this.#stream !== undefined && clock.monotonicMs() - this.#sentMs > 2 * heartbeatMs) this.#heartbeat()
   }
 
   /** Asks to be fenced, so that other brokers lead: the data directory failed. */
@@ -228,6 +235,7 @@ export class BrokerLifecycle {
     })
     if (sent === undefined) return
     this.#sentOffset = metadataOffset
+    this.#sentMs = this.#needs.clock.monotonicMs()
     for (const id of unreachable) this.#reported.add(id)
     this.#unreachable.clear()
   }

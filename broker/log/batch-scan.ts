@@ -104,7 +104,6 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
 }
 
 function isPreallocationAt(file: DiskFile, position: number): boolean {
-  const rest = new Uint8Array(Math.min(file.size() - position, PREALLOCATION_BYTES_MAX + 1))
-  file.readNow(rest, position)
-  return isPreallocation(rest, file.size())
+  const rest = Buffer.allocUnsafe(Math.min(file.size() - position, PREALLOCATION_BYTES_MAX + 1))
+  return file.readNow(rest, position) === rest.length && isPreallocation(rest, file.size())
 }

@@ -108,6 +108,7 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
   const reader = new SegmentReader(content)
   content.forgetDamage(() => true)
   for (const index of [offsetIndex, timeIndex]) {
+    if (index.entries.count + index.entries.file.size() === 0) continue
     await index.entries.keep(offset > baseOffset ? (await index.entries.check()).rising : 0)
     await index.truncateTo(offset)
   }

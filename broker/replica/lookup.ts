@@ -73,6 +73,7 @@ export function findReplica(
     return refuse('UNKNOWN_TOPIC_OR_PARTITION',
       `topic ${topic.name} has partitions 0 to ${topic.partitions.length - 1}, not ${wanted.partition}`)
   }
+  needs.replicas.keepAlive()
   const partition = needs.replicas.partition(topic.id, wanted.partition)
   if (partition !== undefined) return ok(partition)
   return refuseWith(

@@ -23,6 +23,8 @@ export interface ReplicaFollowerNeeds {
   /** The leader's address in the newest image; undefined while it is not registered. */
   address(): string | undefined
   brokerEpoch(): number
+  /** See `BrokerLifecycle.keepAlive`. */
+  keepAlive(): void
   /** The connection to the leader was refused or reset. */
   onUnreachable(): void
   /** The volume of this broker is full: the partition cannot take the leader's records. */
@@ -225,6 +227,7 @@ export class ReplicaFollower {
   // ---- pushes ---------------------------------------------------------------------------------------------
 
   #pushed(push: ReplicaPush): void {
+    this.#needs.keepAlive()
     const followed = this.#bySubscription.get(push.subscription)
     if (followed === undefined || !this.#isCurrent(followed)) return
     const code = push.status?.code ?? 0

@@ -38,6 +38,8 @@ export interface ReplicaManagerNeeds {
   /** A replica has begun to lead, in a new leader epoch. Its `watchers` tell when that is over. */
   onLead(partition: Partition): void
   onUnreachable(brokerId: number): void
+  /** See `BrokerLifecycle.keepAlive`. */
+  keepAlive(): void
   /** The log of a replica cannot be used, or takes no records: it leaves the ISR, and is restored by `restore`. */
   onReplicaFailed(replica: FailedReplica): void
 }
@@ -79,6 +81,9 @@ export class ReplicaManager {
   }
 
   get waiterLimit(): WaiterLimit { return this.#partitionNeeds.waiterLimit }
+
+  /** For each partition of a request: one with thousands of them is worked off in one turn, to keep their order. */
+  keepAlive(): void { this.#needs.keepAlive() }
 
   start(): void { this.#scheduleIsrCheck() }
 
@@ -324,7 +329,7 @@ export class ReplicaManager {
     const { ports, config } = this.#needs
     const follower = new ReplicaFollower({
       brokerId: this.#needs.brokerId, leaderId, timers: ports.timers, network: ports.network, logger: ports.logger,
-      metrics: ports.metrics,
+      metrics: ports.metrics, keepAlive: () => { this.keepAlive() },
       backoffMs: config['replica.fetch.backoff.ms'],
       address: () => this.#needs.image().brokers.get(leaderId)?.address,
       brokerEpoch: () => this.#needs.brokerEpoch(),

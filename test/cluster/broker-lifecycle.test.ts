@@ -95,6 +95,20 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
+  it('sends a heartbeat from within long work when its timer is overdue, and only then', async () => {
+    const { first, lifecycle, time } = await bench()
+    await time.advance(50)
+    const before = first.heartbeats.length
+    lifecycle.keepAlive()
+    const now = time.monotonicMs.bind(time)
+    time.monotonicMs = () => now() + 3 * HEARTBEAT_MS
+    for (let count = 0; count < 5; count++) lifecycle.keepAlive()
+    time.monotonicMs = now
+    await time.advance(5)
+    expect(first.heartbeats).to.have.length(before + 1)
+    lifecycle.close()
+  })
+
   it('leaves a controller that is silent for four heartbeats, and keeps its registration', async () => {
     const { first, lifecycle, second, time } = await bench()
     await time.advance(50)

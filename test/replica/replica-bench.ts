@@ -52,7 +52,7 @@ export async function start(
     recompress: recompressHere,
     brokerId, ports, config, logs, image: () => image, brokerEpoch: () => brokerId,
     proposeIsr: (_partition, isr) => { proposals.push(isr) },
-    onUnreachable: () => {}, onLead: () => {}, onReplicaFailed: () => { faults++ } })
+    onUnreachable: () => {}, onLead: () => {}, keepAlive: () => {}, onReplicaFailed: () => { faults++ } })
   return {
     ports: { ...ports, access: OPEN_ACCESS, quotas: new Quotas(time, () => new Map()) }, logs, replicas,
     /** ISRs proposed to the controller, which answers when a test says so. */
