@@ -43,7 +43,7 @@ export class Maintenance {
       fullWithin: (ms) => this.sessions.fullWithin(ms),
       leaveFullBrokers: (full, notTo) => { submit({ kind: 'leaveFullBrokers', full, notTo }) },
       damaged: () => [...needs.controller().image.brokers.keys()].flatMap((brokerId) => (
-        this.sessions.damaged(brokerId).map(({ partition, topic }) => ({ brokerId, topic, partition })))),
+        this.sessions.damaged(brokerId).map((range) => ({ brokerId, ...range })))),
       leaveDamagedReplicas: (damaged) => { submit({ kind: 'leaveDamagedReplicas', damaged }) },
       rebalance: (brokers, max) => { submit({ kind: 'rebalanceLeaders', brokers, max }) } })
   }

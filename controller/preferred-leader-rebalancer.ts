@@ -29,7 +29,7 @@ export interface RebalancerNeeds {
   rebalance(brokers: readonly number[], max: number): void
   /** Moves the leaderships of the `full` brokers to others, but to none of `notTo`. */
   leaveFullBrokers(full: readonly number[], notTo: readonly number[]): void
-  damaged(): readonly DamagedReplica[]
+  damaged(): readonly (DamagedReplica & { readonly noGoodCopy: boolean })[]
   leaveDamagedReplicas(damaged: readonly DamagedReplica[]): void
 }
 
@@ -82,7 +82,9 @@ export class PreferredLeaderRebalancer {
     const nowMs = this.#needs.clock.monotonicMs()
     const ready: number[] = []
     const image = this.#needs.image()
-    const unfit = new Set([...this.#needs.fullFor(0), ...this.#needs.damaged().map(({ brokerId }) => brokerId)])
+    // Damage that all replicas have may stay for long, and no other leader is better.
+    const repairing = this.#needs.damaged().filter(({ noGoodCopy }) => !noGoodCopy)
+    const unfit = new Set([...this.#needs.fullFor(0), ...repairing.map(({ brokerId }) => brokerId)])
     for (const { id, epoch, fenced, draining } of image.brokers.values()) {
       const known = this.#unfencedSince.get(id)
       if (fenced || draining || unfit.has(id)) this.#unfencedSince.delete(id)

@@ -5,6 +5,7 @@
 
 import { noop, Semaphore } from '../../src/base/async.ts'
 import { DiskError, type Disk, type DiskFile } from '../../src/ports.ts'
+import { LOG_SUFFIX } from '../../src/storage/file-names.ts'
 
 /** Code of a DiskError: the files of a log are not as this process knows them, and must be recovered. */
 export const STALE = 'ESTALE'
@@ -65,6 +66,7 @@ export class PooledFile implements DiskFile {
   /** Number of writes and truncations, and how many of them a sync has covered. */
   #changes = 0
   #syncedChanges: number
+  #wasOpen = false
   #isClosed = false
 
   constructor(pool: FilePool, path: string, file: DiskFile | number, isSynced: boolean) {
@@ -107,7 +109,7 @@ export class PooledFile implements DiskFile {
     })
   }
 
-  /** Throws DiskError `STALE` when the file is missing or has another size. */
+  /** Throws DiskError when the file is missing or has another size. */
   confirm(): void {
     if (typeof this.#file !== 'number') return
     this.#opened()
@@ -131,6 +133,7 @@ export class PooledFile implements DiskFile {
     const file = this.#file
     if (typeof file === 'number') return Promise.resolve()
     this.#file = file.size()
+    this.#wasOpen = true
     this.#pool.released(this)
     return file.close()
   }
@@ -148,22 +151,25 @@ export class PooledFile implements DiskFile {
 
   #opened(): DiskFile {
     if (this.#isClosed) throw new DiskError('EBADF', this.#path, `${this.#path}: this handle is closed`)
-    if (typeof this.#file === 'number') this.#file = openAgain(this.#pool.disk, this.#path, this.#file)
+    if (typeof this.#file === 'number') this.#file = this.#openAgain(this.#file)
     this.#pool.used(this)
     return this.#file
   }
-}
 
-function openAgain(disk: Disk, path: string, sizeBytes: number): DiskFile {
-  let file: DiskFile
-  try {
-    file = disk.openNow(path)
-  } catch (error) {
-    if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-    throw new DiskError(STALE, path, `${path} is missing`, error)
+  #openAgain(sizeBytes: number): DiskFile {
+    const path = this.#path
+    let file: DiskFile
+    try {
+      file = this.#pool.disk.openNow(path)
+    } catch (error) {
+      // Records that were deleted under this process are lost. Recovery deals with any other missing file.
+      const isLost = this.#wasOpen && path.endsWith(LOG_SUFFIX)
+      if (isLost || !(error instanceof DiskError) || error.code !== 'ENOENT') throw error
+      throw new DiskError(STALE, path, `${path} is missing`, error)
+    }
+    const found = file.size()
+    if (found === sizeBytes) return file
+    file.close().catch(noop)
+    throw new DiskError(STALE, path, `${path} has ${found} bytes, it was left with ${sizeBytes}`)
   }
-  const found = file.size()
-  if (found === sizeBytes) return file
-  file.close().catch(noop)
-  throw new DiskError(STALE, path, `${path} has ${found} bytes, it was left with ${sizeBytes}`)
 }

@@ -140,7 +140,8 @@ export class LogManager {
       // Also directories that a killed process made a moment ago must survive a power loss from now on.
       await disk.syncDir(dir)
       const checkpoints = await Checkpoints.load(disk, dir, options.logger)
-      const manager = new LogManager(options, { lock, directoryId, previousBrokerEpoch, checkpoints, space, summaries }, names)
+      const manager = new LogManager(
+        options, { lock, directoryId, previousBrokerEpoch, checkpoints, space, summaries }, names)
       manager.#every(options.checkpointIntervalMs, () => manager.checkpoint())
       manager.#every(options.retentionCheckIntervalMs, () => manager.#upkeep.applyRetention())
       manager.#every(COLD_MS, () => Promise.resolve(manager.#files.closeCold()))
@@ -203,8 +204,11 @@ export class LogManager {
       this.#drop(failed)
       await this.#dirs.setAside(name, { reason: 'some of its files were deleted' })
     }
+    const dir = `${this.#options.dir}/${name}`
+    // A missing file may have failed the log before anybody saw that all were gone. Recovery reports the loss.
+    if (failed?.log.isLost === false) await this.#dirs.claim(name, topicId, () => Promise.resolve())
     const needs: PartitionLogNeeds = {
-      topic, partition, dir: `${this.#options.dir}/${name}`, disk, clock, timers, logger, metrics,
+      topic, partition, dir, disk, clock, timers, logger, metrics,
       flusher: this.#flusher, tailBudget: this.#tailBudget, space: this.#opened.space, files: this.#files,
       lowerRecoveryPoint: () => this.#lowerRecoveryPoint(hosted),
       saveLogStart: () => this.#saveLogStart(hosted),

@@ -131,6 +131,8 @@ export class PartitionLog {
   get sizeBytes(): number { return this.#segments.sizeBytes }
   /** Number of segments. */
   get segments(): number { return this.#segments.all.length }
+  /** False while what is known of them lacks damaged batches. */
+  get knowsProducers(): boolean { return this.#producers.isComplete }
   get activeProducers(): readonly ActiveProducer[] { return this.#producers.active }
   /** For readers of committed records, and whoever wants to know what they wait for. */
   get transactions(): Pick<OpenTransactions, 'has' | 'firstOffset'> { return this.#producers.transactions }
@@ -160,6 +162,10 @@ export class PartitionLog {
    */
   append(batch: Uint8Array, leaderEpoch: number): AppendResult {
     if (!this.#state.isOpen) return this.#state.refusal()
+    // A retry of a damaged batch would not be recognized. Without a good copy there is nothing to wait for.
+    if (!this.knowsProducers && !this.damage.some(({ hasNoCopy }) => hasNoCopy)) {
+      return refuse('KAFKA_STORAGE_ERROR', 'the newest records of this partition are being repaired', 'retry')
+    }
     const stamped = this.#config.messageTimestampType === 'LogAppendTime'
     const checked = this.#producers.check(batch, 0, this.#needs.clock.wallMs())
     if (!checked.ok) return checked
@@ -341,8 +347,9 @@ export class PartitionLog {
     await this.#segments.truncateTo(end)
     this.#durability.segmentsRemoved()
     if (this.#epochs.truncateFromEnd(end)) this.#epochFile.changed()
+    const { highWatermark, logStartOffset } = this
     await reloadProducers(
-      this.#needs, { segments: this.#segments.all, snapshots, logStartOffset: this.#logStartOffset }, this.#producers)
+      this.#needs, { segments: this.#segments.all, snapshots, logStartOffset, highWatermark }, this.#producers)
     if (this.damage.length > 0) this.#needs.onDamage()
     this.#needs.flusher.request(this)
   }

@@ -106,9 +106,12 @@ export class ProducerState {
   /** How far committed records may be read, when everything before `highWatermark` is replicated. */
   stableBefore(highWatermark: number): number {
     const stable = this.transactions.stableBefore(highWatermark)
-    if (this.#unknownFrom === undefined) return stable
-    const hasMarkers = [...this.#producers.values()].some((one) => one.coordinatorEpoch !== NO_COORDINATOR_EPOCH)
-    return hasMarkers ? Math.min(stable, this.#unknownFrom) : stable
+    return this.#unknownFrom !== undefined && this.hasMarkers ? Math.min(stable, this.#unknownFrom) : stable
+  }
+
+  /** True when a transaction of a known producer has ended here. */
+  get hasMarkers(): boolean {
+    return [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch !== NO_COORDINATOR_EPOCH)
   }
 
   /** Those who may go on writing, longest silent first. */

@@ -90,6 +90,8 @@ export function summarizedLog(
   const producers = new ProducerState()
   if (summary.segments.at(-1)?.nextOffset !== end || logStartOffset < summary.segments[0]!.baseOffset
     || logStartOffset > end || producers.load(summary.producers, needs.clock.wallMs()) !== undefined) return undefined
+  // See `reloadProducers`.
+  if (highWatermark < end && producers.hasMarkers) return undefined
   producers.snapshotOffset = end
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
   const epochs = new LeaderEpochs(summary.epochs)
@@ -118,7 +120,7 @@ async function load(
   const end = segments.at(-1)?.nextOffset ?? 0
   // These belong to batches that never reached the disk.
   let snapshots = await removeSnapshots(needs, (offset) => offset > end, names)
-  const isAsCheckpointed = end === hints.recoveryPoint && (bases[0] ?? 0) <= hints.logStartOffset
+  const isAsCheckpointed = end === hints.recoveryPoint && (bases[0] ?? Infinity) <= hints.logStartOffset
     && snapshots.length === names.filter(isSnapshot).length
   if (!(hints.clean || isAsCheckpointed) || segments.length < opened.length) await needs.disk.syncDir(needs.dir)
   if (segments.length === 0 || end < hints.logStartOffset) {
@@ -139,7 +141,7 @@ async function load(
   }
   const producers = new ProducerState()
   await producers.aborted.load(needs, logStartOffset, logEndOffset, names)
-  await reloadProducers(needs, { segments, snapshots, logStartOffset }, producers)
+  await reloadProducers(needs, { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark }, producers)
   // A truncation lowers only the recovery point at once: what was appended after it is not compacted.
   const cleanedOffset = Math.min(hints.cleanedOffset, hints.recoveryPoint, logEndOffset)
   return {
@@ -245,9 +247,15 @@ function report(needs: LoadNeeds, hints: LoadHints, found: {
  */
 export async function reloadProducers(needs: LoadNeeds, log: {
   readonly segments: readonly Segment[]; readonly snapshots: readonly number[]; readonly logStartOffset: number
+  readonly highWatermark: number
 }, producers: ProducerState): Promise<void> {
-  const from = await loadSnapshot(needs, producers, log.snapshots)
-  producers.snapshotOffset = from
+  const newest = await loadSnapshot(needs, producers, log.snapshots)
+  // A snapshot does not tell which transactions ended behind the high watermark, and readers must wait for those.
+  const start = log.segments[0]!.baseOffset
+  const earlier = log.snapshots.filter((offset) => offset >= start && offset <= log.highWatermark)
+  const goesBack = newest > log.highWatermark && producers.hasMarkers && (earlier.length > 0 || start === 0)
+  const from = goesBack ? await loadSnapshot(needs, producers, earlier) : newest
+  producers.snapshotOffset = newest
   const nowMs = needs.clock.wallMs()
   for (const segment of log.segments) {
     if (segment.nextOffset <= from) continue

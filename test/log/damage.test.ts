@@ -189,7 +189,7 @@ describe('the repair of a log', () => {
     const manager = await bench.open()
     const log = await manager.open(LOG)
     log.setHighWatermark(4)
-    expect(log.lastStableOffset).to.equal(0)
+    expect([log.lastStableOffset, log.append(batch(0), 0).ok]).to.deep.equal([0, false])
     await repair(log, await started(sound))
     log.healing.finish()
     const again = await manager.open(LOG)

@@ -458,7 +458,7 @@ describe('log manager, strays and checkpoints', () => {
     await next.checkpoint()
     expect(text(bench, '/data/recovery-point-offset-checkpoint')).to.equal('0\n2\norders 0 5\norders 1 6\n')
     expect(text(bench, '/data/log-start-offset-checkpoint')).to.equal('0\n2\norders 0 1\norders 1 2\n')
-    expect(text(bench, '/data/replication-offset-checkpoint')).to.equal('0\n2\norders 1 4\norders 0 4\n')
+    expect(text(bench, '/data/replication-offset-checkpoint')).to.equal('0\n2\norders 0 4\norders 1 4\n')
     bench.disk.losePower()
     const last = await (await bench.open()).open(orders())
     expect([last.logStartOffset, last.highWatermark, last.logEndOffset]).to.deep.equal([1, 4, 5])

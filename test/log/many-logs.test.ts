@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import type { Disk, DiskFile } from '../../src/ports.ts'
+import { buildControlBatch } from '../../src/records/builder.ts'
 import { dirBench, orders, outline, readAll, TOPIC_ID, type DirBench } from './bench.ts'
 import { batch, DIR } from './samples.ts'
 
@@ -51,6 +52,17 @@ describe('a start after a clean stop', () => {
     expect(outline(await readAll(await (await bench.open()).open(orders())))).to.equal('0-0@1 1-1@2 2-2@3')
   })
 
+  it('still holds readers back at a transaction whose marker is not replicated', async () => {
+    const bench = dirBench()
+    const manager = await bench.open()
+    const log = await manager.open(orders())
+    log.append(batch(0, { ...PRODUCED, transactional: true }), 0)
+    log.append(buildControlBatch({ ...PRODUCED, type: 'COMMIT', coordinatorEpoch: 0, timestamp: 1 }), 0)
+    log.setHighWatermark(1)
+    await manager.close(1)
+    expect((await (await bench.open()).open(orders())).lastStableOffset).to.equal(0)
+  })
+
   it('reads the directories when the summaries are damaged, or those of an earlier stop', async () => {
     for (const reason of ['its checksum is wrong', 'it is of broker epoch 1, the last one was 2']) {
       const bench = await stopped()
@@ -74,6 +86,15 @@ describe('a start after a clean stop', () => {
       expect([log.offline, log.isLost]).to.deep.equal([true, false])
       expect(outline(await readAll(await manager.open(orders())))).to.equal(left)
     }
+  })
+
+  it('reports the loss of a directory that is deleted before its first use, and begins anew', async () => {
+    const bench = await stopped()
+    const manager = await bench.open()
+    const log = await manager.open(orders())
+    await bench.disk.remove(DIR)
+    expect(log.append(batch(0), 4).ok).to.equal(false)
+    expect([(await manager.open(orders())).logEndOffset, bench.metrics.lost]).to.deep.equal([0, 1])
   })
 })
 

@@ -122,7 +122,7 @@ describe('brokers that can hold few replicas', () => {
     const [big, small] = cluster.run(creation([
       { ...newTopic('big'), partitions: 7, replicationFactor: 2 },
       { ...newTopic('small'), partitions: 6, replicationFactor: 2 }], { limits }))
-    expect(big!.fault!.message).to.match(/broker 2 has 4 replicas and would get 7 more: .* for 10 replicas at most/)
+    expect(big!.fault!.message).to.match(/broker 2 has 4 replicas and would get 7 more: .* most max.replicas=10/)
     expect(nameOf(small)).to.equal('')
     const grown = cluster.run({
       kind: 'addPartitions', topics: [{ name: 'old', total: 5 }], partitionsMax: 100, seed: 1, limits })

@@ -66,7 +66,8 @@ export class ProducerLogs {
       fold.take(batch)
       this.#decisions.appended(name, batch)
     })
-    if (scanner.next === log.logEndOffset) fold.compare(log)
+    // Until a repair is over such a log takes no batch, and holds readers of committed records back.
+    if (scanner.next === log.logEndOffset && log.knowsProducers) fold.compare(log)
   }
 
   #takeStates({ bytes }: BatchView): void {
