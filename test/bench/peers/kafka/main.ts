@@ -1,5 +1,5 @@
 // `make bench-kafka`: a real Kafka and Weir on this machine, in turn under the same clients; prints the ratios and
-// writes them to test/bench/RESULTS.md. About half an hour.
+// writes them to test/bench/RESULTS.md. About an hour.
 //
 // ONLY=match,match picks some, the others keep their lines; ROUNDS=n plays each n times (3).
 
@@ -56,10 +56,12 @@ async function main(): Promise<void> {
       await warmUp(clients, side)
     }
     const verdicts: Verdict[] = []
-    for (const name of only) verdicts.push(...await played(name, () => play(all.get(name)!, sides, rounds, say)))
+    for (const name of only) {
+      verdicts.push(...await played(name, () => play(all.get(name)!, sides, rounds, say)))
+      writeFileSync(RESULTS, document(verdicts))
+    }
     await weir.close()
     process.stdout.write(`\n${tableOf(verdicts)}\n${conditions(rounds)}\n`)
-    writeFileSync(RESULTS, document(verdicts, rounds))
   } finally {
     clients.close()
     await Promise.all([kafka.close(), cluster.close()])
@@ -101,13 +103,13 @@ function conditions(rounds: number): string {
 }
 
 /** Lines of matches that were not played stay as they are. */
-function document(verdicts: readonly Verdict[], rounds: number): string {
+function document(verdicts: readonly Verdict[]): string {
   const row = (of: readonly string[]) => `| ${of.join(' | ')} |`
   const keyOf = (line: string) => line.split(' | ', 2).join()
   const old = existsSync(RESULTS) ? readFileSync(RESULTS, 'utf8').split('\n') : []
   const rows = new Map(old.filter((line) => line.startsWith('| ')).slice(2).map((line) => [keyOf(line), line]))
   for (const verdict of verdicts) {
-    const line = row([...cells(verdict), conditions(rounds)])
+    const line = row([...cells(verdict), conditions(verdict.rounds)])
     rows.set(keyOf(line), line)
   }
   const head = [...HEAD, 'when']

@@ -15,6 +15,8 @@ export interface Goal {
 export interface Match {
   readonly title: string
   readonly goals: readonly Goal[]
+  /** True when one round takes minutes: it is played once. */
+  readonly isLong?: boolean
   /** Done to each side in each round; the first round of a side may warm it up. */
   run(side: Side): Promise<Figures>
 }
@@ -27,13 +29,14 @@ export interface Verdict extends Goal {
   readonly weir: Spread
   readonly measured: Spread
   readonly met: boolean
+  readonly rounds: number
 }
 
 export async function play(match: Match, sides: readonly [Side, Side], rounds: number,
   say: (text: string) => void): Promise<Verdict[]> {
   const [kafka, weir] = sides
   const taken: { readonly kafka: Figures; readonly weir: Figures }[] = []
-  for (let round = 0; round < rounds; round++) {
+  for (let round = 0; round < (match.isLong === true ? 1 : rounds); round++) {
     // A B, B A, A B: neither always runs on what the other left behind.
     const first = round % 2 === 0 ? kafka : weir
     const one = await match.run(first)
@@ -47,6 +50,7 @@ export async function play(match: Match, sides: readonly [Side, Side], rounds: n
     const { ratio } = goal
     return {
       ...goal, title: match.title, kafka: spread(of('kafka')), weir: spread(of('weir')), measured,
+      rounds: taken.length,
       met: 'least' in ratio ? measured.median >= ratio.least : measured.median <= ratio.most }
   })
 }

@@ -55,7 +55,7 @@ function brokerRssMib(cluster: OwnCluster): number {
 
 export function manyPartitions(clients: KafkaClients): Match {
   return {
-    title: '10,000 partitions, RF 1',
+    title: '10,000 partitions, RF 1', isLong: true,
     goals: [atMost('create', 's to create'), atMost('clean', 's to start after a clean stop'),
       atMost('killed', 's to start after SIGKILL'), atMost('empty', '% of a core, idle before'),
       atMost('idle', '% of a core, idle'), atMost('rss', 'MiB of a broker')],
@@ -76,7 +76,7 @@ export function manyPartitions(clients: KafkaClients): Match {
 
 export function manyLeaders(clients: KafkaClients): Match {
   return {
-    title: '10,000 partitions, RF 3',
+    title: '10,000 partitions, RF 3', isLong: true,
     goals: [atMost('create', 's to create'), atMost('rss', 'MiB of a broker'),
       atMost('p99', 'ms from SIGKILL of a broker to a record in each partition that it led, p99')],
     run: (side) => side.withOwnCluster(async (cluster) => {
