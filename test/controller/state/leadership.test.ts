@@ -74,3 +74,15 @@ describe('brokers whose volume is full', () => {
     expect(['both', 'other'].map((name) => cluster.partition(name))).to.deep.equal(before)
   })
 })
+
+describe('damaged replicas', () => {
+  it('hand their leadership to a good copy and stay in sync, or keep it when there is none', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3)
+    cluster.create('t', { assignment: [[1, 2, 3], [1, 2, 3]] })
+    const damaged = [[1, 0], [1, 0], [2, 0], [1, 1], [2, 1], [3, 1]].map(([brokerId, partition]) => (
+      { brokerId: brokerId!, topic: 't', partition: partition! }))
+    expect(cluster.run({ kind: 'leaveDamagedReplicas', damaged })).to.equal(1)
+    expect(cluster.partition('t', 0)).to.deep.include({ leader: 3, isr: [1, 2, 3] })
+    expect(cluster.partition('t', 1).leader).to.equal(1)
+  })
+})
