@@ -64,8 +64,11 @@ async function bench() {
   for (const controller of controllers) await controller.listen(network)
   const states: string[] = []
   const refusals: string[] = []
+  /** Time that has passed for the broker while no timer could fire. */
+  const busy = { ms: 0 }
   const lifecycle = new BrokerLifecycle({
-    clock: time, timers: time, logger, heartbeatMs: HEARTBEAT_MS, metadata: new MetadataLoader(logger),
+    clock: { monotonicMs: () => time.monotonicMs() + busy.ms, wallMs: () => time.wallMs() },
+    timers: time, logger, heartbeatMs: HEARTBEAT_MS, metadata: new MetadataLoader(logger),
     link: new ControllerLink({
       clock: time, timers: time, network: network.node('b7'), logger,
       controllers: () => controllers.map(({ id }) => ({ id, address: `c${id}` })) }),
@@ -75,7 +78,7 @@ async function bench() {
     storage: () => ({ full: false, replicasMax: 100, failedReplicas: 0, damaged: [] }),
     onState: (state) => { states.push(state) }, onRefused: (reason) => { refusals.push(reason) } })
   lifecycle.start()
-  return { time, network, lifecycle, states, refusals, first: controllers[0], second: controllers[1] }
+  return { busy, time, network, lifecycle, states, refusals, first: controllers[0], second: controllers[1] }
 }
 
 describe('broker lifecycle', () => {
@@ -96,14 +99,12 @@ describe('broker lifecycle', () => {
   })
 
   it('sends a heartbeat from within long work when its timer is overdue, and only then', async () => {
-    const { first, lifecycle, time } = await bench()
+    const { busy, first, lifecycle, time } = await bench()
     await time.advance(50)
     const before = first.heartbeats.length
     lifecycle.keepAlive()
-    const now = time.monotonicMs.bind(time)
-    time.monotonicMs = () => now() + 3 * HEARTBEAT_MS
+    busy.ms = 3 * HEARTBEAT_MS
     for (let count = 0; count < 5; count++) lifecycle.keepAlive()
-    time.monotonicMs = now
     await time.advance(5)
     expect(first.heartbeats).to.have.length(before + 1)
     lifecycle.close()
