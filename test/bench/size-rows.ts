@@ -6,6 +6,9 @@ import { seededRandom } from '../../src/base/seeded-random.ts'
 import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { fetch } from '../../src/kafka/messages/record-messages.ts'
+import { nodeDisk } from '../../src/os/node-disk.ts'
+import { CONFIG, dirBench } from '../log/bench.ts'
+import { batch } from '../log/samples.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { median } from '../support/numbers.ts'
 import type { Line } from './line.ts'
@@ -21,7 +24,7 @@ const REST_MS = 12_000
 const GIGABYTES = [1, 10, 40]
 /** Each is a batch with an index entry, as with the default batch size of Kafka's clients. */
 const RECORD_BYTES = 16_000
-const SENDS_AT_ONCE = 500
+const APPENDS_AT_ONCE = 2_500
 const READS = 2_000
 
 async function onOneBroker(measure: (cluster: LocalCluster, weir: Weir) => Promise<Line[]>): Promise<Line[]> {
@@ -85,17 +88,11 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
 export function largeLogRow({ options }: Stage): Promise<Line[]> {
   return onOneBroker(async (cluster, weir) => {
     const topic = 'large'
-    await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 1, configs: {
-      'flush.mode': 'replicated' } })
-    const producer = weir.producer({ batchBytes: 16_384, deliveryTimeoutMs: TIMEOUT_MS })
-    const value = new Uint8Array(RECORD_BYTES).fill(1)
+    await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 1 })
     const lines: Line[] = []
-    let records = 0
     for (const gigabytes of GIGABYTES) {
-      for (; records * RECORD_BYTES < gigabytes * 1e9; records += SENDS_AT_ONCE) {
-        await Promise.all(Array.from({ length: SENDS_AT_ONCE }, () => producer.send({ topic, value })))
-        if (records * RECORD_BYTES % 1e9 === 0) options.say(`${records * RECORD_BYTES / 1e9} GB`)
-      }
+      const records = gigabytes * 1e9 / RECORD_BYTES
+      await fillStopped(cluster, weir, { topic, records }, options.say)
       const read = () => randomReadMs(cluster.kafkaBootstrap[0]!, topic, records)
       await read()
       lines.push(
@@ -106,6 +103,26 @@ export function largeLogRow({ options }: Stage): Promise<Line[]> {
     }
     return lines
   })
+}
+
+/** Appends to the log with the broker's own code while the broker is stopped: much faster than a producer. */
+async function fillStopped(cluster: LocalCluster, { admin }: Weir,
+  { records, topic }: { readonly topic: string; readonly records: number }, say: (text: string) => void
+): Promise<void> {
+  const [{ clusterId }, { partitions, topicId }] = [await admin.describeCluster(), await admin.describeTopic(topic)]
+  await stopAll(cluster, 'SIGTERM')
+  const logs = await dirBench().open({ disk: nodeDisk(), dir: cluster.brokers[0]!.dir, clusterId, tailCacheBytes: 0 })
+  const log = await logs.open({ topic, topicId, partition: 0, config: { ...CONFIG, segmentBytes: 2 ** 30 } })
+  const bytes = batch(0, { valueBytes: RECORD_BYTES, timestamp: Date.now() })
+  while (log.logEndOffset < records) {
+    const appended = log.append(bytes, partitions[0]!.leaderEpoch)
+    if (!appended.ok) throw new Error(appended.fault.message)
+    if (log.logEndOffset % APPENDS_AT_ONCE === 0) await log.flushNow()
+    if (log.logEndOffset * RECORD_BYTES % 1e9 === 0) say(`${log.logEndOffset * RECORD_BYTES / 1e9} GB`)
+  }
+  await logs.close(logs.previousBrokerEpoch)
+  await startAll(cluster)
+  await admin.offsets(topic, 'end')
 }
 
 /** One batch at a time, at the same offsets in each call. */
