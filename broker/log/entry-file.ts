@@ -1,6 +1,7 @@
 // A file of pairs of numbers that both rise: what the two indexes of a segment have in common. It is searched on disk,
 // so that memory does not grow with the log. New entries wait in memory until there are enough for one write.
 
+import { assert } from '../../src/base/assert.ts'
 import type { PooledFile } from './file-pool.ts'
 
 const PENDING_MAX = 64
@@ -11,6 +12,10 @@ const BLOCK_ENTRIES = 256
 const block = new Uint8Array(BLOCK_ENTRIES * 16)
 
 export type Entry = readonly [number, number]
+
+const BEFORE_ALL: Entry = [-1, -1]
+
+function rises(before: Entry, entry: Entry): boolean { return entry[0] > before[0] && entry[1] > before[1] }
 
 export interface EntryFormat {
   readonly entryBytes: number
@@ -26,6 +31,8 @@ export class EntryFile {
   #written: number
   #pending: Entry[] | undefined
   #last: Entry | undefined
+  /** The last entry if this process has added it. One from the file may be damaged, which is no bug. */
+  #appended = BEFORE_ALL
 
   constructor(file: PooledFile, format: EntryFormat) {
     this.file = file
@@ -70,6 +77,8 @@ export class EntryFile {
   }
 
   append(entry: Entry): void {
+    assert(rises(this.#appended, entry), () => `entry ${entry.join()} rises above ${this.#appended.join()}`)
+    this.#appended = entry
     this.#last = entry
     this.#pending ??= []
     if (this.#pending.push(entry) >= PENDING_MAX) this.#writePending()
@@ -88,6 +97,7 @@ export class EntryFile {
   /** Drops all but the first `count` entries. Searches see it at once; no crash brings them back once it resolves. */
   async keep(count: number): Promise<void> {
     this.#last = undefined
+    this.#appended = BEFORE_ALL
     this.#written = Math.min(this.#written, count)
     this.#pending?.splice(count - this.#written)
     const sizeBytes = this.#written * this.#format.entryBytes
@@ -102,14 +112,14 @@ export class EntryFile {
     const { path } = this.file
     const size = this.file.size()
     const count = this.#written
-    let before: Entry = [-1, -1]
+    let before = BEFORE_ALL
     for (let first = 0; first < count; first += CHECK_ENTRIES) {
       const bytes = Buffer.allocUnsafe(Math.min(CHECK_ENTRIES, count - first) * entryBytes)
       const got = await this.file.read(bytes, first * entryBytes)
       if (got < bytes.length) return { rising: first, fault: `${path} ends before its ${size} bytes` }
       for (let index = 0; index * entryBytes < got; index++) {
         const entry = this.#format.read(bytes, index)
-        if (!(entry[0] > before[0] && entry[1] > before[1])) {
+        if (!rises(before, entry)) {
           const problem = entry.some(Number.isNaN) ? 'is beyond 2^53' : 'does not rise above the one before it'
           return { rising: first + index, fault: `entry ${first + index} of ${path} ${problem}` }
         }

@@ -107,7 +107,10 @@ export class TimeIndex {
 
   /** Adds an entry when `timestamp` is above the last one's; otherwise the last one says as much already. */
   append(timestamp: number, offset: number): void {
-    if (timestamp > this.last.timestamp) this.entries.append([timestamp, offset - this.#baseOffset])
+    if (timestamp <= this.last.timestamp) return
+    const relative = offset - this.#baseOffset
+    assert(relative <= RELATIVE_OFFSET_MAX, () => `offset ${offset} fits an entry`)
+    this.entries.append([timestamp, relative])
   }
 
   /** Drops entries with an offset of at least `offset`; lookups see it at once. */

@@ -111,7 +111,8 @@ export class ProducerState {
 
   /** True when a transaction of a known producer has ended here. */
   get hasMarkers(): boolean {
-    return [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch !== NO_COORDINATOR_EPOCH)
+    for (const one of this.#producers.values()) if (one.coordinatorEpoch !== NO_COORDINATOR_EPOCH) return true
+    return false
   }
 
   /** Those who may go on writing, longest silent first. */

@@ -1,6 +1,7 @@
 // Finds out what the files of one segment hold: from its indexes and its last batches, or by a scan that cuts a torn
 // tail and rebuilds the indexes. Functions reject with DiskError.
 
+import { assert } from '../../src/base/assert.ts'
 import { BATCH_HEADER_BYTES, batchBytes, lastOffset, maxTimestamp } from '../../src/records/batch.ts'
 import { headerFault } from '../../src/storage/batch-format.ts'
 import { scanBatches, type Boundary } from './batch-scan.ts'
@@ -90,6 +91,7 @@ export async function recoverContent(content: SegmentContent, request: RecoveryR
         request.onBatch?.(bytes, at)
       }
     })
+    assert(from.position === content.sizeBytes, () => `scan ended at ${from.position}, batches at ${content.sizeBytes}`)
     if (reason !== undefined && from.offset < durableEnd) {
       const to = await endOfDamage(from, { durableEnd, isSealed: durableEnd === nextSegment }, expected)
       content.addDamage({ from, to, reason })

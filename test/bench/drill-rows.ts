@@ -67,9 +67,8 @@ async function drill(stage: Stage, name: string): Promise<DrillReport> {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: TIMEOUT_MS })
     try {
       return await runDrill({
-      disk: nodeDisk(),
         script, trials: stage.options.trials, seed: SEED, rate: RATE, cluster, weir, clock: systemClock(),
-        timers: systemTimers(),
+        timers: systemTimers(), disk: nodeDisk(),
         onTrial: (trial, unavailableMs) => {
           stage.options.say(`${name} ${trial}: unavailable ${Math.round(unavailableMs)} ms`)
         } })

@@ -106,7 +106,6 @@ export class SimFile {
 
   failSync(covered: readonly Stage[]): void { for (const stage of covered) stage.lost = true }
 
-  /** Flips one bit of a stored byte. */
   /** As `read`, with the bits that have flipped. */
   readRotten(into: Uint8Array, position: number): number {
     const got = this.read(into, position)
