@@ -3,18 +3,14 @@
 // A file is written when its segment is sealed or the log is closed, before the snapshot of the producers at that
 // offset. What was aborted later is found again in the batches after the snapshot.
 
-import type { Disk, Logger } from '../../src/ports.ts'
+import { DiskError, type Disk } from '../../src/ports.ts'
 import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { offsetFileName, parseOffsetFileName, TXN_INDEX_SUFFIX } from '../../src/storage/file-names.ts'
 import { readSmallBytes, writeSmallFile } from '../../src/storage/small-file.ts'
+import { STALE } from './file-pool.ts'
 
 interface AbortedPlace { readonly disk: Disk; readonly dir: string }
-
-export interface AbortedNeeds extends AbortedPlace {
-  readonly logger: Logger
-  readonly topic: string
-  readonly partition: number
-}
+export interface DamagedIndex { readonly path: string; readonly reason: string }
 
 export class AbortedTransactions {
   /** By the offset of their markers. */
@@ -24,6 +20,9 @@ export class AbortedTransactions {
   add(aborted: AbortedTransaction): void {
     if (aborted.lastOffset > (this.#all.at(-1)?.lastOffset ?? -1)) this.#all.push(aborted)
   }
+
+  /** Forgets those whose markers are at `offset` or later: a replay from there finds them again. */
+  forgetFrom(offset: number): void { this.#all.length = this.#firstAt(offset) }
 
   /** Those that a reader needs for the records in [from, end), and perhaps a few others. */
   within(from: number, end: number): readonly AbortedTransaction[] {
@@ -55,22 +54,29 @@ export class AbortedTransactions {
 
   // ---- files ------------------------------------------------------------------------------------------------
 
-  /** Replaces everything by what the files have of [start, end); they keep nothing else. Rejects with DiskError. */
-  async load(needs: AbortedNeeds, start: number, end: number, names?: readonly string[]): Promise<void> {
+  /**
+   * Replaces everything by what the files have of [start, end); they keep nothing else. Resolves with the damaged
+   * files, which it leaves as they are. Rejects with DiskError.
+   */
+  async load(
+    place: AbortedPlace, start: number, end: number, names?: readonly string[]): Promise<readonly DamagedIndex[]> {
     this.#all = []
-    const { disk } = needs
-    for (const base of await basesOf(needs, names)) {
-      const path = pathOf(needs, base)
+    const { disk } = place
+    const damaged: DamagedIndex[] = []
+    for (const base of await basesOf(place, names)) {
+      const path = pathOf(place, base)
       const { entries, problem } = decodeAborted(await readSmallBytes(disk, path) ?? new Uint8Array(0))
-      if (problem !== undefined) {
-        needs.logger.error('an index of aborted transactions is damaged: some of their records may be read', {
-          topic: needs.topic, partition: needs.partition, path, reason: problem })
+      const reason = problem ?? contradiction(entries, base)
+      if (reason !== undefined) {
+        damaged.push({ path, reason })
+        continue
       }
       const kept = entries.filter(({ lastOffset }) => lastOffset >= start && lastOffset < end)
       if (kept.length === 0) await disk.remove(path)
       else if (kept.length < entries.length) await writeSmallFile(disk, path, encodeAborted(kept))
       for (const one of kept) this.add(one)
     }
+    return damaged
   }
 
   /** Saves those whose markers are in the segment with the offsets [base, end). Durable when it resolves. */
@@ -80,9 +86,10 @@ export class AbortedTransactions {
   }
 
   /** The log ends at `end` now. Call it before anything else is appended. */
-  async truncateTo(needs: AbortedNeeds, end: number): Promise<void> {
+  async truncateTo(place: AbortedPlace, end: number): Promise<void> {
     if (this.#all.length === 0) return
-    await this.load(needs, 0, end)
+    const [damaged] = await this.load(place, 0, end)
+    if (damaged !== undefined) throw new DiskError(STALE, damaged.path, `${damaged.path}: ${damaged.reason}`)
   }
 
   /** Forgets those whose markers are before `start`, where the first segment of the log begins. */
@@ -93,6 +100,15 @@ export class AbortedTransactions {
       if (base < start) await place.disk.remove(pathOf(place, base))
     }
   }
+}
+
+/** Kafka's format has no checksum: this finds only what cannot be true. */
+function contradiction(entries: readonly AbortedTransaction[], base: number): string | undefined {
+  if (entries.length === 0) return 'it is empty'
+  const wrong = entries.findIndex(({ firstOffset, lastOffset, lastStableOffset }, index) => (
+    firstOffset >= lastOffset || lastStableOffset > lastOffset + 1
+    || lastOffset <= (entries[index - 1]?.lastOffset ?? base - 1)))
+  return wrong < 0 ? undefined : `the offsets of entry ${wrong} are out of order`
 }
 
 function pathOf({ dir }: AbortedPlace, base: number): string {

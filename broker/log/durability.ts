@@ -3,7 +3,7 @@
 
 import { DiskError, type Disk, type Logger } from '../../src/ports.ts'
 import type { LogState } from './log-state.ts'
-import { removeSnapshots, writeSnapshot } from './producer-snapshots.ts'
+import { removeSnapshots, saveProducers } from './producer-snapshots.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { LoadedLog } from './recovery.ts'
 import type { SegmentList } from './segment-list.ts'
@@ -89,11 +89,7 @@ export class Durability {
 
   async #saveProducers({ baseOffset }: Segment, end: number, snapshot: Uint8Array | undefined): Promise<void> {
     if (snapshot === undefined) return
-    await this.#state.attempt(async () => {
-      await this.#producers.aborted.save(this.#needs, baseOffset, end)
-      await writeSnapshot(this.#needs, end, snapshot)
-      this.#producers.snapshotOffset = end
-    })
+    await this.#state.attempt(() => saveProducers(this.#needs, this.#producers, { base: baseOffset, end }, snapshot))
   }
 
   async #sync(sealed: readonly SealedSegment[]): Promise<void> {

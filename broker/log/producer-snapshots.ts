@@ -19,9 +19,15 @@ function pathOf({ dir }: SnapshotPlace, offset: number): string {
   return `${dir}/${offsetFileName(offset, SNAPSHOT_SUFFIX)}`
 }
 
-/** Durable when it resolves. Rejects with DiskError. */
-export function writeSnapshot(place: SnapshotPlace, offset: number, bytes: Uint8Array): Promise<void> {
-  return writeSmallFile(place.disk, pathOf(place, offset), bytes)
+/**
+ * Saves the transactions that were aborted in the segment [base, end), then `snapshot`, the producers at `end`. Durable
+ * when it resolves. Rejects with DiskError.
+ */
+export async function saveProducers(place: SnapshotPlace, producers: ProducerState,
+  { base, end }: { readonly base: number; readonly end: number }, snapshot: Uint8Array): Promise<void> {
+  await producers.aborted.save(place, base, end)
+  await writeSmallFile(place.disk, pathOf(place, end), snapshot)
+  producers.snapshotOffset = end
 }
 
 /** Offsets of the snapshots among the files `names`, rising. */

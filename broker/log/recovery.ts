@@ -5,7 +5,7 @@
 // src/storage/batch-format.ts says which offsets may be missing.
 
 import type { Clock, Disk, Logger, Metrics } from '../../src/ports.ts'
-import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
+import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
 import { decodeAborted } from '../../src/storage/aborted-index.ts'
 import { decodeEpochs, encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import {
@@ -14,16 +14,15 @@ import {
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
 import type { LogOffsets } from './checkpoints.ts'
-import { DamageError, type Damage } from './damage.ts'
 import type { FilePool } from './file-pool.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import type { LogConfig } from './log-config.ts'
+import { recoverProducers, replay } from './producer-recovery.ts'
 import { ProducerState } from './producer-state.ts'
-import { loadSnapshot, removeSnapshots } from './producer-snapshots.ts'
+import { removeSnapshots } from './producer-snapshots.ts'
 import { finishReplacements } from './segment-replacement.ts'
 import { Segment, type SegmentPlace } from './segment.ts'
 
-const REPLAY_BYTES = 1024 * 1024
 const UNSYNCED = 'a crash may have torn it'
 
 export interface LoadNeeds {
@@ -139,9 +138,8 @@ async function load(
   if (onDisk === undefined ? epochs.entries.length > 0 : onDisk !== epochText) {
     await writeSmallFile(needs.disk, `${needs.dir}/${EPOCH_FILE}`, epochText)
   }
-  const producers = new ProducerState()
-  await producers.aborted.load(needs, logStartOffset, logEndOffset, names)
-  await reloadProducers(needs, { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark }, producers)
+  const producers = await recoverProducers(
+    needs, { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark }, names)
   // A truncation lowers only the recovery point at once: what was appended after it is not compacted.
   const cleanedOffset = Math.min(hints.cleanedOffset, hints.recoveryPoint, logEndOffset)
   return {
@@ -238,47 +236,4 @@ function report(needs: LoadNeeds, hints: LoadHints, found: {
   // These bytes were durable, so the disk lost them and not the crash.
   needs.metrics.count('weir_log_lost_durable_total')
   needs.logger.error('durable records are lost on this disk', fields)
-}
-
-/**
- * Rebuilds the producer state at the log end from the newest readable one of `snapshots`, none of which is behind it,
- * and the batches after that. The producers count as seen now, since the timestamps in batches are the clients' and may
- * be of any time.
- */
-export async function reloadProducers(needs: LoadNeeds, log: {
-  readonly segments: readonly Segment[]; readonly snapshots: readonly number[]; readonly logStartOffset: number
-  readonly highWatermark: number
-}, producers: ProducerState): Promise<void> {
-  const newest = await loadSnapshot(needs, producers, log.snapshots)
-  // A snapshot does not tell which transactions ended behind the high watermark, and readers must wait for those.
-  const start = log.segments[0]!.baseOffset
-  const earlier = log.snapshots.filter((offset) => offset >= start && offset <= log.highWatermark)
-  const goesBack = newest > log.highWatermark && producers.hasMarkers && (earlier.length > 0 || start === 0)
-  const from = goesBack ? await loadSnapshot(needs, producers, earlier) : newest
-  producers.snapshotOffset = newest
-  const nowMs = needs.clock.wallMs()
-  for (const segment of log.segments) {
-    if (segment.nextOffset <= from) continue
-    await replay(segment, Math.max(from, segment.baseOffset), (bytes, at) => { producers.update(bytes, at, nowMs) },
-      (damage) => { if (damage.to.offset > log.logStartOffset) producers.missed(damage.from.offset) })
-  }
-}
-
-/** Calls `each` for every sound batch of one segment from `from` on, and `skipped` for the others. */
-async function replay(segment: Segment, from: number, each: (bytes: Uint8Array, at: number) => void,
-  skipped?: (damage: Damage) => void): Promise<void> {
-  const endOffset = segment.nextOffset
-  for (let offset = from; offset < endOffset;) {
-    try {
-      const { bytes, nextOffset } = await segment.read(
-        { offset, endOffset, maxBytes: REPLAY_BYTES, atLeastOneBatch: true })
-      if (bytes.length === 0) return
-      for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) each(bytes, at)
-      offset = nextOffset
-    } catch (error) {
-      if (!(error instanceof DamageError)) throw error
-      skipped?.(error.damage)
-      offset = error.damage.to.offset
-    }
-  }
 }

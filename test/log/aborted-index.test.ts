@@ -1,0 +1,77 @@
+// A log knows its aborted transactions whatever a crash or damage has left of the files beside its segments.
+
+import { expect } from 'chai'
+
+import type { PartitionLog } from '../../broker/log/partition-log.ts'
+import { buildControlBatch } from '../../src/records/builder.ts'
+import { dirBench, orders, type DirBench } from './bench.ts'
+import { batch, concat, DIR } from './samples.ts'
+
+const PRODUCER = { producerId: 3, producerEpoch: 0, leaderEpoch: 0 }
+const FIRST_INDEX = `${DIR}/00000000000000000000.txnindex`
+
+/** One record and its abort marker. */
+function aborted(number: number): Uint8Array {
+  return concat(batch(2 * number, { ...PRODUCER, baseSequence: number, transactional: true }),
+    buildControlBatch({ ...PRODUCER, type: 'ABORT', coordinatorEpoch: 0, timestamp: 1, baseOffset: 2 * number + 1 }))
+}
+
+/** One transaction in each segment. */
+const LOG = orders({ segmentBytes: aborted(0).length })
+
+async function run(bench: DirBench, ...numbers: readonly number[]): Promise<PartitionLog> {
+  const manager = await bench.open()
+  const log = await manager.open(LOG)
+  expect(log.appendReplicated(concat(...numbers.map(aborted))).ok).to.equal(true)
+  await log.flushNow()
+  log.setHighWatermark(log.logEndOffset)
+  await manager.checkpoint()
+  return log
+}
+
+/** What the next process finds. */
+function crashed({ disk }: DirBench, ...without: readonly string[]): DirBench {
+  const bench = dirBench()
+  disk.losePower()
+  for (const { path } of disk.view()) {
+    if (!without.some((suffix) => path.endsWith(suffix))) bench.disk.put(path, disk.copyOf(path))
+  }
+  return bench
+}
+
+function abortedOffsets(log: PartitionLog): readonly number[] {
+  return log.aborted.within(0, Infinity).map(({ firstOffset }) => firstOffset)
+}
+
+describe('the aborted transactions of a log', () => {
+  it('outlast a second crash when the first one came between a roll and the files of the sealed segment', async () => {
+    const first = dirBench()
+    await run(first, 0, 1)
+    const second = crashed(first, '.snapshot', '.txnindex')
+    expect(abortedOffsets(await run(second, 2))).to.deep.equal([0, 2, 4])
+    expect(abortedOffsets(await run(crashed(second)))).to.deep.equal([0, 2, 4])
+  })
+
+  const damages: Record<string, (bytes: Uint8Array) => Uint8Array> = {
+    'is cut short': (bytes) => bytes.subarray(0, 20), 'is empty': (bytes) => bytes.subarray(0, 0),
+    'is zeros': (bytes) => bytes.fill(0), 'has a record behind its marker': (bytes) => bytes.fill(9, 17, 18) }
+  for (const [how, damage] of Object.entries(damages)) {
+    it(`are read from the batches when their index ${how}`, async () => {
+      const first = dirBench()
+      await run(first, 0, 1, 2)
+      const second = crashed(first)
+      second.disk.put(FIRST_INDEX, damage(first.disk.copyOf(FIRST_INDEX)))
+      expect(abortedOffsets(await run(second))).to.deep.equal([0, 2, 4])
+      expect(crashed(second).disk.copyOf(FIRST_INDEX)).to.deep.equal(first.disk.copyOf(FIRST_INDEX))
+    })
+  }
+
+  it('are not lost when a truncation meets a damaged index: the log goes offline to be recovered', async () => {
+    const bench = dirBench()
+    const log = await run(bench, 0, 1, 2)
+    bench.disk.put(FIRST_INDEX, new Uint8Array(5))
+    await log.truncateTo(4)
+    expect(log.offline).to.equal(true)
+    expect(abortedOffsets(await run(crashed(bench)))).to.include.members([0, 2])
+  })
+})
