@@ -11,7 +11,7 @@
 import { assert } from '../src/base/assert.ts'
 import { fault, ok, refuse, refuseWith, WeirError, weirError, type Fault, type Result } from '../src/base/error-code.ts'
 import { Fifo } from '../src/base/fifo.ts'
-import { decodeRecord, encodeRecord, joinRecords, splitRecords } from '../src/metadata/codec.ts'
+import { decodeRecord, encodeRecords, joinRecords, splitRecords } from '../src/metadata/codec.ts'
 import { MetadataDelta } from '../src/metadata/delta.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../src/metadata/image.ts'
 import type { MetadataRecord } from '../src/metadata/records.ts'
@@ -47,6 +47,8 @@ export interface ActiveControllerNeeds {
   lastIndex(): number
   /** Resolves when a majority confirmed, after the call, that this node leads. Rejects when it does not lead. */
   readBarrier(): Promise<void>
+  /** Called for each record that is decided, proposed or applied: see `RaftKeepAlive`. */
+  readonly keepAlive?: () => void
   /** host:port of a controller, for NOT_CONTROLLER answers. */
   addressOf(nodeId: number): string
   /** Both are called in the turn of the event loop in which the controller becomes active or stops being active. */
@@ -127,7 +129,8 @@ export class ActiveController {
     const role = this.#role
     const offset = this.#needs.lastIndex()
     if (offset > role.speculative.offset) role.speculative = { ...role.speculative, offset }
-    const result = replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command)
+    const result = replayedReply(role.speculative, command, requestId)
+      ?? handle(role.speculative, command, this.#needs.keepAlive)
     const records = result.ok ? withReplyRecord(result.value, command, requestId) : []
     const proposed = records.length === 0 ? ok(undefined) : this.#propose(role.speculative, records)
     if (!proposed.ok) return Promise.reject(new WeirError(proposed.fault))
@@ -168,14 +171,21 @@ export class ActiveController {
 
   #propose(speculative: MetadataImage, records: readonly MetadataRecord[]): Result<Proposal> {
     const delta = new MetadataDelta(speculative)
-    for (const record of records) delta.replay(record)
+    for (const record of this.#keepingAlive(records)) delta.replay(record)
     const next = delta.apply(speculative.offset + 1)
-    const data = joinRecords(records.map(encodeRecord))
+    const data = joinRecords(this.#keepingAlive(encodeRecords(this.#keepingAlive(records))))
     if (data.length > COMMAND_BYTES_MAX) {
       return refuse('INVALID_REQUEST',
         `the command makes ${data.length} bytes of metadata, at most ${COMMAND_BYTES_MAX} are taken`, 'split it')
     }
     return this.#needs.propose(data) ? ok({ delta, next }) : refuseWith(this.notController())
+  }
+
+  *#keepingAlive<T>(records: readonly T[]): Iterable<T> {
+    for (const record of records) {
+      this.#needs.keepAlive?.()
+      yield record
+    }
   }
 
   // ---- calls from Raft ----------------------------------------------------------------------------------
@@ -201,7 +211,7 @@ export class ActiveController {
     const own = this.#ownProposal(entry)
     const delta = own?.delta ?? new MetadataDelta(this.#image)
     if (own === undefined) {
-      for (const record of splitRecords(entry.data)) delta.replay(decodeRecord(record))
+      for (const record of this.#keepingAlive(splitRecords(entry.data))) delta.replay(decodeRecord(record))
     }
     this.#image = own?.next ?? delta.apply(entry.index)
     this.#needs.applied(entry.data, delta, this.#image)

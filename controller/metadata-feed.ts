@@ -4,7 +4,7 @@
 // Standby controllers keep the ring as well, so that brokers continue where they were after a failover.
 
 import { assert } from '../src/base/assert.ts'
-import { encodeRecord, splitRecords } from '../src/metadata/codec.ts'
+import { encodeRecords, splitRecords } from '../src/metadata/codec.ts'
 import { recordsOf, type MetadataImage } from '../src/metadata/image.ts'
 
 /**
@@ -124,7 +124,7 @@ export class MetadataFeed {
 
   /** Encoded once for all brokers that connect at the same time. */
   #imageRecords(): readonly Uint8Array[] {
-    this.#encoded ??= recordsOf(this.#image).map(encodeRecord)
+    this.#encoded ??= encodeRecords(recordsOf(this.#image))
     return this.#encoded
   }
 }

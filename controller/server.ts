@@ -18,6 +18,7 @@ import { ActiveController } from './active-controller.ts'
 import type { BrokerSessions } from './broker-sessions.ts'
 import { MetadataFeed } from './metadata-feed.ts'
 import { RaftDriver, type StateMachine } from './raft-driver.ts'
+import { RaftKeepAlive } from './raft-keep-alive.ts'
 import { RaftTransport, votersHash } from './raft-transport.ts'
 import { RecoveryGate } from './recovery-gate.ts'
 import { accessService } from './service/access-service.ts'
@@ -126,7 +127,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const controller: ActiveController = new ActiveController({
     nodeId, logger, metrics: ports.metrics, queueMax: config['controller.queue.max'], addressOf,
     propose: (data) => driver.propose(data), lastIndex: () => driver.lastIndex,
-    readBarrier: () => driver.readBarrier(),
+    readBarrier: () => driver.readBarrier(), keepAlive: () => { keepAlive.step() },
     activated: () => { maintenance.begin() },
     deactivated: () => {
       maintenance.end()
@@ -147,20 +148,8 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     takeSnapshot: () => controller.takeSnapshot(),
     restore: (index, data) => { controller.restore(index, data) } }
   const directory = dataDirectory(config, ports, store)
-  const recovery: RecoveryGate = new RecoveryGate({ store, logger, status: () => driver.status(), die: ports.die })
-  const transport: RaftTransport = new RaftTransport({
-    nodeId, clusterId: config['cluster.id'], voters: config.controllers.map(({ id }) => id), clock, network, recovery,
-    logger, addressOf, isNearlyFull: () => directory.isNearlyFull, receive: (messages) => { driver.step(messages) },
-    unreachable: (id) => { driver.unreachable(id) },
-    connectionLost: (id) => { driver.connectionLost(id) },
-    snapshotSent: (id, ok) => { driver.snapshotSent(id, ok) } })
-  const driver: RaftDriver = new RaftDriver({
-    nodeId, voters: config.controllers.map(({ id }) => id), timers, random: ports.random.fork('raft'), logger,
-    metrics: ports.metrics, store, heartbeatIntervalMs: config['raft.heartbeat.interval.ms'],
-    electionTimeoutMs: config['raft.election.timeout.ms'], snapshotBytes: config['raft.snapshot.bytes'],
-    snapshotEntries: config['raft.snapshot.entries'],
-    send: (messages) => { transport.send(messages) },
-    die: (reason, cause) => { ports.die(reason, cause) } }, machine)
+  const { driver, keepAlive, recovery, transport } = connectRaft(config, ports, {
+    store, machine, addressOf, isNearlyFull: () => directory.isNearlyFull })
   const delays = new CancellableDelays(timers)
   const audit = new Audit({ clock, logger })
   const authorizer = authorizerBy(config, () => controller.image, audit)
@@ -173,6 +162,35 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   return {
     config, controller, directory, driver, transport, forwarder, delays, brokerStreams,
     handlers: handlersOf({ ...ports, logger }, services), visitorFault: visitorFault(logins, access) }
+}
+
+function connectRaft(config: ControllerConfig, ports: Ports, { addressOf, isNearlyFull, machine, store }: {
+  readonly store: RaftStore; readonly machine: StateMachine
+  readonly addressOf: (id: number) => string; readonly isNearlyFull: () => boolean
+}) {
+  const { clock, die, logger, metrics, network, timers } = ports
+  const nodeId = config['node.id']
+  const voters = config.controllers.map(({ id }) => id)
+  const heartbeatIntervalMs = config['raft.heartbeat.interval.ms']
+  const recovery: RecoveryGate = new RecoveryGate({ store, logger, status: () => driver.status(), die })
+  const transport: RaftTransport = new RaftTransport({
+    nodeId, clusterId: config['cluster.id'], voters, clock, network, recovery, logger, addressOf, isNearlyFull,
+    receive: (messages) => { driver.step(messages) },
+    unreachable: (id) => { driver.unreachable(id) },
+    connectionLost: (id) => { driver.connectionLost(id) },
+    snapshotSent: (id, ok) => { driver.snapshotSent(id, ok) } })
+  const keepAlive: RaftKeepAlive = new RaftKeepAlive({
+    nodeId, voters, clock, heartbeatIntervalMs, raft: () => driver.raft,
+    send: (messages) => { transport.send(messages) } })
+  const driver: RaftDriver = new RaftDriver({
+    nodeId, voters, timers, random: ports.random.fork('raft'), logger, metrics, store, heartbeatIntervalMs, die,
+    electionTimeoutMs: config['raft.election.timeout.ms'], snapshotBytes: config['raft.snapshot.bytes'],
+    snapshotEntries: config['raft.snapshot.entries'],
+    send: (messages) => {
+      keepAlive.sent(messages)
+      transport.send(messages)
+    } }, machine)
+  return { driver, keepAlive, recovery, transport }
 }
 
 interface Services {

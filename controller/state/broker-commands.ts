@@ -6,7 +6,7 @@ import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
 import { removeFromPartitions, transferLeaderships, electWhereLeaderless, type DrainReply } from './leadership.ts'
-import { accept, type CommandResult } from './command-result.ts'
+import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 
 const ID_LENGTH_MAX = 64
 const ADDRESS_LENGTH_MAX = 255
@@ -32,7 +32,8 @@ export interface RegisterReply { readonly brokerEpoch: number }
  * and the old one loses its leaderships and ISR memberships in the same entry, since the new one may have lost the
  * data.
  */
-export function registerBroker(image: MetadataImage, command: RegisterBroker): CommandResult<RegisterReply> {
+export function registerBroker(
+  image: MetadataImage, command: RegisterBroker, keepAlive: KeepAlive): CommandResult<RegisterReply> {
   const refused = checkRegistration(image, command)
   if (refused !== undefined) return refused
   const { brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
@@ -46,7 +47,7 @@ export function registerBroker(image: MetadataImage, command: RegisterBroker): C
   }
   const brokerEpoch = image.offset + 1
   return accept({ brokerEpoch }, [
-    ...(before === undefined ? [] : removeFromPartitions(image, brokerId, { diskLost })),
+    ...(before === undefined ? [] : removeFromPartitions(image, brokerId, { diskLost }, keepAlive)),
     { kind: 'registerBroker', brokerId, brokerEpoch, incarnationId, address, httpAddress, kafkaAddress, rack,
       directoryId }
   ])
@@ -78,10 +79,11 @@ export interface FenceBroker {
   readonly brokerEpoch: number
 }
 
-export function fenceBroker(image: MetadataImage, command: FenceBroker): CommandResult<undefined> {
+export function fenceBroker(
+  image: MetadataImage, command: FenceBroker, keepAlive: KeepAlive): CommandResult<undefined> {
   const { brokerId, brokerEpoch } = command
   return withBroker(image, command, (broker) => (broker.fenced ? [] : [
-    ...removeFromPartitions(image, brokerId, { diskLost: false }),
+    ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),
     { kind: 'brokerChange', brokerId, brokerEpoch, fenced: true }
   ]))
 }
@@ -93,12 +95,13 @@ export interface UnfenceBroker {
   readonly brokerEpoch: number
 }
 
-export function unfenceBroker(image: MetadataImage, command: UnfenceBroker): CommandResult<undefined> {
+export function unfenceBroker(
+  image: MetadataImage, command: UnfenceBroker, keepAlive: KeepAlive): CommandResult<undefined> {
   const { brokerId, brokerEpoch } = command
   return withBroker(image, command, (broker) => (!broker.fenced ? [] : [
     { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false },
     // Also while it drains: a draining broker keeps leading partitions that no other broker can lead.
-    ...electWhereLeaderless(image, brokerId)
+    ...electWhereLeaderless(image, brokerId, keepAlive)
   ]))
 }
 
@@ -116,10 +119,11 @@ function withBroker(
 /** May be repeated: each time it moves the leaderships that can be moved by then. */
 export interface DrainBroker { readonly kind: 'drainBroker'; readonly brokerId: number }
 
-export function drainBroker(image: MetadataImage, { brokerId }: DrainBroker): CommandResult<DrainReply> {
+export function drainBroker(
+  image: MetadataImage, { brokerId }: DrainBroker, keepAlive: KeepAlive): CommandResult<DrainReply> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
-  const { reply, records } = transferLeaderships(image, brokerId)
+  const { reply, records } = transferLeaderships(image, brokerId, keepAlive)
   if (broker.draining) return accept(reply, records)
   const draining = { kind: 'brokerChange', brokerId, brokerEpoch: broker.epoch, draining: true } as const
   return accept(reply, [draining, ...records])
@@ -127,13 +131,14 @@ export function drainBroker(image: MetadataImage, { brokerId }: DrainBroker): Co
 
 export interface ResumeBroker { readonly kind: 'resumeBroker'; readonly brokerId: number }
 
-export function resumeBroker(image: MetadataImage, { brokerId }: ResumeBroker): CommandResult<undefined> {
+export function resumeBroker(
+  image: MetadataImage, { brokerId }: ResumeBroker, keepAlive: KeepAlive): CommandResult<undefined> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
   if (!broker.draining) return accept(undefined, [])
   return accept(undefined, [
     { kind: 'brokerChange', brokerId, brokerEpoch: broker.epoch, draining: false },
-    ...(broker.fenced ? [] : electWhereLeaderless(image, brokerId))
+    ...(broker.fenced ? [] : electWhereLeaderless(image, brokerId, keepAlive))
   ])
 }
 

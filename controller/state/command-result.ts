@@ -15,3 +15,6 @@ export type CommandResult<Reply> = Result<Decision<Reply>>
 export function accept<Reply>(reply: Reply, records: readonly MetadataRecord[]): CommandResult<Reply> {
   return ok({ reply, records })
 }
+
+/** Called for each partition by a handler that may change all of them: see `RaftKeepAlive`. It decides nothing. */
+export type KeepAlive = () => void

@@ -3,6 +3,7 @@
 // Handlers are pure: they use no clock, no state, and no random numbers but the seeds and ids in the command. Their
 // decisions take effect when the records are committed and replayed (src/metadata/delta.ts).
 
+import { noop } from '../../src/base/async.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import {
   allocateProducerIds, drainBroker, fenceBroker, registerBroker, resumeBroker, unfenceBroker, unregisterBroker
@@ -13,7 +14,7 @@ import { failReplicas } from './failed-replicas.ts'
 import { leaveDamagedReplicas } from './damaged-replicas.ts'
 import { electLeaders, rebalanceLeaders, leaveFullBrokers } from './leadership.ts'
 import { movePartitions } from './reassignment.ts'
-import { accept, type CommandResult } from './command-result.ts'
+import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
 import { addPartitions, createTopics, deleteTopics } from './topic-commands.ts'
 import { createAcls, deleteAcls } from './acl-commands.ts'
@@ -49,8 +50,9 @@ type HandledBy<K extends CommandKind> = ReturnType<(typeof HANDLERS)[K]>
 export type ReplyOf<K extends CommandKind> = Extract<HandledBy<K>, { readonly ok: true }>['value']['reply']
 
 /** `image` must include the effect of all earlier commands, committed or not. */
-export function handle<C extends Command>(image: MetadataImage, command: C): CommandResult<ReplyOf<C['kind']>> {
+export function handle<C extends Command>(
+  image: MetadataImage, command: C, keepAlive: KeepAlive = noop): CommandResult<ReplyOf<C['kind']>> {
   const handler = HANDLERS[command.kind] as (
-    image: MetadataImage, command: Command) => CommandResult<ReplyOf<C['kind']>>
-  return handler(image, command)
+    image: MetadataImage, command: Command, keepAlive: KeepAlive) => CommandResult<ReplyOf<C['kind']>>
+  return handler(image, command, keepAlive)
 }

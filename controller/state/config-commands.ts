@@ -3,7 +3,7 @@
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs } from '../../src/config/admin-keys.ts'
-import { lookup, parseValue, topicConfig, unknownKey } from '../../src/config/keys.ts'
+import { lookup, parseValue, topicSetting, unknownKey } from '../../src/config/keys.ts'
 import {
   NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage
 } from '../../src/metadata/image.ts'
@@ -62,7 +62,7 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
   if (bad !== undefined) return refuseWith(bad)
   const records: MetadataRecord[] = differences('topic', topic.id, before, after)
   // Now that any replica may lead, leaderless partitions elect at once and do not wait for an admin.
-  const allowed = (entries: ConfigEntries) => topicConfig(entries)['unclean.leader.election.enable']
+  const allowed = (entries: ConfigEntries) => topicSetting(entries, 'unclean.leader.election.enable')
   if (allowed(after) && !allowed(before)) records.push(...electUncleanly(image, topic))
   return ok(records)
 }

@@ -4,7 +4,7 @@
 // or requested, takes the first assigned replica that may lead, in sync or not. The other replicas then truncate their
 // logs to its log, so acknowledged records may be lost.
 
-import { topicConfig } from '../../src/config/keys.ts'
+import { topicSetting } from '../../src/config/keys.ts'
 import { isActive, NO_CONFIGS, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 
 /** Whether a broker may take a leadership. */
@@ -31,5 +31,5 @@ export function activeIn(image: MetadataImage): CanLead {
 }
 
 export function uncleanElectionEnabled(image: MetadataImage, topicId: string): boolean {
-  return topicConfig(image.configs.topics.get(topicId) ?? NO_CONFIGS)['unclean.leader.election.enable']
+  return topicSetting(image.configs.topics.get(topicId) ?? NO_CONFIGS, 'unclean.leader.election.enable')
 }

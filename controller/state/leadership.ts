@@ -6,7 +6,7 @@ import { topicByName, type MetadataImage, type PartitionImage, type TopicImage }
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { activeIn, electLeader, uncleanElectionEnabled, type CanLead, type Elected } from './election.ts'
-import { accept, type CommandResult, type Decision } from './command-result.ts'
+import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
 
 /** Changes to one partition. A missing field leaves its value as it is. */
 export type Change = Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition' | 'partitionEpoch'>
@@ -29,10 +29,12 @@ export function electedChange(elected: Elected, isr: readonly number[] | undefin
  * too, since its records are lost, and only an unclean election gives the partition a leader again.
  */
 export function removeFromPartitions(
-  image: MetadataImage, brokerId: number, options: { readonly diskLost: boolean }): PartitionChangeRecord[] {
+  image: MetadataImage, brokerId: number, options: { readonly diskLost: boolean }, keepAlive: KeepAlive
+): PartitionChangeRecord[] {
   const active = activeIn(image)
   const canLead: CanLead = (id) => id !== brokerId && active(id)
   return changePartitions(image, (topic, old) => {
+    keepAlive()
     const inIsr = old.isr.includes(brokerId)
     const leads = old.leader === brokerId
     if (!inIsr && !leads) return undefined
@@ -46,8 +48,10 @@ export function removeFromPartitions(
 }
 
 /** Makes `brokerId`, which may lead from now on, leader of the leaderless partitions in whose ISR it is. */
-export function electWhereLeaderless(image: MetadataImage, brokerId: number): PartitionChangeRecord[] {
+export function electWhereLeaderless(
+  image: MetadataImage, brokerId: number, keepAlive: KeepAlive): PartitionChangeRecord[] {
   return changePartitions(image, (topic, old) => {
+    keepAlive()
     if (old.leader !== -1 || !old.replicas.includes(brokerId) || awaitsLogEnds(old)) return undefined
     const elected = electLeader(old, (id) => id === brokerId, uncleanElectionEnabled(image, topic.id))
     return elected.leader === -1 ? undefined : electedChange(elected, undefined)
@@ -62,12 +66,14 @@ export interface DrainReply {
 }
 
 /** Moves leaderships of `brokerId` to other ISR members, and removes it from the ISRs that have other members. */
-export function transferLeaderships(image: MetadataImage, brokerId: number): Decision<DrainReply> {
+export function transferLeaderships(
+  image: MetadataImage, brokerId: number, keepAlive: KeepAlive): Decision<DrainReply> {
   const active = activeIn(image)
   const canLead: CanLead = (id) => id !== brokerId && active(id)
   let moved = 0
   let remaining = 0
   const records = changePartitions(image, (_topic, old) => {
+    keepAlive()
     const others = old.isr.filter((id) => id !== brokerId)
     if (old.leader !== brokerId) {
       return old.isr.includes(brokerId) && others.length > 0 ? { isr: others } : undefined
@@ -114,12 +120,14 @@ export interface ElectLeaders {
 
 export interface ElectResult { readonly topic: string; readonly partition: number; readonly fault: Fault | undefined }
 
-export function electLeaders(image: MetadataImage, command: ElectLeaders): CommandResult<readonly ElectResult[]> {
+export function electLeaders(
+  image: MetadataImage, command: ElectLeaders, keepAlive: KeepAlive): CommandResult<readonly ElectResult[]> {
   const active = activeIn(image)
   const reply: ElectResult[] = []
   const records: PartitionChangeRecord[] = []
   const all = command.partitions.length === 0
   for (const { topic: name, partition } of all ? allPartitions(image) : distinct(command.partitions)) {
+    keepAlive()
     const topic = topicByName(image, name)
     const old = topic?.partitions[partition]
     if (topic === undefined || old === undefined) {
@@ -191,10 +199,12 @@ export interface LeaveFullBrokers {
 }
 
 /** A leadership stays if no other ISR member has space. The reply is the number moved. */
-export function leaveFullBrokers(image: MetadataImage, { full, notTo }: LeaveFullBrokers): CommandResult<number> {
+export function leaveFullBrokers(
+  image: MetadataImage, { full, notTo }: LeaveFullBrokers, keepAlive: KeepAlive): CommandResult<number> {
   const active = activeIn(image)
   const canLead: CanLead = (id) => !full.includes(id) && !notTo.includes(id) && active(id)
   const records = changePartitions(image, (_topic, old) => {
+    keepAlive()
     if (!full.includes(old.leader)) return undefined
     const { leader } = electLeader(old, canLead, false)
     return leader === -1 ? undefined : { leader }

@@ -152,6 +152,19 @@ export class ByteReader {
   /** int16 length, then UTF-8. */
   string(): string { return this.utf8(this.int16()) }
 
+  /** As `string`, and faster when the text is ASCII and equals `likely`. */
+  stringLike(likely: string): string {
+    const length = this.int16()
+    let isSame = length === likely.length && length <= this.remaining
+    for (let index = 0; isSame && index < length; index++) {
+      const byte = this.#bytes[this.#at + index]!
+      isSame = byte < 0x80 && byte === likely.charCodeAt(index)
+    }
+    if (!isSame) return this.utf8(length)
+    this.#at += length
+    return likely
+  }
+
   /** A count of elements of at least `bytesEach` (>= 1) bytes: refused when they cannot fit what is left. */
   count(declared: number, bytesEach: number): number {
     if (declared < 0 || declared * bytesEach > this.remaining) {

@@ -349,12 +349,17 @@ export function unknownKey(table: KeyTable, what: string, name: string): Fault {
 /** The typed configuration of a topic from what was set for it; entries must have passed `checkTopicConfigs`. */
 export function topicConfig(entries: ReadonlyMap<string, string>): TopicConfig {
   const config: Record<string, ValueOf<Key>> = {}
-  for (const [name, key] of Object.entries<Key>(TOPIC_KEYS)) {
-    const text = entries.get(name)
-    const parsed = text === undefined ? undefined : parseValue(name, key, text)
-    config[name] = parsed?.ok === true ? parsed.value : key.default
-  }
+  for (const name of Object.keys(TOPIC_KEYS)) config[name] = topicSetting(entries, name as keyof TopicConfig)
   return config as unknown as TopicConfig
+}
+
+/** One value of `topicConfig`, cheap enough to ask for each partition. */
+export function topicSetting<Name extends keyof TopicConfig>(
+  entries: ReadonlyMap<string, string>, name: Name): TopicConfig[Name] {
+  const key: Key = TOPIC_KEYS[name]
+  const text = entries.get(name)
+  const parsed = text === undefined ? undefined : parseValue(name, key, text)
+  return (parsed?.ok === true ? parsed.value : key.default) as TopicConfig[Name]
 }
 
 /** The most similar name, if its edit distance is at most 3. */

@@ -51,6 +51,9 @@ const text: Field<string> = {
   write: (to, value) => { to.string(value) },
   read: (from) => from.string()
 }
+let lastTopicId = ''
+/** Thousands of records in a row may name the same topic. They share one string. */
+const topicId: Field<string> = { ...text, read: (from) => lastTopicId = from.stringLike(lastTopicId) }
 /** Text as long as a Raft entry may be. */
 const longText: Field<string> = {
   write: (to, value) => {
@@ -127,22 +130,22 @@ const acl: { readonly [Name in keyof Acl]: Field<Acl[Name]> } = {
 
 const SCHEMAS: Schemas = {
   clusterId: { number: 1, version: 0, fields: { clusterId: text } },
-  topic: { number: 2, version: 0, fields: { topicId: text, name: text } },
+  topic: { number: 2, version: 0, fields: { topicId, name: text } },
   partition: {
     number: 3, version: 0,
     fields: {
-      topicId: text, partition: int, replicas: ids, isr: ids, leader: int, leaderEpoch: int, partitionEpoch: int,
+      topicId, partition: int, replicas: ids, isr: ids, leader: int, leaderEpoch: int, partitionEpoch: int,
       adding: ids, removing: ids, leaderRecovering: flag
     }
   },
   partitionChange: {
     number: 4, version: 0,
     fields: {
-      topicId: text, partition: int, partitionEpoch: int, isr: optional(ids), leader: optional(int),
+      topicId, partition: int, partitionEpoch: int, isr: optional(ids), leader: optional(int),
       leaderRecovering: optional(flag), replicas: optional(ids), adding: optional(ids), removing: optional(ids)
     }
   },
-  removeTopic: { number: 5, version: 0, fields: { topicId: text } },
+  removeTopic: { number: 5, version: 0, fields: { topicId } },
   config: { number: 6, version: 0, fields: { scope, name: text, key: text, value: nullableText } },
   registerBroker: {
     number: 7, version: 1,
@@ -185,14 +188,26 @@ const SCHEMA_BY_KIND = new Map<RecordKind, LooseSchema>(RECORD_KINDS.map((kind) 
 const SCHEMA_BY_NUMBER = new Map([...SCHEMA_BY_KIND.values()].map((schema) => [schema.number, schema]))
 
 /** Throws RangeError when a text is longer than 32767 bytes. Texts of admins and brokers are checked before. */
-export function encodeRecord(record: MetadataRecord): Uint8Array {
+export function encodeRecord(record: MetadataRecord): Uint8Array { return encodeRecords([record])[0]! }
+
+/** As `encodeRecord`, as views of one buffer: one for each would cost more than the encoding. */
+export function encodeRecords(records: Iterable<MetadataRecord>): readonly Uint8Array[] {
+  const to = new ByteWriter()
+  const ends = [0]
+  for (const record of records) {
+    writeRecord(to, record)
+    ends.push(to.length)
+  }
+  const bytes = to.finish()
+  return ends.slice(1).map((end, index) => bytes.subarray(ends[index], end))
+}
+
+function writeRecord(to: ByteWriter, record: MetadataRecord): void {
   const schema = SCHEMA_BY_KIND.get(record.kind)!
-  const to = new ByteWriter(128)
   to.int8(schema.number)
   to.int8(schema.version)
   const values = record as unknown as Readonly<Record<string, unknown>>
   for (const [name, field] of schema.fields) field.write(to, values[name])
-  return to.finish()
 }
 
 /** Throws MetadataCodecError. The record holds no view of `bytes`. */
@@ -220,8 +235,8 @@ export function decodeRecord(bytes: Uint8Array): MetadataRecord {
 }
 
 /** Joins encoded records into the data of one Raft entry or snapshot. No records give no bytes. */
-export function joinRecords(records: readonly Uint8Array[]): Uint8Array {
-  const to = new ByteWriter(records.reduce((sum, record) => sum + record.length + 5, 0))
+export function joinRecords(records: Iterable<Uint8Array>): Uint8Array {
+  const to = new ByteWriter()
   for (const record of records) {
     to.uvarint(record.length)
     to.bytes(record)

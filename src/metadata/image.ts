@@ -1,7 +1,7 @@
 // The immutable state of the cluster's metadata at one metadata offset; its conversion to records, and its hash.
 
 import type { Acl } from './acl.ts'
-import { encodeRecord } from './codec.ts'
+import { encodeRecords } from './codec.ts'
 import type { QuotaEntityKey } from './quota.ts'
 import type {
   MetadataRecord, PartitionChangeRecord, PartitionImage, ScramCredential, ScramMechanism
@@ -175,8 +175,8 @@ export function imageHash(image: MetadataImage): string {
   // Two FNV-1a lanes of 32 bits with different seeds, over the canonical records.
   let high = 0x811c9dc5
   let low = 0x9747b28c
-  for (const record of recordsOf(image)) {
-    for (const byte of encodeRecord(record)) {
+  for (const record of encodeRecords(recordsOf(image))) {
+    for (const byte of record) {
       high = Math.imul(high ^ byte, 0x01000193)
       low = Math.imul(low ^ byte, 0x01000193) ^ (low >>> 15)
     }

@@ -4,7 +4,7 @@
 // decoded image has another hash, the snapshot is refused.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
-import { MetadataCodecError, decodeRecord, encodeRecord, joinRecords, splitRecords } from './codec.ts'
+import { MetadataCodecError, decodeRecord, encodeRecords, joinRecords, splitRecords } from './codec.ts'
 import { MetadataDelta } from './delta.ts'
 import { EMPTY_IMAGE, imageHash, recordsOf, type MetadataImage } from './image.ts'
 
@@ -15,7 +15,7 @@ export function encodeSnapshot(image: MetadataImage): Uint8Array {
   const to = new ByteWriter(4096)
   to.int8(VERSION)
   to.utf8(imageHash(image))
-  to.bytes(joinRecords(recordsOf(image).map(encodeRecord)))
+  to.bytes(joinRecords(encodeRecords(recordsOf(image))))
   return to.finish()
 }
 

@@ -260,3 +260,18 @@ describe('ByteWriter', () => {
     expect(() => write((writer) => { writer.string('ž'.repeat(16384)) })).to.throw(RangeError, '32768 bytes')
   })
 })
+
+describe('a string that is like another', () => {
+  it('is read as it was written, whatever was expected', () => {
+    const texts = ['', 'ab', 'ac', 'abc', 'é', 'Ã©']
+    for (const [text, likely] of texts.flatMap((one) => texts.map((other) => [one, other] as const))) {
+      const to = new ByteWriter()
+      to.string(text)
+      const from = new ByteReader(to.finish())
+      expect([from.stringLike(likely), from.remaining]).to.deep.equal([text, 0])
+    }
+    const short = new ByteReader(Uint8Array.of(0, 2, 97, 98), 0, 3)
+    short.stringLike('ab')
+    expect(short.fault).to.contain('needs 2 bytes')
+  })
+})

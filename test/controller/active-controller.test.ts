@@ -21,12 +21,13 @@ class Bench {
   readonly images: MetadataImage[] = []
   term = 0
   leads = false
+  keptAlive = 0
   readonly controller: ActiveController
   #committed = 0
 
   constructor(queueMax = 100) {
     this.controller = new ActiveController({
-      nodeId: 1, logger: new FakeLogger(), metrics: noMetrics, queueMax,
+      nodeId: 1, logger: new FakeLogger(), metrics: noMetrics, queueMax, keepAlive: () => { this.keptAlive++ },
       propose: (data) => {
         if (this.leads) this.append(data)
         return this.leads
@@ -498,5 +499,20 @@ describe('active controller', () => {
     const data = joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c' })])
     expect(throwing(() => { new Bench().controller.committed([{ index: 2, term: 1, data }]) })).to.include(
       { name: 'AssertionError' })
+  })
+})
+
+describe('a command that changes many partitions', () => {
+  it('lets heartbeats out while it is decided, replayed, encoded and joined, and while others apply it', async () => {
+    const bench = await activeBench()
+    void bench.controller.submit(creation([{ ...newTopic('many'), partitions: 500 }]))
+    bench.commit()
+    bench.keptAlive = 0
+    const brokerEpoch = bench.controller.image.brokers.get(1)!.epoch
+    void bench.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch })
+    expect(bench.keptAlive).to.be.at.least(4 * 500)
+    const standby = new Bench()
+    standby.controller.committed(bench.log)
+    expect(standby.keptAlive).to.be.at.least(2 * 500)
   })
 })

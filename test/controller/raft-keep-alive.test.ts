@@ -1,0 +1,35 @@
+// What a controller sends while one turn of its event loop takes a second.
+
+import { expect } from 'chai'
+
+import { RaftKeepAlive } from '../../controller/raft-keep-alive.ts'
+import { plainMessage, type Message, type Role } from '../../controller/raft/types.ts'
+import { FakeTime } from '../support/fake-time.ts'
+
+function sentDuringWork(role: Role, before: readonly Message[] = []): readonly (readonly Message[])[] {
+  const clock = new FakeTime()
+  const sent: (readonly Message[])[] = []
+  const keepAlive = new RaftKeepAlive({
+    nodeId: 1, voters: [1, 2, 3], clock, heartbeatIntervalMs: 60, raft: () => ({ role, term: 5 }),
+    send: (messages) => { sent.push(messages) } })
+  keepAlive.sent(before)
+  for (let item = 0; item < 100_000; item++) {
+    clock.standStill(0.01)
+    keepAlive.step()
+  }
+  return sent
+}
+
+describe('a busy controller', () => {
+  it('that leads sends heartbeats at their interval, which commit nothing and confirm no read', () => {
+    const beat = [2, 3].map((to) => plainMessage('heartbeat', 1, to, 5, { commit: 0, context: 0 }))
+    expect(sentDuringWork('leader')).to.deep.equal(Array.from({ length: 17 }, () => beat))
+  })
+
+  it('that follows repeats its last reply to a heartbeat, unless that is of another term', () => {
+    const reply = plainMessage('heartbeat-reply', 1, 2, 5, { context: 7, storeId: 9 })
+    expect(sentDuringWork('follower', [reply, plainMessage('append-reply', 1, 2, 5, {})]))
+      .to.deep.equal(Array.from({ length: 17 }, () => [reply]))
+    expect(sentDuringWork('follower', [{ ...reply, term: 4 }]).flat()).to.deep.equal([])
+  })
+})
