@@ -120,7 +120,7 @@ export class Partition {
    * Starts to lead in the epoch of `image`. Resolves once what counts as committed is on disk and appends are
    * accepted.
    */
-  lead(image: PartitionImage): Promise<void> {
+  lead(image: PartitionImage, logLevel: 'info' | 'debug' = 'info'): Promise<void> {
     this.#leaveRole(image)
     return this.transitions.run(async () => {
       if (!this.#canTakeRole(image)) return
@@ -131,7 +131,7 @@ export class Partition {
       if (!this.#canTakeRole(image)) return
       const leader = new PartitionLeader(this, this.#needs, (isr) => { this.#needs.proposeIsr(this, isr) })
       this.#leader = leader
-      this.#needs.logger.info('leads partition', {
+      this.#needs.logger[logLevel]('leads partition', {
         topic: this.topic, partition: this.index, leaderEpoch: image.leaderEpoch,
         epochStartOffset: leader.epochStartOffset, highWatermark: this.log.highWatermark })
       leader.start()

@@ -39,6 +39,8 @@ const SPACE_CHECK_MS = 500
 const FIRST_BACKOFF_MS = 4
 /** Most logs that are truncated at one time: each has small files open. */
 const TRUNCATIONS_MAX = 16
+/** Most subscriptions after a lost stream until the leader answers: a dead one is tried again and again. */
+const PROBES_MAX = 16
 
 interface FollowedPartition {
   readonly partition: Partition
@@ -71,6 +73,7 @@ export class ReplicaFollower {
   #stream: MessageStream<ReplicaRequest, ReplicaResponse> | undefined
   #scheduled = false
   #reopening = false
+  #probing = false
   #closed = false
 
   constructor(needs: ReplicaFollowerNeeds) {
@@ -142,7 +145,7 @@ export class ReplicaFollower {
   #flush(): void {
     const opening = this.#stream === undefined
     if (opening && (this.#toSubscribe.size === 0 || this.#reopening || !this.#open())) return
-    const subscribe = [...this.#toSubscribe].filter((followed) => this.#maySubscribe(followed)).map((followed) => {
+    const subscribe = this.#takeSubscribers().map((followed) => {
       const { partition } = followed
       followed.subscription = ++this.#lastSubscription
       followed.ackedOffset = partition.ackableEnd
@@ -162,7 +165,6 @@ export class ReplicaFollower {
       return { subscription, ackOffset: followed.ackedOffset, logStartOffset: followed.ackedLogStart }
     })
     const unsubscribe = this.#toUnsubscribe.splice(0)
-    this.#toSubscribe.clear()
     this.#toAcknowledge.clear()
     if (!opening && subscribe.length + acks.length + unsubscribe.length === 0) return
     this.#stream!.send({
@@ -171,6 +173,16 @@ export class ReplicaFollower {
       } : null,
       subscribe, acks, unsubscribe
     })
+  }
+
+  #takeSubscribers(): readonly FollowedPartition[] {
+    const taken: FollowedPartition[] = []
+    for (const followed of this.#toSubscribe) {
+      if (this.#probing && this.#bySubscription.size + taken.length >= PROBES_MAX) break
+      this.#toSubscribe.delete(followed)
+      if (this.#maySubscribe(followed)) taken.push(followed)
+    }
+    return taken
   }
 
   #maySubscribe(followed: FollowedPartition): boolean {
@@ -192,6 +204,8 @@ export class ReplicaFollower {
     this.#stream = stream
     stream.handle({
       message: (message) => {
+        if (this.#probing) this.#schedule()
+        this.#probing = false
         for (const push of message.partitions) this.#pushed(push)
       },
       end: () => { stream.end() },
@@ -203,6 +217,7 @@ export class ReplicaFollower {
   #streamLost(stream: MessageStream<ReplicaRequest, ReplicaResponse>, error: NetworkError | undefined): void {
     if (this.#stream !== stream) return
     this.#stream = undefined
+    this.#probing = true
     this.#toUnsubscribe.length = 0
     for (const followed of [...this.#bySubscription.values()]) {
       this.#unsubscribe(followed, false)

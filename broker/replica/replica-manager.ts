@@ -22,6 +22,8 @@ import { logConfigOf } from './topic-log-config.ts'
 
 /** Time between two log lines about logs that are being opened, ms. */
 const PROGRESS_MS = 1_000
+/** More changes of role at once get one log line together, and their own only at level debug. */
+const LOGGED_ROLES_MAX = 100
 
 interface Configs { readonly topic: TopicConfig; readonly log: LogConfig }
 
@@ -125,16 +127,20 @@ export class ReplicaManager {
 
   async #takeRoles(changes: readonly LocalChange[], image: MetadataImage): Promise<void> {
     const { clock, logger, timers } = this.#needs.ports
+    const areMany = changes.length > LOGGED_ROLES_MAX
     let opened = 0
     let toldMs = clock.monotonicMs()
     await forEachYielding(timers, changes, LOGS_AT_ONCE, async (change) => {
       if (this.#closed) return
-      await this.#act(change, image)
+      await this.#act(change, image, areMany ? 'debug' : 'info')
       opened++
       if (clock.monotonicMs() - toldMs < PROGRESS_MS) return
       toldMs = clock.monotonicMs()
       logger.info('opening partition logs', { opened, total: changes.length })
     })
+    if (!areMany) return
+    logger.info('partitions have new roles', {
+      total: changes.length, led: changes.filter(({ kind }) => kind === 'lead').length, metadataOffset: image.offset })
   }
 
   /** After the first image: sets aside the directories of deleted topics and of replicas that moved away. */
@@ -186,7 +192,7 @@ export class ReplicaManager {
         this.#hosted.get(change.topicId)?.delete(change.partition)
       }
       // The replica must not act in an older epoch. The change to the newer epoch will give it its role.
-      if (change.image.leaderEpoch >= leaderEpoch) await this.#act(change, this.#image)
+      if (change.image.leaderEpoch >= leaderEpoch) await this.#act(change, this.#image, 'info')
     })
     return undefined
   }
@@ -215,16 +221,16 @@ export class ReplicaManager {
 
   // ---- changes --------------------------------------------------------------------------------------------
 
-  #act(change: LocalChange, image: MetadataImage): Promise<void> {
-    if (change.kind === 'lead') return this.#lead(change, image)
+  #act(change: LocalChange, image: MetadataImage, logLevel: 'info' | 'debug'): Promise<void> {
+    if (change.kind === 'lead') return this.#lead(change, image, logLevel)
     return change.kind === 'follow' ? this.#follow(change, image) : this.#stop(change, image)
   }
 
-  async #lead(change: LocalChange, image: MetadataImage): Promise<void> {
+  async #lead(change: LocalChange, image: MetadataImage, logLevel: 'info' | 'debug'): Promise<void> {
     const partition = await this.#host(change, image)
     if (partition === undefined) return
     this.#unfollow(partition)
-    await this.#guard(change, () => partition.lead(change.image))
+    await this.#guard(change, () => partition.lead(change.image, logLevel))
     if (partition.leader !== undefined) this.#needs.onLead(partition)
   }
 

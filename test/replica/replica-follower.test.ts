@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import { replicaService } from '../../broker/listener/grpc/replica-service.ts'
 import type { Partition } from '../../broker/replica/partition.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
+import type { ReplicaRequest } from '../../src/rpc/messages.ts'
 import { batch } from '../log/samples.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import { fakeData, type FakeData } from '../support/fake-ports.ts'
@@ -79,6 +80,20 @@ describe('replica follower', () => {
     expect([pair.replica(2).log.logEndOffset, pair.replica(1).log.highWatermark]).to.deep.equal([1, 1])
     pair.network.healAll()
     await pair.agree(3)
+    await pair.stop()
+  })
+
+  it('asks a lost leader for a few partitions only, and for all once it answers', async () => {
+    const pair = await new Pair().start()
+    await pair.apply(topic('2'.repeat(32), 'many', ...Array.from({ length: 39 }, () => [1, 2])))
+    await pair.time.advance(200)
+    const asked: number[] = []
+    pair.network.onSent = ({ message }) => { asked.push((message as Partial<ReplicaRequest>).subscribe?.length ?? 0) }
+    pair.network.reset('b1', 'b2')
+    const led = [...pair.brokers[0]!.replicas.partitions()]
+    for (const { leader } of led) leader!.append(batch(0))
+    await pair.time.until('all are replicated', () => led.every(({ log }) => log.highWatermark === 1))
+    expect(asked.filter((count) => count > 0)).to.deep.equal([16, 24])
     await pair.stop()
   })
 
