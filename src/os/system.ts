@@ -41,7 +41,8 @@ class SystemTimer implements Timer {
   cancel(): void { clearTimeout(this.#timeout) }
 
   #arm(): NodeJS.Timeout {
-    const leftMs = Math.ceil(this.#dueMs - performance.now())
+    // Node warns of a negative delay.
+    const leftMs = Math.max(Math.ceil(this.#dueMs - performance.now()), 0)
     return setTimeout(() => { this.#elapsed() }, Math.min(leftMs, LONGEST_TIMEOUT_MS))
   }
 

@@ -15,7 +15,7 @@ export function timeLeft(deadline: Date | number): number {
 
 /** Calls `fire` once after `delayMs`, unless the function returned was called before. Keeps the process alive. */
 export function after(delayMs: number, fire: () => void): () => void {
-  const timer = setTimeout(fire, Math.min(delayMs, TIMEOUT_MS_MAX))
+  const timer = setTimeout(fire, Math.min(Math.max(delayMs, 0), TIMEOUT_MS_MAX))
   return () => { clearTimeout(timer) }
 }
 
