@@ -46,9 +46,20 @@ export async function resolvePositions(
 /** `offset`, or what is nearest to it of the offsets that exist. */
 export async function nearestOffset(
   cluster: ClusterClient, place: TopicPartition, offset: number, deadlineMs: number): Promise<number> {
-  const [start, end] = await resolvePositions(
-    cluster, [{ ...place, position: 'start' }, { ...place, position: 'end' }], deadlineMs)
-  return Math.max(start!.offset, Math.min(offset, end!.offset))
+  const nearest = async () => {
+    const [start, end] = await resolvePositions(
+      cluster, [{ ...place, position: 'start' }, { ...place, position: 'end' }], deadlineMs)
+    return Math.max(start!.offset, Math.min(offset, end!.offset))
+  }
+  const found = await nearest()
+  if (found >= offset) return found
+  // A former leader that has not heard of its successor names an end that is too early. The controller knows who leads.
+  const { topics } = await cluster.callAny(methods.admin.describeTopics, { names: [place.topic] }, deadlineMs)
+  const now = topics[0]?.topic?.partitions[place.partition]
+  if (now !== undefined) {
+    cluster.hint(place.topic, place.partition, { id: now.leader, address: '', leaderEpoch: now.leaderEpoch })
+  }
+  return nearest()
 }
 
 export function checkPosition(position: Position): void {

@@ -210,21 +210,28 @@ export class RecordReader {
   // ---- errors of partitions ---------------------------------------------------------------------------------
 
   async #stopped(partition: FetchedPartition, error: WeirError): Promise<void> {
-    const { generation, position, resetTo, topic } = partition
+    const { generation, resetTo } = partition
     if (error.code !== ErrorCode.OFFSET_OUT_OF_RANGE || resetTo === undefined) {
       return this.#failPartition(partition, error)
     }
     try {
-      const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
-      const place = { topic, partition: partition.partition }
-      const offset = await this.lifetime.within(resetTo === 'nearest'
-        ? nearestOffset(this.#cluster, place, position, deadlineMs)
-        : resolvePositions(this.#cluster, [{ ...place, position: resetTo, isolation: this.#isolation }], deadlineMs)
-          .then(([found]) => found!.offset))
+      const offset = await this.lifetime.within(this.#offsetAfterReset(partition, resetTo))
       if (partition.generation === generation) this.#continue(partition, offset)
     } catch (failure) {
       this.#failPartition(partition, failure instanceof WeirError ? failure : error)
     }
+  }
+
+  async #offsetAfterReset(
+    { fetchOffset, partition, position, topic }: FetchedPartition, resetTo: Position | 'nearest'): Promise<number> {
+    const cluster = this.#cluster
+    const deadlineMs = cluster.nowMs + cluster.timeoutMs
+    const place = { topic, partition }
+    if (resetTo === 'nearest') return nearestOffset(cluster, place, position, deadlineMs)
+    // Only a former leader may have missed it.
+    if (await nearestOffset(cluster, place, fetchOffset, deadlineMs) === fetchOffset) return fetchOffset
+    const wanted = { ...place, position: resetTo, isolation: this.#isolation }
+    return (await resolvePositions(cluster, [wanted], deadlineMs))[0]!.offset
   }
 
   /** Continues fetching at `offset`. Records fetched before it are still handed out first. */
