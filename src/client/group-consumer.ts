@@ -160,10 +160,10 @@ export class WeirGroupConsumer implements GroupConsumer {
 
   // ---- partitions -------------------------------------------------------------------------------------------
 
-  async #change(revoked: readonly TopicPartition[], assigned: readonly AssignedPartition[]): Promise<void> {
+  async #change(revoked: readonly TopicPartition[], assigned: () => readonly AssignedPartition[]): Promise<void> {
     const gone = revoked.flatMap(({ partition, topic }) => this.#reader.find(topic, partition) ?? [])
     if (gone.length > 0) await this.#giveUp(gone)
-    const added = assigned.filter(({ partition, topic }) => this.#reader.find(topic, partition) === undefined)
+    const added = assigned().filter(({ partition, topic }) => this.#reader.find(topic, partition) === undefined)
     this.#assigning = added
     try {
       if (added.length > 0) await this.#begin(added)

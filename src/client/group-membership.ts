@@ -31,8 +31,8 @@ type Stream = MessageStream<JoinRequest, JoinResponse>
 export interface GroupMembershipEvents {
   /** What this client reads, or is about to read. */
   held(): readonly TopicPartition[]
-  /** Resolves when `revoked` is given up, and `assigned` is being read. */
-  rebalance(revoked: readonly TopicPartition[], assigned: readonly AssignedPartition[]): Promise<void>
+  /** Resolves when `revoked` is given up, and what `assigned` names after that is being read. */
+  rebalance(revoked: readonly TopicPartition[], assigned: () => readonly AssignedPartition[]): Promise<void>
   /** The group will not have this client. */
   failed(error: unknown): void
 }
@@ -50,6 +50,8 @@ export class GroupMembership {
   #coordinator = ''
   /** Resolved when there is a coordinator; replaced when it is lost. */
   #accepted = deferred<void>()
+  /** What is held was assigned to this member id. */
+  #holder: string
   #failures = 0
   #leaving = false
 
@@ -60,8 +62,9 @@ export class GroupMembership {
     this.#join = join
     this.#events = events
     this.#memberId = cluster.ports.random.id()
+    this.#holder = this.#memberId
     lifetime.onEnd(() => { this.#stream?.end() })
-    this.#connect(cluster.healthiestBroker ?? '', [])
+    this.#connect(cluster.healthiestBroker ?? '')
   }
 
   /** Changes when this client has lost its place in the group. */
@@ -78,7 +81,7 @@ export class GroupMembership {
 
   // ---- stream -----------------------------------------------------------------------------------------------
 
-  #connect(address: string, held: readonly TopicPartition[]): void {
+  #connect(address: string): void {
     if (this.#leaving || this.#lifetime.over !== undefined) return
     if (address === '') return this.#connectLater()
     const stream = this.#cluster.peer(address).open(methods.groups.join)
@@ -101,6 +104,7 @@ export class GroupMembership {
         this.#connectLater()
       }
     })
+    const held = this.#holder === this.#memberId ? this.#events.held() : []
     stream.send({ join: {
       ...this.#join, memberId: this.#memberId,
       partitions: held.map(({ partition, topic }) => ({ topic, partition })) } })
@@ -110,7 +114,7 @@ export class GroupMembership {
     const waitMs = backoffMs({
       attempt: this.#failures++, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS,
       unit: this.#cluster.ports.random.uint32() / 2 ** 32 })
-    this.#lifetime.after(waitMs, () => { this.#connect(this.#cluster.healthiestBroker ?? '', this.#events.held()) })
+    this.#lifetime.after(waitMs, () => { this.#connect(this.#cluster.healthiestBroker ?? '') })
   }
 
   #lostCoordinator(): void {
@@ -130,8 +134,11 @@ export class GroupMembership {
     this.#runStep(async () => {
       // After a lost stream the coordinator says all this again.
       if (stream !== this.#stream) return
-      await this.#events.rebalance(revoked, assigned)
-      if (revoked.length > 0) stream.send({ confirm: number })
+      // The offsets of a lost stream may be out of date.
+      await this.#events.rebalance(revoked, () => (stream === this.#stream ? assigned : []))
+      if (revoked.length === 0) return
+      if (stream === this.#stream) stream.send({ confirm: number })
+      else if (this.#holder === this.#memberId) this.#stream?.destroy('it joined with partitions that are given up now')
     })
   }
 
@@ -145,12 +152,16 @@ export class GroupMembership {
     this.#lostCoordinator()
     stream.end()
     if (error.code === ErrorCode.NOT_COORDINATOR && error.leader !== undefined && error.leader.address !== '') {
-      return this.#connect(error.leader.address, this.#events.held())
+      return this.#connect(error.leader.address)
     }
     if (NO_MEMBER.has(error.code)) {
-      this.#runStep(() => this.#events.rebalance(this.#events.held(), []))
-      this.#memberId = this.#cluster.ports.random.id()
-      return this.#connect(this.#cluster.healthiestBroker ?? '', [])
+      const memberId = this.#cluster.ports.random.id()
+      this.#memberId = memberId
+      this.#runStep(async () => {
+        await this.#events.rebalance(this.#events.held(), () => [])
+        this.#holder = memberId
+      })
+      return this.#connect(this.#cluster.healthiestBroker ?? '')
     }
     if (error.retriable) this.#connectLater()
     else this.#events.failed(error)

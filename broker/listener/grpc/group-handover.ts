@@ -44,6 +44,9 @@ export class GroupHandover {
     this.#owned.clear()
   }
 
+  /** True until the client has confirmed that it gave up what `loseAll` took. */
+  get hasLost(): boolean { return this.#lost.size > 0 }
+
   /** The coordinator wants the client to read these, and no others. */
   assign(partitions: readonly TopicPartitions[], image: MetadataImage): void {
     this.#target = new Map(partitions.flatMap((one) => one.partitions.map((partition) => {

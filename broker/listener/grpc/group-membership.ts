@@ -23,6 +23,8 @@ const COORDINATOR_TIMEOUT_MS = 30_000
 const RETRY_MS = 10
 /** A transaction that commits offsets ends within a few ms, or when its time is up. */
 const UNSTABLE_RETRY_MS = 50
+const LOST = fault('STALE_MEMBER_EPOCH', 'this client was no member for a while, and has not given up its partitions',
+  'another one may read them')
 
 export type JoinStream = MessageStream<JoinResponse, JoinRequest>
 
@@ -134,6 +136,7 @@ export class GroupMembership {
   async commit({ offsets, transaction }: MemberCommit, who: Principal): Promise<Result<readonly CommitAnswer[]>> {
     // It may change the member's epoch, which the commit has to name.
     while (this.#heartbeat !== undefined) await this.#heartbeat
+    if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
     const { join: { group: groupId, instanceId }, memberId } = this.#options
     const isOwned = (one: OffsetToCommit) => this.#handover.owns(one)
     const committed = await this.#needs.groups.commit({
@@ -146,8 +149,30 @@ export class GroupMembership {
         `${topic.slice(0, 249)}-${partition} is not assigned to this member`, 'another one may read it') }))
   }
 
-  /** A member that the group still has goes on with what it reads; any other one begins anew. */
-  #join(): Promise<Fault | undefined> {
+  /**
+   * A member that the group still has goes on with what it reads. Any other one gives that up before the group has it
+   * again: if it lost this stream too, nobody could tell that its positions are out of date.
+   */
+  async #join(): Promise<Fault | undefined> {
+    const failure = await this.#enter(this.#options.join.partitions)
+    if (failure !== LOST) return failure
+    await this.#tell()
+    const { timers } = this.#needs
+    const timer = timers.after(Math.max(this.#rebalanceTimeoutMs, 0), () => { this.#end(LOST) })
+    while (this.#handover.hasLost && this.#state === 'joined') {
+      await this.#wakeUp.promise
+      this.#wakeUp = deferred<void>()
+    }
+    timers.cancel(timer)
+    return this.#state === 'joined' ? this.#enter([]) : undefined
+  }
+
+  get #rebalanceTimeoutMs(): number {
+    const { rebalanceTimeoutMs } = this.#options.join
+    return rebalanceTimeoutMs === 0 ? REBALANCE_TIMEOUT_MS : rebalanceTimeoutMs
+  }
+
+  #enter(held: readonly GroupPartition[]): Promise<Fault | undefined> {
     const { join, memberId } = this.#options
     let hasResumed = false
     return this.#exchange(() => {
@@ -155,14 +180,14 @@ export class GroupMembership {
       // Whether it has the member is not known before it has read its log.
       if (!group.ok && group.fault.code !== ErrorCode.GROUP_ID_NOT_FOUND) return Promise.resolve(group)
       // A broker that has just started knows no topics before.
-      if (!hasResumed) this.#handover.resume(join.partitions, this.#needs.image())
+      if (!hasResumed) this.#handover.resume(held, this.#needs.image())
       hasResumed = true
       const known = group.ok ? group.value.members.find((member) => member.memberId === memberId) : undefined
       this.#memberEpoch = Math.max(known?.memberEpoch ?? JOIN_EPOCH, JOIN_EPOCH)
       if (this.#memberEpoch === JOIN_EPOCH) this.#handover.loseAll()
+      if (this.#handover.hasLost) return Promise.resolve(refuseWith(LOST))
       return this.#needs.groups.consumerHeartbeat({
-        ...this.#regularHeartbeat(), rackId: orNull(join.rack),
-        rebalanceTimeoutMs: join.rebalanceTimeoutMs === 0 ? REBALANCE_TIMEOUT_MS : join.rebalanceTimeoutMs,
+        ...this.#regularHeartbeat(), rackId: orNull(join.rack), rebalanceTimeoutMs: this.#rebalanceTimeoutMs,
         subscribedTopicNames: join.topics, subscribedTopicRegex: orNull(join.topicRegex) }, this.#client)
     })
   }
