@@ -136,9 +136,7 @@ export class GroupMembership {
       if (stream !== this.#stream) return
       // The offsets of a lost stream may be out of date.
       await this.#events.rebalance(revoked, () => (stream === this.#stream ? assigned : []))
-      if (revoked.length === 0) return
-      if (stream === this.#stream) stream.send({ confirm: number })
-      else if (this.#holder === this.#memberId) this.#stream?.destroy('it joined with partitions that are given up now')
+      if (revoked.length > 0) stream.send({ confirm: number })
     })
   }
 

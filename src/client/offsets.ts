@@ -54,6 +54,7 @@ export async function nearestOffset(
   const found = await nearest()
   if (found >= offset) return found
   // A former leader that has not heard of its successor names an end that is too early. The controller knows who leads.
+  cluster.suspect(cluster.partition(place.topic, place.partition)?.address ?? '')
   const { topics } = await cluster.callAny(methods.admin.describeTopics, { names: [place.topic] }, deadlineMs)
   const now = topics[0]?.topic?.partitions[place.partition]
   if (now !== undefined) {

@@ -210,28 +210,29 @@ export class RecordReader {
   // ---- errors of partitions ---------------------------------------------------------------------------------
 
   async #stopped(partition: FetchedPartition, error: WeirError): Promise<void> {
-    const { generation, resetTo } = partition
+    const { fetchOffset, generation, resetTo } = partition
     if (error.code !== ErrorCode.OFFSET_OUT_OF_RANGE || resetTo === undefined) {
       return this.#failPartition(partition, error)
     }
+    // Meanwhile it may be moved, or a new leader may serve it.
+    const isAsItWas = () => partition.generation === generation && partition.fetchOffset === fetchOffset
     try {
       const offset = await this.lifetime.within(this.#offsetAfterReset(partition, resetTo))
-      if (partition.generation === generation) this.#continue(partition, offset)
+      if (isAsItWas()) this.#continue(partition, offset)
     } catch (failure) {
-      this.#failPartition(partition, failure instanceof WeirError ? failure : error)
+      if (isAsItWas()) this.#failPartition(partition, failure instanceof WeirError ? failure : error)
     }
   }
 
-  async #offsetAfterReset(
-    { fetchOffset, partition, position, topic }: FetchedPartition, resetTo: Position | 'nearest'): Promise<number> {
-    const cluster = this.#cluster
-    const deadlineMs = cluster.nowMs + cluster.timeoutMs
-    const place = { topic, partition }
-    if (resetTo === 'nearest') return nearestOffset(cluster, place, position, deadlineMs)
-    // Only a former leader may have missed it.
-    if (await nearestOffset(cluster, place, fetchOffset, deadlineMs) === fetchOffset) return fetchOffset
-    const wanted = { ...place, position: resetTo, isolation: this.#isolation }
-    return (await resolvePositions(cluster, [wanted], deadlineMs))[0]!.offset
+  async #offsetAfterReset(fetched: FetchedPartition, resetTo: Position | 'nearest'): Promise<number> {
+    const { fetchOffset, partition, topic } = fetched
+    const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
+    const nearest = await nearestOffset(this.#cluster, { topic, partition }, fetchOffset, deadlineMs)
+    // Only a former leader did not have it.
+    if (nearest === fetchOffset) return nearest
+    if (resetTo === 'nearest') return nearest > fetchOffset ? nearest : Math.min(nearest, fetched.position)
+    const wanted = { topic, partition, position: resetTo, isolation: this.#isolation }
+    return (await resolvePositions(this.#cluster, [wanted], deadlineMs))[0]!.offset
   }
 
   /** Continues fetching at `offset`. Records fetched before it are still handed out first. */

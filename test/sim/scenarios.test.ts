@@ -4,38 +4,7 @@
 import { expect } from 'chai'
 
 import type { Delivery, Weir } from '../../src/client/types.ts'
-import { ClusterCheckers } from './checkers/cluster-checkers.ts'
-import { SimCluster } from './cluster.ts'
-import type { SimNode } from './sim-node.ts'
-import { World } from './world.ts'
-
-interface Scenario {
-  readonly world: World
-  readonly cluster: SimCluster
-  readonly weir: Weir
-  readonly leader: () => SimNode
-}
-
-/** Starts a cluster with a topic `t` of one partition, and runs `act` on it under all checkers. */
-async function scenario(
-  seed: number, minIsr: number, act: (scenario: Scenario) => Promise<void>, lagMaxMs = 500): Promise<void> {
-  const world = new World(seed)
-  await world.run(async () => {
-    const cluster = new SimCluster(world, { brokerConfig: { 'replica.lag.time.max.ms': String(lagMaxMs) } })
-    const checkers = new ClusterCheckers(cluster)
-    cluster.start()
-    await world.until(() => cluster.isWhole, 10_000)
-    const weir = await cluster.connect()
-    await weir.admin.createTopic({ name: 't', partitions: 1, configs: { 'min.insync.replicas': String(minIsr) } })
-    await weir.admin.waitForTopic('t', 10_000)
-    const leader = () => {
-      const [topic] = cluster.image?.topics.values() ?? []
-      return cluster.node(`b${topic?.partitions[0]?.leader ?? 0}`)
-    }
-    await act({ world, cluster, weir, leader })
-    checkers.checkAtEnd()
-  })
-}
+import { scenario } from './scenario.ts'
 
 async function readAll(weir: Weir): Promise<string[]> {
   const consumer = weir.consumer({ topics: ['t'], from: 'start', until: 'end' })

@@ -1,0 +1,96 @@
+// Ways in which a consumer read committed records a second time, which transactions then copied twice.
+
+import { expect } from 'chai'
+
+import { deferred } from '../../src/base/async.ts'
+import type { GroupConsumer, Weir } from '../../src/client/types.ts'
+import { scenario, type Scenario } from './scenario.ts'
+
+const MEMBER = { group: 'g', topics: ['t'], from: 'start', autoCommit: false } as const
+
+async function write(weir: Weir, count: number): Promise<void> {
+  const producer = weir.producer()
+  await Promise.all(Array.from({ length: count }, () => producer.send({ topic: 't', value: 'x' })))
+}
+
+async function nextOffsets(consumer: Pick<GroupConsumer, 'poll'>): Promise<readonly number[]> {
+  return (await consumer.poll(15_000)).map(({ offset }) => offset)
+}
+
+function resetConnections({ cluster }: Pick<Scenario, 'cluster'>, client: string): void {
+  for (const { name } of cluster.brokers) cluster.network.reset(client, name)
+}
+
+describe('scenarios of consumers', function () {
+  this.timeout(20_000)
+
+  it('a former leader that lacks the committed offset does not send a member back', () => scenario(21, 2,
+    async ({ world, cluster, weir, leader }) => {
+      await write(weir, 2)
+      const first = weir.consumer(MEMBER)
+      expect(await nextOffsets(first)).to.deep.equal([0, 1])
+      const old = leader()
+      // It learns of this leader, and has no reason to ask again.
+      const late = await cluster.connect({ name: 'late' })
+      const second = late.consumer(MEMBER)
+      await world.sleep(1_000)
+      cluster.split([old.name], cluster.nodes.filter((node) => node !== old).map(({ name }) => name))
+      cluster.split([old.name], ['x1'])
+      resetConnections({ cluster }, 'x1')
+      await write(weir, 2)
+      expect(await nextOffsets(first)).to.deep.equal([2, 3])
+      await first.commit()
+      await write(weir, 1)
+      const next = nextOffsets(second)
+      await first.close()
+      expect(await next).to.deep.equal([4])
+      expect(await second.poll(3_000)).to.deep.equal([])
+    }))
+
+  it('a dropped member that loses its stream again cannot commit, and goes on where the group is', () => scenario(22, 2,
+    async (stage) => {
+      const { cluster, weir, world } = stage
+      await write(weir, 2)
+      const away = await cluster.connect({ name: 'away' })
+      const slow = away.consumer(MEMBER)
+      expect(await nextOffsets(slow)).to.deep.equal([0, 1])
+      const work = deferred<void>()
+      const outcome = away.producer({ transactionalId: 'slow' }).transaction(async (transaction) => {
+        await work.promise
+        transaction.commitOffsets(slow)
+      }).then(() => 'committed', (error: unknown) => (error as Error).name)
+      resetConnections(stage, 'away')
+      const heal = cluster.split(['away'], cluster.brokers.map(({ name }) => name))
+      await write(weir, 1)
+      const other = weir.consumer(MEMBER)
+      expect(await nextOffsets(other)).to.deep.equal([0, 1, 2])
+      await other.commit()
+      await other.close()
+      heal()
+      await world.sleep(8_000)
+      resetConnections(stage, 'away')
+      await world.sleep(2_000)
+      work.resolve()
+      expect(await outcome).to.equal('STALE_MEMBER_EPOCH')
+      await write(weir, 1)
+      expect(await nextOffsets(slow)).to.deep.equal([3])
+    }))
+
+  it('a partition that is given up across a lost stream is read again when nobody else wants it', () => scenario(23, 2,
+    async (stage) => {
+      const { cluster, weir, world } = stage
+      await weir.admin.createTopic({ name: 'two', partitions: 2 })
+      const work = deferred<void>()
+      const options = { ...MEMBER, topics: ['two'] }
+      const slow = (await cluster.connect({ name: 'slow' })).consumer({ ...options, onRevoked: () => work.promise })
+      expect(await world.until(() => slow.assignment.length === 2, 10_000)).to.equal(true)
+      const other = weir.consumer(options)
+      await world.sleep(1_000)
+      await other.close()
+      resetConnections(stage, 'slow')
+      await world.sleep(1_000)
+      work.resolve()
+      await world.sleep(10_000)
+      expect(slow.assignment).to.have.length(2)
+    }))
+})
