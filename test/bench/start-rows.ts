@@ -1,10 +1,11 @@
 // Measures starts and idle nodes: `weir up`, its processes at rest, and a cluster inside this process.
 
-import { spawn, type ChildProcess } from 'node:child_process'
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { connect } from '../../src/client/index.ts'
+import { EXIT } from '../../src/os/process.ts'
 import { startCluster } from '../../src/testing/cluster.ts'
 import { median } from '../support/numbers.ts'
 import { builtPath } from '../support/paths.ts'
@@ -34,11 +35,22 @@ export async function startRow({ options }: Stage): Promise<Line[]> {
       + `--secure ${Math.round(secure.at(-1)!)} ms later`)
   }
   return [
+    { figure: 'a broker: exec to all modules loaded', value: loadMs(), unit: 'ms', aim: { most: 350 } },
     { figure: 'weir up: exec to ready', value: median(ready), unit: 'ms', aim: { most: 3_000 } },
     { figure: 'exec to first record acknowledged', value: median(first), unit: 'ms', aim: { most: 3_500 },
       peer: KAFKA.startMs },
     { figure: 'weir up --secure: ready so much later', value: median(secure), unit: 'ms', aim: { most: 1_000 } },
     { figure: 'SIGTERM to all drained and gone', value: median(stopped), unit: 'ms' }]
+}
+
+/** Without arguments a node loads everything, and ends with its usage. */
+function loadMs(): number {
+  return median(Array.from({ length: START_RUNS }, () => {
+    const beganMs = performance.now()
+    const { status } = spawnSync(process.execPath, [builtPath('broker/main.ts')], { timeout: 10_000 })
+    if (status !== EXIT.usage) throw new Error(`a broker without arguments ended with ${status}`)
+    return performance.now() - beganMs
+  }))
 }
 
 interface Started { readonly child: ChildProcess; readonly readyMs: number; readonly bootstrap: readonly string[] }
