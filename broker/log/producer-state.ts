@@ -160,6 +160,12 @@ export class ProducerState {
       return refuse('INVALID_TXN_STATE', `producer ${id} has an open transaction here, and this batch is in none`,
         'end the transaction first')
     }
+    // The coordinator lets no transaction begin before all markers are written, so another leader has got this one.
+    if (this.transactions.has(id) && epoch > known.epoch) {
+      return refuse('NOT_LEADER_OR_FOLLOWER',
+        `producer ${id} has epoch ${epoch}, and this log lacks the end of its transaction of epoch ${known.epoch}`,
+        'find the partition\'s leader again')
+    }
     // Coordinators write in transactions of others, and count nothing.
     if (first < 0) return APPEND
     if (epoch > known.epoch) return first === 0 ? APPEND : outOfOrder(id, first, 0)

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { ProducerState } from '../../broker/log/producer-state.ts'
-import { errorName, ok } from '../../src/base/error-code.ts'
+import { ErrorCode, errorName, ok } from '../../src/base/error-code.ts'
 import { writeInt32 } from '../../src/base/int64.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
@@ -226,5 +226,16 @@ describe('producer state, snapshot', () => {
     expect(resealed((bytes) => { bytes[6] = 0xff; return bytes })).to.contain('count')
     expect(resealed((bytes) => Uint8Array.from([...bytes, 0]))).to.contain('too many')
     expect(resealed((bytes) => { bytes[10] = 0x7f; return bytes })).to.contain('2^53')
+  })
+})
+
+describe('a former leader that has missed a marker', () => {
+  it('lets no batch of the next epoch into the open transaction', () => {
+    const state = new ProducerState()
+    const of = (producerEpoch: number, baseSequence: number) => (
+      batch(0, { producerId: 3, producerEpoch, baseSequence, transactional: true }))
+    state.update(of(0, 0), 0)
+    expect(state.check(of(0, 1), 0, 0).ok).to.equal(true)
+    expect(state.check(of(1, 0), 0, 0)).to.have.nested.property('fault.code', ErrorCode.NOT_LEADER_OR_FOLLOWER)
   })
 })
