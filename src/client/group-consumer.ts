@@ -256,6 +256,8 @@ export class WeirGroupConsumer implements GroupConsumer {
       throw weirError('INVALID_REQUEST', 'this consumer commits by itself, not with a transaction',
         'give it autoCommit: false, and no delivery')
     }
+    // Its positions may be behind records that were to come again.
+    if (this.#reader.failure !== undefined) throw this.#reader.failure
     const positions = new Map(this.#reader.partitions.map((partition) => [partition, partition.position]))
     if (before === undefined) this.#transactions++
     const hasEarlier = this.#hasEarlier

@@ -146,7 +146,9 @@ export class RecordReader {
     return this.#current
   }
 
-  #take(): Taken | undefined { return this.lifetime.over === undefined ? this.#chunks.take() : undefined }
+  #take(): Taken | undefined {
+    return this.lifetime.over === undefined && this.#failure === undefined ? this.#chunks.take() : undefined
+  }
 
   /** True when no more records will come. Throws an error that no retry cures. */
   get isOver(): boolean {

@@ -1,9 +1,10 @@
-// Ways in which a consumer read committed records a second time, which transactions then copied twice.
+// Ways in which a consumer repeated or skipped records, so that transactions did not copy each one once.
 
 import { expect } from 'chai'
 
 import { deferred } from '../../src/base/async.ts'
 import type { GroupConsumer, Weir } from '../../src/client/types.ts'
+import { failureOf } from '../support/failures.ts'
 import { scenario, type Scenario } from './scenario.ts'
 
 const MEMBER = { group: 'g', topics: ['t'], from: 'start', autoCommit: false } as const
@@ -74,6 +75,26 @@ describe('scenarios of consumers', function () {
       expect(await outcome).to.equal('STALE_MEMBER_EPOCH')
       await write(weir, 1)
       expect(await nextOffsets(slow)).to.deep.equal([3])
+    }))
+
+  it('a member that cannot learn where to go on after an abort hands out and commits nothing', () => scenario(24, 2,
+    async ({ cluster, weir, world }) => {
+      await write(weir, 1)
+      const away = await cluster.connect({ name: 'away', timeoutMs: 3_000 })
+      const consumer = away.consumer(MEMBER)
+      const producer = weir.producer({ transactionalId: 'copier' })
+      expect(await nextOffsets(consumer)).to.deep.equal([0])
+      await write(weir, 1)
+      await world.sleep(100)
+      const heal = cluster.split(['away'], cluster.brokers.map(({ name }) => name))
+      const commit = () => producer.transaction((transaction) => { transaction.commitOffsets(consumer) })
+      await failureOf(commit())
+      heal()
+      await world.sleep(2_000)
+      const failure = await failureOf(consumer.poll(100))
+      expect(await failureOf(commit())).to.equal(failure)
+      await consumer.close()
+      expect(await nextOffsets(weir.consumer(MEMBER))).to.include(0)
     }))
 
   it('a partition that is given up across a lost stream is read again when nobody else wants it', () => scenario(23, 2,
