@@ -171,7 +171,7 @@ export class Connection {
   #impatient(end: ConnectionEnd, still: () => boolean): void {
     const { world, random } = this.#network
     world.after(KEEPALIVE_MS * (1 + unit(random)), end.lifetime, 'keepalive', () => {
-      if (still()) this.#lost(end, `nothing came over it for more than ${KEEPALIVE_MS} ms`)
+      if (still()) this.close(end, `nothing came over it for more than ${KEEPALIVE_MS} ms`)
     })
   }
 

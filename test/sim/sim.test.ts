@@ -205,15 +205,17 @@ describe('simulated network', () => {
 
   /** Host `n` streams 20 numbers to `m`. Resolves with those that arrived, and how the stream ended. */
   async function numbers(seed: number, act: (world: World, network: SimNetwork, kill: () => void) => Promise<void>):
-    Promise<{ readonly got: readonly number[]; readonly ended: string }> {
+    Promise<{ readonly got: readonly number[]; readonly ended: string; readonly isServed: boolean }> {
     const world = new World(seed)
     const network = new SimNetwork(world)
     const got: number[] = []
     let ended = 'open'
+    let isServed = true
     await world.run(async () => {
       network.place('m:1', 'm')
       await network.port('m', new ProcessLifetime('m')).listen('m:1', [stream(method, (incoming) => {
-        incoming.handle({ message: ({ acks }) => { got.push(acks[0]!.subscription) }, close: () => {} })
+        incoming.handle({
+          message: ({ acks }) => { got.push(acks[0]!.subscription) }, close: () => { isServed = false } })
       })])
       const lifetime = new ProcessLifetime('n')
       const port: Network = network.port('n', lifetime)
@@ -228,7 +230,7 @@ describe('simulated network', () => {
       })
       await world.sleep(30_000)
     })
-    return { got, ended }
+    return { got, ended, isServed }
   }
 
   it('keeps order', async () => {
@@ -251,6 +253,18 @@ describe('simulated network', () => {
       outcomes.add(ended)
     }
     expect([...outcomes].sort()).to.deep.equal(['UNAVAILABLE', 'open'])
+  })
+
+  it('leaves no connection half open when only one end gave up during a cut', async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const { ended, isServed } = await numbers(seed, async (world, network) => {
+        await world.sleep(100)
+        network.links.cut('m', 'n')
+        await world.sleep(15_000)
+        network.links.heal('m', 'n')
+      })
+      expect(isServed, `seed ${seed}`).to.equal(ended === 'open')
+    }
   })
 
   it('delivers what a process wrote before it was killed', async () => {
