@@ -22,7 +22,7 @@ const ASK_TIMEOUT_MS = 2_000
 const ATTEMPT_TIMEOUT_MS = 5_000
 const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 500
-/** A topic that no broker knows for this long does not exist: a new one has reached all brokers by then. */
+/** When a broker does not know a topic for this long, the active controller is asked whether it exists. */
 const UNKNOWN_TOPIC_GRACE_MS = 3_000
 /** Most topics that one connection follows. */
 const TOPICS_MAX = 100_000
@@ -102,7 +102,7 @@ export class ClusterClient {
       throw weirError('POLICY_VIOLATION', `one connection follows at most ${TOPICS_MAX} topics`, 'open another one')
     }
     this.#topics.add(name)
-    const startMs = this.nowMs
+    let startMs = this.nowMs
     for (let attempt = 0; ; attempt++) {
       const known = this.#view.topic(name)
       if (known !== undefined) return known
@@ -113,13 +113,26 @@ export class ClusterClient {
         if (this.#view.topic(name) !== undefined) continue
         const refused = this.#view.refusal(name)
         if (refused !== undefined) throw refused
-        if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) throw failure
+        if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
+          if (!await this.#isConfirmed(name, deadlineMs)) throw failure
+          // The one that was asked has old metadata, as while it makes the logs of a large topic.
+          const asked = this.healthiestBroker
+          if (asked !== undefined) this.suspect(asked)
+          startMs = this.nowMs
+        }
       } catch (error) {
         if (error === failure || !worthRetrying(error)) throw error
         if (error instanceof Error) failure = error as WeirError
       }
       await this.pause(attempt, deadlineMs, failure)
     }
+  }
+
+  /** False also when no controller answers. */
+  #isConfirmed(name: string, deadlineMs: number): Promise<boolean> {
+    const untilMs = Math.min(deadlineMs, this.nowMs + ASK_TIMEOUT_MS)
+    return this.callAny(methods.admin.describeTopics, { names: [name] }, untilMs)
+      .then(({ topics }) => topics.some(({ topic }) => (topic?.partitions.length ?? 0) > 0), () => false)
   }
 
   /** Calls a broker, and another one after a retriable failure. */
