@@ -67,10 +67,12 @@ export function joined(
   const isOpen = state.status === 'Ongoing'
   const missing = isOpen ? places.filter((place) => !includes(state, place)) : places
   if (missing.length === 0) return ok(state)
-  const partitions = new Map(isOpen ? state.partitions : NO_PARTITIONS)
+  const before = isOpen ? state.partitions : NO_PARTITIONS
+  const grown = new Map<string, Set<number>>()
   for (const { partition, topic } of missing) {
-    partitions.set(topic, new Set(partitions.get(topic)).add(partition))
+    grown.set(topic, (grown.get(topic) ?? new Set(before.get(topic))).add(partition))
   }
+  const partitions = new Map([...before, ...grown])
   return ok({
     ...state, status: 'Ongoing', partitions, raisesEpoch: false, lastUpdateMs: nowMs,
     startMs: isOpen ? state.startMs : nowMs })

@@ -58,10 +58,10 @@ describe('transactions of Kafka clients', function () {
     return producer!
   }
 
-  async function add(producer: Producer, name = topic): Promise<string> {
+  async function add(producer: Producer, name = topic, partitions = [0]): Promise<string> {
     const { resultsByTopicV3AndBelow: [found] } = await client.send(addPartitionsToTxn, 3, {
       v3AndBelowTransactionalId: id, v3AndBelowProducerId: producer.producerId,
-      v3AndBelowProducerEpoch: producer.producerEpoch, v3AndBelowTopics: [{ name, partitions: [0] }] })
+      v3AndBelowProducerEpoch: producer.producerEpoch, v3AndBelowTopics: [{ name, partitions }] })
     return errorName(found!.resultsByPartition[0]!.partitionErrorCode)
   }
 
@@ -102,6 +102,15 @@ describe('transactions of Kafka clients', function () {
     }
     return texts
   }
+
+  it('ends a transaction that names 100,000 partitions that do not exist, and a name no topic can have', async () => {
+    const producer = await begin()
+    expect(await add(producer, topic, Array.from({ length: 100_000 }, (_, index) => index - 1))).to.equal('NONE')
+    expect([await add(producer, '../?'), await send(producer, 0, 'kept')]).to.deep.equal(['NONE', 'NONE'])
+    expect(await end(producer, true)).to.include({ error: 'NONE' })
+    expect(await readCommitted()).to.deep.equal(['kept'])
+    await until(async () => (await add(producer) === 'NONE' ? undefined : 'the transaction is not over'))
+  })
 
   it('stores a sequence once that is used again after an abort', async () => {
     const producer = await begin()
