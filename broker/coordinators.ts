@@ -3,36 +3,30 @@
 import type { Access } from '../src/access/authorizer.ts'
 import type { BrokerConfig } from '../src/config/keys.ts'
 import { coordinatorTopic } from '../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../src/metadata/image.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../src/metadata/topic-name.ts'
 import type { Ports } from '../src/ports.ts'
-import type { BrokerCalls } from './cluster/broker-calls.ts'
-import type { ProducerIdManager } from './cluster/producer-id-manager.ts'
 import { coordinatorPartition } from './coordinator/coordinator-place.ts'
 import { epochKnownBy, ledPartition } from './coordinator-partition.ts'
 import { groupRuntime } from './group-coordinator.ts'
 import { GroupCoordinator, type GroupAdmission } from './group/group-coordinator.ts'
 import type { Partition } from './replica/partition.ts'
 import type { MarkerNeeds } from './replica/write-marker.ts'
-import { transactionRuntime } from './transaction-coordinator.ts'
+import { transactionRuntime, type TransactionParts } from './transaction-coordinator.ts'
 import { forOffsetCommits, joinTransactionOver } from './transaction/join-transaction.ts'
 import { TransactionCoordinator } from './transaction/transaction-coordinator.ts'
 
-export interface CoordinatorNeeds {
+export interface CoordinatorNeeds extends TransactionParts {
   readonly access: Access
-  readonly brokerCalls: BrokerCalls
-  readonly producerIds: ProducerIdManager
-  readonly image: () => MetadataImage
   readonly partition: (topicId: string, index: number) => Partition | undefined
 }
 
 export type Coordinators = ReturnType<typeof coordinatorsOf>
 
 export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: CoordinatorNeeds) {
-  const { access, brokerCalls, image, partition, producerIds } = needs
+  const { access, brokerCalls, image, partition } = needs
   const { clock, timers } = ports
   const groupShards = groupRuntime(config, ports, image)
-  const transactionShards = transactionRuntime(config, ports, { brokerCalls, image, producerIds })
+  const transactionShards = transactionRuntime(config, ports, needs)
   const joinTransaction = joinTransactionOver({ brokerCalls, clock, timers, image })
   /** Offsets that a group commits in a transaction are let in as records of the partition that keeps them. */
   const admissionOf = (groupId: string): GroupAdmission | undefined => {

@@ -206,13 +206,13 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const repairs = repairsOf(ports, logs, { brokerCalls, brokerId, metadata })
   const security = securityOf(config, ports, metadata)
   const producerIds = new ProducerIdManager({ access: security.access, brokerId, clock, timers, link, brokerEpoch })
+  const calls = adminCalls(link, { brokerId, brokerEpoch })
   const coordinators: Coordinators = coordinatorsOf(config, ports, {
-    access: security.access, brokerCalls, image, producerIds,
+    access: security.access, brokerCalls, calls, image, producerIds,
     partition: (topicId, index) => replicas.partition(topicId, index) })
   const { groups, groupShards } = coordinators
   metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
   metadata.subscribe((delta, previous, next) => Promise.resolve(groupShards.metadataChanged(delta, previous, next)))
-  const calls = adminCalls(link, { brokerId, brokerEpoch })
   const internalTopics = new InternalTopics({ brokerId, clock, timers, logger, calls, image }, [
     offsetsTopic(config), transactionsTopic(config)])
   const parts = {

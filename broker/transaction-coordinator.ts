@@ -4,31 +4,25 @@ import { ErrorCode, ok, refuseWith, WeirError, type Result } from '../src/base/e
 import { NODE } from '../src/base/principal.ts'
 import type { BrokerConfig } from '../src/config/keys.ts'
 import { COORDINATOR_POLICY } from '../src/metadata/coordinator-topic.ts'
-import type { MetadataImage } from '../src/metadata/image.ts'
 import { TRANSACTIONS_TOPIC } from '../src/metadata/topic-name.ts'
 import type { Ports } from '../src/ports.ts'
-import type { BrokerCalls } from './cluster/broker-calls.ts'
 import type { ProducerIdManager } from './cluster/producer-id-manager.ts'
 import type { MissingTopic } from './cluster/topic-creation.ts'
 import { CoordinatorRuntime } from './coordinator/runtime.ts'
-import { transactionMarkers } from './transaction/markers.ts'
+import { transactionMarkers, type MarkerRoutes } from './transaction/markers.ts'
 import { transactionCodec } from './transaction/record-codec.ts'
 import type { TransactionRuntime } from './transaction/transaction-coordinator.ts'
 import { TransactionShard } from './transaction/transaction-shard.ts'
 
 const PRODUCER_ID_TIMEOUT_MS = 2_000
 
-export interface TransactionParts {
-  readonly brokerCalls: BrokerCalls
-  readonly producerIds: ProducerIdManager
-  readonly image: () => MetadataImage
-}
+export interface TransactionParts extends MarkerRoutes { readonly producerIds: ProducerIdManager }
 
-export function transactionRuntime(
-  config: BrokerConfig, ports: Ports, { brokerCalls, image, producerIds }: TransactionParts): TransactionRuntime {
+export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: TransactionParts): TransactionRuntime {
+  const { image, producerIds } = parts
   const { clock, timers, random, logger, metrics } = ports
   const needs = {
-    markers: transactionMarkers(brokerCalls, image, random),
+    markers: transactionMarkers(parts, random),
     newProducerId: () => newProducerId(producerIds),
     settings: {
       timeoutMaxMs: config['transaction.max.timeout.ms'], expirationMs: config['transactional.id.expiration.ms'] }

@@ -1,11 +1,12 @@
 // Writes the marker that ends a transaction to all of its partitions, again and again until every leader has taken it.
 
 import { backoffMs, sleep } from '../../src/base/async.ts'
-import { ErrorCode } from '../../src/base/error-code.ts'
+import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { Random, Timers } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { MarkerQueue } from './marker-queue.ts'
 import type { TransactionPartitions } from './records.ts'
@@ -24,23 +25,33 @@ export interface TransactionMarkers {
   write(marker: Marker, partitions: TransactionPartitions, timers: Timers): Promise<void>
 }
 
-const TIMEOUT_MS = 5_000
+export interface MarkerRoutes {
+  readonly brokerCalls: BrokerCalls
+  readonly calls: AdminCalls
+  readonly image: () => MetadataImage
+}
+
+const CALLER = { principal: NODE, timeoutMs: 5_000 }
 const RETRY_MS = 10
 const RETRY_MAX_MS = 500
-/** A topic that is still unknown after so many tries was deleted. */
-const UNKNOWN_MAX = 12
+/** Most topics that the controller is asked about in one attempt. */
+const ASKED_TOPICS_MAX = 1_000
 
 /** The partition needs no marker any more: a newer producer, or a newer coordinator, has ended the transaction. */
 const NOT_NEEDED: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.TRANSACTION_COORDINATOR_FENCED])
 
-export function transactionMarkers(calls: BrokerCalls, image: () => MetadataImage, random: Random): TransactionMarkers {
-  /** Resolves with error codes. It looks for the leaders again, since the markers may have waited. */
-  const send = async (markers: readonly (Marker & Place)[]) => (
-    await calls.askLeaders(methods.replica.writeMarkers, markers, { principal: NODE, timeoutMs: TIMEOUT_MS })
-  ).map((answer) => ('code' in answer ? answer.code : answer.status?.code ?? 0))
+export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, random: Random): TransactionMarkers {
+  /** Resolves with whether each is still needed. It looks for the leaders again, since the markers may have waited. */
+  const send = async (markers: readonly (Marker & Place)[]) => {
+    const codes = (await brokerCalls.askLeaders(methods.replica.writeMarkers, markers, CALLER))
+      .map((answer) => ('code' in answer ? answer.code : answer.status?.code ?? 0))
+    const unknown = markers.filter((_marker, index) => codes[index] === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    const deleted = new Set(unknown.length === 0 ? [] : await deletedAmong(unknown, calls))
+    return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))
+  }
   /** By broker id, so that a silent broker holds up no other. */
-  const queues = new Map<number, MarkerQueue<Marker & Place, number>>()
+  const queues = new Map<number, MarkerQueue<Marker & Place, boolean>>()
   const queueOf = (leader: number) => {
     if (!queues.has(leader)) queues.set(leader, new MarkerQueue(send))
     return queues.get(leader)!
@@ -51,8 +62,8 @@ export function transactionMarkers(calls: BrokerCalls, image: () => MetadataImag
         Array.from(ids, (partition) => ({ topic, partition }))))
       for (let attempt = 1; left.length > 0; attempt++) {
         left = (await Promise.all(Array.from(byLeader(image(), left), async ([leader, places]) => {
-          const codes = await queueOf(leader).write(places.map((place) => ({ ...place, ...marker })))
-          return places.filter((_place, index) => isStillNeeded(codes[index]!, attempt))
+          const isNeeded = await queueOf(leader).write(places.map((place) => ({ ...place, ...marker })))
+          return places.filter((_place, index) => isNeeded[index])
         }))).flat()
         if (left.length === 0) return
         await sleep(timers, backoffMs({
@@ -62,9 +73,22 @@ export function transactionMarkers(calls: BrokerCalls, image: () => MetadataImag
   }
 }
 
-function isStillNeeded(code: number, attempt: number): boolean {
-  if (code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return attempt < UNKNOWN_MAX
-  return code !== 0 && !NOT_NEEDED.has(code)
+/** Only the active controller can tell: a broker that does not know a partition may have old metadata. */
+async function deletedAmong(places: readonly Place[], calls: AdminCalls): Promise<readonly Place[]> {
+  const names = [...new Set(places.map(({ topic }) => topic))].slice(0, ASKED_TOPICS_MAX)
+  try {
+    const { topics } = await calls.describeTopics({ names }, CALLER)
+    const byName = new Map(topics.map(({ topic }, index) => [names[index], topic]))
+    return places.filter(({ partition, topic }) => {
+      const found = byName.get(topic)
+      if (!found) return false
+      const code = found.status?.code ?? 0
+      return code === 0 ? found.partitions[partition] === undefined : code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    })
+  } catch (error) {
+    if (error instanceof WeirError) return []
+    throw error
+  }
 }
 
 /** Those without a leader are under -1. */
