@@ -83,9 +83,10 @@ async function played(name: string, run: () => Promise<Verdict[]>): Promise<Verd
 const HEAD = ['what', 'unit', 'Kafka', 'Weir', 'Weir ÷ Kafka', 'goal', 'met']
 
 function cells(verdict: Verdict): string[] {
-  const { ratio } = verdict
+  const { ceiling, ratio } = verdict
+  const goal = 'least' in ratio ? `≥ ${ratio.least}` : `≤ ${ratio.most}`
   return [verdict.title, verdict.unit, spreadText(verdict.kafka), spreadText(verdict.weir),
-    spreadText(verdict.measured), 'least' in ratio ? `≥ ${ratio.least}` : `≤ ${ratio.most}`,
+    spreadText(verdict.measured), ceiling === undefined ? goal : `${goal}, and Weir ≤ ${ceiling}`,
     verdict.met ? 'yes' : 'no']
 }
 
@@ -99,7 +100,7 @@ function tableOf(verdicts: readonly Verdict[]): string { return table(HEAD, verd
 /** Of one line: lines may come from different days. */
 function conditions(rounds: number): string {
   return `${new Date().toISOString().slice(0, 10)}, ${cpus().length} × ${cpus()[0]?.model ?? '?'}, `
-    + `Node ${process.version}, ${rounds} rounds`
+    + `Node ${process.version}, ${rounds} ${rounds === 1 ? 'round' : 'rounds'}`
 }
 
 /** Lines of matches that were not played stay as they are. */

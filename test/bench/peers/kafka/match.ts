@@ -10,6 +10,8 @@ export interface Goal {
   readonly unit: string
   /** Weir ÷ Kafka. */
   readonly ratio: { readonly least: number } | { readonly most: number }
+  /** Weir's own figure may not be above it, whatever Kafka's is. */
+  readonly ceiling?: number
 }
 
 export interface Match {
@@ -47,11 +49,11 @@ export async function play(match: Match, sides: readonly [Side, Side], rounds: n
   return match.goals.map((goal) => {
     const of = (side: 'kafka' | 'weir') => taken.map((pair) => pair[side][goal.key]!)
     const measured = spread(taken.map((pair) => pair.weir[goal.key]! / Math.max(pair.kafka[goal.key]!, 1e-9)))
-    const { ratio } = goal
+    const { ceiling = Infinity, ratio } = goal
+    const hasRatio = 'least' in ratio ? measured.median >= ratio.least : measured.median <= ratio.most
     return {
       ...goal, title: match.title, kafka: spread(of('kafka')), weir: spread(of('weir')), measured,
-      rounds: taken.length,
-      met: 'least' in ratio ? measured.median >= ratio.least : measured.median <= ratio.most }
+      rounds: taken.length, met: hasRatio && median(of('weir')) <= ceiling }
   })
 }
 

@@ -69,7 +69,8 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
     'transactions-100-fsync': transactions(clients, 100, 'both flush before ack', { kafka: 'fsync', least: 4 }),
     'kill-coordinator': killCoordinator(),
     'latency-linger0': pace(clients, 0), 'latency-linger5': pace(clients, 5),
-    'end-to-end': endToEnd(clients),
+    'end-to-end': endToEnd(clients, 'flush before ack against page cache', 'fsync'),
+    'end-to-end-cached': endToEnd(clients, 'page cache both', 'page cache'),
     'kill-leader': kill(clients, 'leader'), 'kill-follower': kill(clients, 'follower'),
     'kill-leader-and-controller': kill(clients, 'leader and controller'),
     'sdk': sdk(clients), 'idle': idle(), 'tls': tls(clients),
@@ -268,13 +269,13 @@ function paced(clients: KafkaClients, side: Side, of: { readonly partitions: num
   })
 }
 
-function endToEnd(clients: KafkaClients): Match {
+function endToEnd(clients: KafkaClients, title: string, weir: Durability): Match {
   return {
-    title: 'sent, acknowledged and read, one at a time, RF 3: flush before ack against page cache',
+    title: `sent, acknowledged and read, one at a time, RF 3: ${title}`,
     goals: [{ key: 'average', unit: 'ms, average', ratio: { most: 1 } },
       { key: 'p50', unit: 'ms, p50', ratio: { most: 1 } }, { key: 'p99', unit: 'ms, p99', ratio: { most: 1 } }],
     run: (side) => withTopic(side, { partitions: 1, replicas: 3,
-      durability: durabilityOf(side, { weir: 'fsync', kafka: 'page cache' }) },
+      durability: durabilityOf(side, { weir, kafka: 'page cache' }) },
     (topic) => clients.client('trip', side.bootstrap, topic, String(TRIPS), '1024'))
   }
 }

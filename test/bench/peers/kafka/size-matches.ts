@@ -13,6 +13,7 @@ const PARTITIONS = 1_000
 const REST_MS = 15_000
 
 function atMost(key: string, unit: string, most = 1): Goal { return { key, unit, ratio: { most } } }
+function within(ceiling: number, key: string, unit: string): Goal { return { ...atMost(key, unit), ceiling } }
 
 export function start(clients: KafkaClients): Match {
   return {
@@ -56,9 +57,9 @@ function brokerRssMib(cluster: OwnCluster): number {
 export function manyPartitions(clients: KafkaClients): Match {
   return {
     title: '10,000 partitions, RF 1', isLong: true,
-    goals: [atMost('create', 's to create'), atMost('clean', 's to start after a clean stop'),
-      atMost('killed', 's to start after SIGKILL'), atMost('empty', '% of a core, idle before'),
-      atMost('idle', '% of a core, idle'), atMost('rss', 'MiB of a broker')],
+    goals: [within(5, 'create', 's to create'), within(5, 'clean', 's to start after a clean stop'),
+      within(8, 'killed', 's to start after SIGKILL'), atMost('empty', '% of a core, idle before'),
+      atMost('idle', '% of a core, idle'), within(200, 'rss', 'MiB of a broker')],
     run: (side) => side.withOwnCluster(async (cluster) => {
       const restart = async (signal: 'SIGTERM' | 'SIGKILL') => {
         await cluster.stop(signal)
@@ -78,7 +79,7 @@ export function manyLeaders(clients: KafkaClients): Match {
   return {
     title: '10,000 partitions, RF 3', isLong: true,
     goals: [atMost('create', 's to create'), atMost('rss', 'MiB of a broker'),
-      atMost('p99', 'ms from SIGKILL of a broker to a record in each partition that it led, p99')],
+      within(1_500, 'p99', 'ms from SIGKILL of a broker to a record in each partition that it led, p99')],
     run: (side) => side.withOwnCluster(async (cluster) => {
       const create = await fill(clients, cluster, 3)
       const rss = brokerRssMib(cluster)
