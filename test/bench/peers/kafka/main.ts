@@ -56,8 +56,9 @@ async function main(): Promise<void> {
       await warmUp(clients, side)
     }
     const verdicts: Verdict[] = []
-    for (const name of only) {
-      verdicts.push(...await played(name, () => play(all.get(name)!, sides, rounds, say)))
+    for (const [name, match] of all) {
+      if (!only.includes(name)) continue
+      verdicts.push(...await played(name, () => play(match, sides, rounds, say)))
       writeFileSync(RESULTS, document(verdicts))
     }
     await weir.close()

@@ -67,13 +67,14 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
       { kafka: 'page cache', least: 1.5 }),
     'transactions-fsync': transactions(clients, 10, 'both flush before ack', { kafka: 'fsync', least: 4 }),
     'transactions-100-fsync': transactions(clients, 100, 'both flush before ack', { kafka: 'fsync', least: 4 }),
-    'kill-coordinator': killCoordinator(),
     'latency-linger0': pace(clients, 0), 'latency-linger5': pace(clients, 5),
     'end-to-end': endToEnd(clients, 'flush before ack against page cache', 'fsync'),
     'end-to-end-cached': endToEnd(clients, 'page cache both', 'page cache'),
+    'sdk': sdk(clients), 'idle': idle(), 'tls': tls(clients),
+    // After all that measure speed: a restarted node has lost its warm-up, which slows Kafka most.
+    'kill-coordinator': killCoordinator(),
     'kill-leader': kill(clients, 'leader'), 'kill-follower': kill(clients, 'follower'),
     'kill-leader-and-controller': kill(clients, 'leader and controller'),
-    'sdk': sdk(clients), 'idle': idle(), 'tls': tls(clients),
     'start': start(clients), 'many-partitions': manyPartitions(clients), 'many-leaders': manyLeaders(clients)
   }
   return new Map(Object.entries(all))
