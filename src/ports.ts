@@ -208,6 +208,8 @@ export interface MessageStream<Out, In> {
 }
 
 export interface StreamHandlers<In> {
+  /** True when `message` keeps none of the bytes in a message: they may be freed when it returns. */
+  readonly borrows?: boolean
   message(message: In): void
   /** Called when the buffer has space again after a `send` that returned false. */
   drain?(): void

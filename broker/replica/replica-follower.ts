@@ -203,6 +203,7 @@ export class ReplicaFollower {
     const stream = this.#peer.open(methods.replica.fetchStream)
     this.#stream = stream
     stream.handle({
+      borrows: true,
       message: (message) => {
         if (this.#probing) this.#schedule()
         this.#probing = false

@@ -25,6 +25,8 @@ export interface StreamTransport {
   /** Ends this side of the stream. Every message written before is `done`. */
   finish(): void
   abort(code: status, reason: string): void
+  /** Nobody uses these bytes of a received message any more. */
+  giveBack?(bytes: Uint8Array): void
   /** One of the stream's handlers threw. */
   handlerFailed(error: unknown): void
 }
@@ -118,6 +120,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
       return
     }
     this.#call((handlers) => { handlers.message(message) })
+    if (this.#handlers?.borrows === true) this.#transport.giveBack?.(bytes)
     this.#read()
   }
 

@@ -2,6 +2,7 @@
 
 import { status } from '@grpc/grpc-js'
 
+import { free } from '../base/free.ts'
 import { NetworkError, type Method } from '../ports.ts'
 import { CallStream } from './call-stream.ts'
 import { dialSocket, type DialOptions } from './dialling.ts'
@@ -60,6 +61,7 @@ export function openDirect<Req, Res>(
     maxMessageBytes: options.maxMessageBytes, windowBytes: INFLIGHT_BYTES_MAX,
     write: (parts, done) => { connection.send(frameKind.message, parts, done) },
     read: () => { connection.read() },
+    giveBack: free,
     finish: () => { connection.send(frameKind.end, []) },
     abort: () => {
       silent = false

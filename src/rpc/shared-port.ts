@@ -2,6 +2,7 @@
 
 import { status } from '@grpc/grpc-js'
 
+import { free } from '../base/free.ts'
 import type { Socket, SocketListener } from '../os/sockets.ts'
 import { verifiedName, verifiedNames } from '../os/tls-server.ts'
 import { IncomingCall } from './incoming-call.ts'
@@ -62,7 +63,10 @@ function serve(socket: Socket, listener: Listening, needs: SharedPortNeeds): voi
     oversize: (why) => { refuse(connection, { code: status.RESOURCE_EXHAUSTED, details: why }) },
     close: (why) => { stream?.gone(why) }
   })
-  socket.on('data', (bytes: Buffer) => { connection.take(bytes) })
+  socket.on('data', (bytes: Buffer) => {
+    connection.take(bytes)
+    free(bytes)
+  })
 }
 
 function refuse(connection: DirectConnection, how: PartialStatus): void {

@@ -325,6 +325,7 @@ function guardedStream<Out, In>(
     handle: (handlers) => {
       const live = () => !faults.crashed && !cut()
       inner.handle({
+        borrows: handlers.borrows === true,
         message: (message) => {
           onMessage()
           if (live()) handlers.message(message)

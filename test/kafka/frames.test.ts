@@ -20,6 +20,16 @@ function drained(frames: Frames): number[][] {
 }
 
 describe('Kafka frames', () => {
+  it('free the large pieces that they are copied from, but none that an earlier frame is a view of', () => {
+    const contents = [100, 70_000, 50_000].map((length, at) => new Uint8Array(length).fill(at + 1))
+    const bytes = framed(...contents)
+    const pieces = [0, 1, 2, 3].map((at) => bytes.slice(at * 32_768, (at + 1) * 32_768))
+    const frames = new Frames()
+    for (const piece of pieces) frames.push(piece)
+    expect([frames.next(), frames.next(), frames.next()]).to.deep.equal(contents)
+    expect(pieces.map(({ length }) => length)).to.deep.equal([32_768, 0, 0, 0])
+  })
+
   it('are complete, from pieces of any length', () => {
     const random = seededRandom(3)
     for (let round = 0; round < 200; round++) {

@@ -67,6 +67,31 @@ describe('direct connections', () => {
     expect(second!.records!.records).to.have.length(1)
   })
 
+  for (const borrows of [true, false]) {
+    it(`a large message is ${borrows ? 'freed after a handler that borrows it' : 'kept for its handler'}`, async () => {
+      const network = grpcNetwork({ maxMessageBytes: 1_000_000 })
+      const sent = push(7, 200_000)
+      const listener = await network.listen('127.0.0.1:0', [stream(METHOD, (end) => {
+        end.handle({ message: () => {}, close: () => {} })
+        end.send({ partitions: [sent] })
+      })])
+      const peer = network.dial(listener.address)
+      try {
+        const { batches, wasWhole } = await new Promise<{ batches: Uint8Array; wasWhole: boolean }>((resolve) => {
+          peer.open(METHOD).handle({
+            borrows, close: () => {},
+            message: ({ partitions: [got] }) => {
+              resolve({ batches: got!.batches, wasWhole: Buffer.compare(got!.batches, sent.batches) === 0 })
+            } })
+        })
+        expect([wasWhole, batches.length]).to.deep.equal([true, borrows ? 0 : 200_000])
+      } finally {
+        peer.close()
+        await listener.close(0)
+      }
+    })
+  }
+
   describe('on the port of gRPC', () => {
     let listener: Listener
     let opened: MessageStream<ReplicaResponse, ReplicaRequest>[] = []

@@ -385,6 +385,7 @@ export class StreamEnd implements AnyStream, Exchange {
       return
     }
     this.guarded(() => { this.#handlers!.message(message) })
+    if (this.#handlers.borrows === true) item.fill(0xff)
     if (this.#inbox.length > 0) this.#pumpSoon()
   }
 

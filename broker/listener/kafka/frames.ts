@@ -2,6 +2,8 @@
 //
 // Received bytes are kept as they are, and joined once a frame is complete: a length alone allocates nothing.
 
+import { free, isFreeable } from '../../../src/base/free.ts'
+
 const LENGTH_BYTES = 4
 /** Pieces are joined when there are more: a peer that sends single bytes must not cost an object for each. */
 const PIECES_MAX = 512
@@ -13,9 +15,13 @@ export class Frames {
   #loose = 0
   /** Length of the next frame, once its prefix was taken. */
   #length: number | undefined
+  /** Large buffers of which no frame is a view. They are freed once their last byte is copied. */
+  readonly #unshared = new WeakSet<ArrayBufferLike>()
 
+  /** Owns `piece` from now on. */
   push(piece: Uint8Array): void {
     if (piece.length === 0) return
+    if (isFreeable(piece)) this.#unshared.add(piece.buffer)
     this.#pieces.push(piece)
     this.#bytes += piece.length
     if (++this.#loose <= PIECES_MAX) return
@@ -41,7 +47,9 @@ export class Frames {
     const { length } = this
     if (length === undefined || this.#bytes < length) return undefined
     this.#length = undefined
-    return this.#take(length)
+    const frame = this.#take(length)
+    this.#unshared.delete(frame.buffer)
+    return frame
   }
 
   /** Takes `count` bytes; as many must be here. */
@@ -73,7 +81,9 @@ export class Frames {
       if (part.length < piece.length) this.#pieces[taken] = piece.subarray(part.length)
       else taken++
     }
-    this.#pieces.splice(0, taken)
+    for (const { buffer } of this.#pieces.splice(0, taken)) {
+      if (this.#unshared.has(buffer)) free(new Uint8Array(buffer))
+    }
     return whole
   }
 }

@@ -1,0 +1,21 @@
+// Tests that only whole, large buffers are freed.
+
+import { expect } from 'chai'
+
+import { free } from '../../src/base/free.ts'
+
+describe('free', () => {
+  it('empties every view of a large buffer, and does no harm a second time', () => {
+    const bytes = Buffer.allocUnsafeSlow(65_536)
+    const view = bytes.subarray(10, 20)
+    free(bytes)
+    free(bytes)
+    expect([bytes.length, view.length]).to.deep.equal([0, 0])
+  })
+
+  it('leaves parts of a buffer and small buffers alone', () => {
+    const all = [Buffer.allocUnsafeSlow(65_536).subarray(1), Buffer.allocUnsafe(100), new Uint8Array(1_000)]
+    for (const bytes of all) free(bytes)
+    expect(all.map(({ length }) => length)).to.deep.equal([65_535, 100, 1_000])
+  })
+})
