@@ -4,6 +4,12 @@
 import { Fifo } from '../../src/base/fifo.ts'
 
 const LOGS_MAX = 1_000_000
+/**
+ * While more logs than this wait, `BACKLOG_FACTOR` times as many syncs are started. They queue in the thread pool,
+ * whose threads then go from one to the next without waiting for the event loop. Reads queue behind them.
+ */
+const BACKLOG_LOGS = 64
+const BACKLOG_FACTOR = 8
 
 /** A partition log as the flusher sees it. */
 export interface Flushable {
@@ -36,8 +42,12 @@ export class Flusher {
     this.#schedule()
   }
 
+  get #isBusy(): boolean {
+    return this.#running.size >= this.#concurrency * (this.#waiting.length > BACKLOG_LOGS ? BACKLOG_FACTOR : 1)
+  }
+
   #schedule(): void {
-    if (this.#scheduled || this.#running.size >= this.#concurrency) return
+    if (this.#scheduled || this.#isBusy) return
     this.#scheduled = true
     this.#soon(() => {
       this.#scheduled = false
@@ -46,7 +56,7 @@ export class Flusher {
   }
 
   #next(): void {
-    for (let tries = this.#waiting.length; tries > 0 && this.#running.size < this.#concurrency; tries--) {
+    for (let tries = this.#waiting.length; tries > 0 && !this.#isBusy; tries--) {
       const log = this.#waiting.shift()!
       if (this.#running.has(log)) {
         this.#waiting.push(log)

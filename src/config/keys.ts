@@ -185,7 +185,7 @@ export const BROKER_KEYS = {
   'log.tail.cache.bytes': { type: 'int', unit: 'bytes', min: 0, max: 1024 * MIB, default: 32 * MIB,
     doc: 'Newest bytes of all partitions together kept in memory for tailing readers' },
   'log.flush.concurrency': { type: 'int', unit: 'files', min: 1, max: 64, default: 4,
-    doc: 'Files synced at one time' },
+    doc: 'Files synced at one time; 8 times as many while more than 64 wait' },
   'log.cleaner.backoff.ms': { type: 'int', unit: 'ms', min: 10, max: 86_400_000, default: 15_000,
     doc: 'Time between two looks for logs to compact; a log whose compaction failed waits longer each time' },
   'log.cleaner.dedupe.buffer.size': { type: 'int', unit: 'bytes', min: 16 * 1024, max: 4096 * MIB, default: 128 * MIB,

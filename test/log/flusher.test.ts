@@ -54,6 +54,19 @@ describe('flusher', () => {
     expect([world.started, world.mostAtOnce]).to.deep.equal([['a', 'b', 'c', 'd'], 2])
   })
 
+  it('flushes eight times as many while more than 64 wait, and no more than it may after that', async () => {
+    const world = new World()
+    const flusher = new Flusher(2)
+    for (let log = 0; log < 200; log++) flusher.request(world.log(String(log)))
+    const running = []
+    while (world.running.size > 0) {
+      running.push(world.running.size)
+      await world.end(world.running.keys().next().value!)
+    }
+    expect([world.flushed.size, running[0], world.mostAtOnce]).to.deep.equal([200, 16, 16])
+    expect(Math.max(...running.slice(-64))).to.equal(2)
+  })
+
   it('a request during a flush brings one more after it, however many ask', async () => {
     const world = new World()
     const flusher = new Flusher(2)
