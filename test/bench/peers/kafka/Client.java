@@ -7,7 +7,7 @@
 //   trip BOOTSTRAP TOPIC RECORDS BYTES                one record at a time, sent, acknowledged and read, as Kafka's
 //                                                     EndToEndLatency does, which needs a group coordinator
 //   commit BOOTSTRAP TOPIC GROUPS SECONDS             every group commits the next offset as soon as the last is stored
-//   transact BOOTSTRAP TOPIC INTERVAL SECONDS         records in transactions that are committed every INTERVAL ms
+//   transact BOOTSTRAP TOPIC INTERVAL SECONDS PRODUCERS   each commits a transaction of records every INTERVAL ms
 //   alter BOOTSTRAP TOPIC [KEY=VALUE…]                changes its configuration; without a value: back to the default
 //   check BOOTSTRAP TOPIC FILE                        reads everything back and compares
 //   create BOOTSTRAP TOPIC PARTITIONS REPLICAS [KEY=VALUE…] | delete BOOTSTRAP TOPIC
@@ -55,7 +55,8 @@ public class Client {
       case "pace" -> pace(args);
       case "trip" -> trip(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]));
       case "commit" -> commit(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]));
-      case "transact" -> transact(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]));
+      case "transact" -> transact(args[1], args[2], Integer.parseInt(args[3]), Integer.parseInt(args[4]),
+          Integer.parseInt(args[5]));
       case "alter" -> {
         var changes = settings(args, 3).entrySet().stream().map(one -> new AlterConfigOp(
             new ConfigEntry(one.getKey(), one.getValue()),
@@ -156,53 +157,58 @@ public class Client {
         part(took, 0.5), part(took, 0.99), part(took, 0.999));
   }
 
-  static void commit(String bootstrap, String topic, int groups, int seconds) throws Exception {
-    var partition = new TopicPartition(topic, 0);
-    var ready = new CyclicBarrier(groups);
-    var threads = Executors.newFixedThreadPool(groups);
+  interface Step { void run(long number) throws Exception; }
+  interface Worker { double rate(int index, CyclicBarrier warm) throws Exception; }
+
+  /** The sum of the rates of so many threads. */
+  static double together(int workers, Worker worker) throws Exception {
+    var warm = new CyclicBarrier(workers);
+    var threads = Executors.newFixedThreadPool(workers);
     try {
-      var rates = new ArrayList<Future<Double>>();
-      for (int group = 0; group < groups; group++) {
-        var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "enable.auto.commit", false,
-            "group.id", "bench-" + group);
-        rates.add(threads.submit(() -> {
-          try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            consumer.assign(List.of(partition));
-            for (int warm = 0; warm < 20; warm++) consumer.commitSync(Map.of(partition, new OffsetAndMetadata(warm)));
-            ready.await();
-            long began = System.nanoTime(), count = 0;
-            for (; System.nanoTime() - began < seconds * 1_000_000_000L; count++) {
-              consumer.commitSync(Map.of(partition, new OffsetAndMetadata(count)));
-            }
-            return count / ((System.nanoTime() - began) / 1e9);
-          }
-        }));
-      }
+      var rates = IntStream.range(0, workers).mapToObj(one -> threads.submit(() -> worker.rate(one, warm))).toList();
       double all = 0;
-      for (var rate : rates) all += rate.get(120, TimeUnit.SECONDS);
-      System.out.printf(Locale.ROOT, "{\"commitsPerSecond\":%.1f}%n", all);
+      for (var rate : rates) all += rate.get(180, TimeUnit.SECONDS);
+      return all;
     } finally {
       threads.shutdownNow();
     }
   }
 
-  static void transact(String bootstrap, String topic, int intervalMs, int seconds) throws Exception {
-    var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "transactional.id", "bench-" + topic);
-    try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
-      producer.initTransactions();
-      long began = System.nanoTime(), count = 0;
-      for (int number = -20; number <= 0 || System.nanoTime() - began < seconds * 1_000_000_000L; number++) {
-        if (number == 0) began = System.nanoTime();
-        long due = System.nanoTime() + intervalMs * 1_000_000L;
-        producer.beginTransaction();
-        for (int one = 0; one < 10; one++) producer.send(new ProducerRecord<>(topic, value(one, 100)));
-        java.util.concurrent.locks.LockSupport.parkNanos(due - System.nanoTime());
-        producer.commitTransaction();
-        if (number >= 0) count++;
+  /** Steps a second, once every thread has made 20 of them. */
+  static double rate(CyclicBarrier warm, int seconds, Step step) throws Exception {
+    for (int number = 0; number < 20; number++) step.run(number);
+    warm.await();
+    long began = System.nanoTime(), count = 0;
+    for (; System.nanoTime() - began < seconds * 1_000_000_000L; count++) step.run(count);
+    return count / ((System.nanoTime() - began) / 1e9);
+  }
+
+  static void commit(String bootstrap, String topic, int groups, int seconds) throws Exception {
+    var partition = new TopicPartition(topic, 0);
+    System.out.printf(Locale.ROOT, "{\"commitsPerSecond\":%.1f}%n", together(groups, (group, warm) -> {
+      var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "enable.auto.commit", false,
+          "group.id", "bench-" + group);
+      try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+        consumer.assign(List.of(partition));
+        return rate(warm, seconds, offset -> consumer.commitSync(Map.of(partition, new OffsetAndMetadata(offset))));
       }
-      System.out.printf(Locale.ROOT, "{\"transactionsPerSecond\":%.2f}%n",
-          count / ((System.nanoTime() - began) / 1e9));
-    }
+    }));
+  }
+
+  static void transact(String bootstrap, String topic, int intervalMs, int seconds, int producers) throws Exception {
+    System.out.printf(Locale.ROOT, "{\"transactionsPerSecond\":%.2f}%n", together(producers, (index, warm) -> {
+      var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "transactional.id", topic + "-" + index);
+      try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+        producer.initTransactions();
+        return rate(warm, seconds, number -> {
+          long due = System.nanoTime() + intervalMs * 1_000_000L;
+          producer.beginTransaction();
+          for (int one = 0; one < 10; one++) producer.send(new ProducerRecord<>(topic, value(one, 100)));
+          java.util.concurrent.locks.LockSupport.parkNanos(due - System.nanoTime());
+          producer.commitTransaction();
+        });
+      }
+    }));
   }
 
   static void pace(String[] args) throws Exception {

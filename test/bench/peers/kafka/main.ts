@@ -16,10 +16,9 @@ import { KafkaClients } from './clients.ts'
 import { KafkaCluster } from './kafka-cluster.ts'
 import { play, type Spread, type Verdict } from './match.ts'
 import { matches, warmUp } from './matches.ts'
-import { kafkaSide, weirSide } from './side.ts'
+import { DIR, kafkaSide, weirSide } from './side.ts'
 
 const POM = 'test/bench/peers/kafka/pom.xml'
-const DIR = repoPath('.cache/bench-kafka')
 const PORT = 19_392
 const RESULTS = repoPath('test/bench/RESULTS.md')
 

@@ -22,6 +22,8 @@ const RUN_SECONDS = 6
 /** Records before the first measured run: they warm both ends up, and say how many go with `RUN_SECONDS`. */
 const GUESS = { 100: 300_000, 1024: 150_000 } as const
 const READ_RECORDS = 800_000
+/** One pass takes a second or two, in which the client's compiler would be measured. */
+const READ_PASSES = 5
 const PACE_SECONDS = 10
 const FAULT_SECONDS = 18
 const FAULT_AFTER_MS = 4_000
@@ -30,6 +32,8 @@ const SDK_RECORDS = 500_000
 const TLS_RECORDS = 300_000
 const COMMITTING_GROUPS = 16
 const COMMIT_WARM_UP_SECONDS = 20
+/** One alone cannot commit more often than its interval allows, however fast the cluster is. */
+const MANY_PRODUCERS = 100
 const MANY_GROUPS = 10_000
 const WARM_UP_MS = 90_000
 const WARM_UP_RECORDS = 50_000
@@ -67,6 +71,10 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
       { kafka: 'page cache', least: 1.5 }),
     'transactions-fsync': transactions(clients, 10, 'both flush before ack', { kafka: 'fsync', least: 4 }),
     'transactions-100-fsync': transactions(clients, 100, 'both flush before ack', { kafka: 'fsync', least: 4 }),
+    'transactions-many': transactions(clients, 100, 'flush before ack against page cache',
+      { kafka: 'page cache', least: 1.5, producers: MANY_PRODUCERS }),
+    'transactions-many-fsync': transactions(clients, 100, 'both flush before ack',
+      { kafka: 'fsync', least: 4, producers: MANY_PRODUCERS }),
     'latency-linger0': pace(clients, 0), 'latency-linger5': pace(clients, 5),
     'end-to-end': endToEnd(clients, 'flush before ack against page cache', 'fsync'),
     'end-to-end-cached': endToEnd(clients, 'page cache both', 'page cache'),
@@ -141,10 +149,18 @@ function consume(clients: KafkaClients): Match {
       { key: 'cpuPerGb', unit: 'broker CPU-s/GB', ratio: { most: 1.5 } }],
     run: (side) => withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
       await clients.produce(side.bootstrap, topic, { records: READ_RECORDS, bytes: 1024, properties: TUNED })
-      await clients.client('read', side.bootstrap, topic, String(READ_RECORDS / 4))
+      await diskAtRest()
+      const read = () => clients.client('read', side.bootstrap, topic, String(READ_RECORDS))
+      await read()
       const before = cpuOf(side)
-      const figures = await clients.client('read', side.bootstrap, topic, String(READ_RECORDS))
-      return { ...figures, cpuPerGb: (cpuOf(side) - before) / (figures['records']! * 1024 / 1e9) }
+      let megabytes = 0
+      let seconds = 0
+      for (let pass = 0; pass < READ_PASSES; pass++) {
+        const figures = await read()
+        megabytes += figures['records']! * 1024 / 1e6
+        seconds += figures['seconds']!
+      }
+      return { mbPerSecond: megabytes / seconds, cpuPerGb: (cpuOf(side) - before) / (megabytes / 1000) }
     })
   }
 }
@@ -197,15 +213,17 @@ function commits(clients: KafkaClients, title: string,
 const warmForTransactions = new Set<Side>()
 
 function transactions(clients: KafkaClients, intervalMs: number, title: string,
-  of: { readonly kafka: Durability; readonly least: number }): Match {
+  of: { readonly kafka: Durability; readonly least: number; readonly producers?: number }): Match {
+  const { producers = 1 } = of
+  const who = producers === 1 ? 'one after the other' : `by ${producers} producers`
   return {
-    title: `transactions of 10 records, one after the other, each committed after ${intervalMs} ms, RF 3: ${title}`,
+    title: `transactions of 10 records, ${who}, each committed after ${intervalMs} ms, RF 3: ${title}`,
     goals: [{ key: 'transactionsPerSecond', unit: 'transactions/s', ratio: { least: of.least } }],
     run: (side) => withTopic(side, {
       partitions: PARTITIONS, replicas: 3, durability: durabilityOf(side, { weir: 'fsync', kafka: of.kafka })
     }, async (topic) => {
       const transact = (ms: number, seconds: number) => (
-        clients.client('transact', side.bootstrap, topic, String(ms), String(seconds)))
+        clients.client('transact', side.bootstrap, topic, String(ms), String(seconds), String(producers)))
       // The first one makes the topic of all transactions. `warmUp` has none.
       if (!warmForTransactions.has(side)) await transact(0, COMMIT_WARM_UP_SECONDS)
       warmForTransactions.add(side)

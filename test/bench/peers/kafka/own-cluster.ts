@@ -1,7 +1,11 @@
 // A new cluster of either kind, for a match that starts and stops all of its nodes.
+//
+// Its files stay in `parent` until the whole comparison is over. For minutes after thousands of files were deleted,
+// ext4 without a journal makes new ones at a third of its speed: the cluster that came second would pay for the first.
+
+import { mkdtempSync } from 'node:fs'
 
 import { LocalCluster } from '../../../../src/cli/local-cluster.ts'
-import { makeTempDir } from '../../../support/paths.ts'
 import { pidsOf, startAll, stopAll } from '../../stage.ts'
 import { KafkaCluster } from './kafka-cluster.ts'
 
@@ -18,11 +22,10 @@ export interface OwnCluster {
 /** Kills the cluster when `use` has settled. */
 export type WithOwnCluster = <T>(use: (cluster: OwnCluster) => Promise<T>) => Promise<T>
 
-export function withOwnKafka(classpath: string): WithOwnCluster {
+export function withOwnKafka(classpath: string, parent: string): WithOwnCluster {
   return async (use) => {
-    const dir = makeTempDir('kafka')
     // The heap of Kafka's own start script: half of it is too little for 10,000 partitions.
-    const cluster = new KafkaCluster(classpath, dir.path, PORT, { heapMib: 1_024 })
+    const cluster = new KafkaCluster(classpath, mkdtempSync(`${parent}/kafka-`), PORT, { heapMib: 1_024 })
     try {
       await cluster.start()
       return await use({
@@ -31,19 +34,21 @@ export function withOwnKafka(classpath: string): WithOwnCluster {
     } finally {
       await cluster.stop('SIGKILL')
       await cluster.close()
-      dir.remove()
     }
   }
 }
 
-export const withOwnWeir: WithOwnCluster = async (use) => {
-  const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free' })
-  try {
-    return await use({
-      bootstrap: cluster.kafkaBootstrap.join(), pids: () => pidsOf(cluster), stop: (signal) => stopAll(cluster, signal),
-      start: () => startAll(cluster) })
-  } finally {
-    cluster.killAll()
-    await cluster.close()
+export function withOwnWeir(parent: string): WithOwnCluster {
+  return async (use) => {
+    const data = mkdtempSync(`${parent}/weir-`)
+    const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free', data })
+    try {
+      return await use({
+        bootstrap: cluster.kafkaBootstrap.join(), pids: () => pidsOf(cluster),
+        stop: (signal) => stopAll(cluster, signal), start: () => startAll(cluster) })
+    } finally {
+      cluster.killAll()
+      await cluster.close()
+    }
   }
 }

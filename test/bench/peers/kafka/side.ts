@@ -2,11 +2,15 @@
 
 import { LocalCluster } from '../../../../src/cli/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../../src/client/index.ts'
+import { repoPath } from '../../../support/paths.ts'
 import { cpuSeconds } from '../../process-figures.ts'
 import { pidsOf } from '../../stage.ts'
 import type { KafkaClients } from './clients.ts'
 import type { KafkaCluster } from './kafka-cluster.ts'
 import { withOwnKafka, withOwnWeir, type WithOwnCluster } from './own-cluster.ts'
+
+/** Holds the files of one comparison. */
+export const DIR = repoPath('.cache/bench-kafka')
 
 export type Durability = 'page cache' | 'fsync'
 export type Prey = 'leader' | 'follower' | 'leader and controller'
@@ -42,7 +46,7 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
   const { bootstrap } = cluster
   return {
     name: 'Kafka', bootstrap, grpc: undefined, pids: () => cluster.pids,
-    withOwnCluster: withOwnKafka(cluster.classpath),
+    withOwnCluster: withOwnKafka(cluster.classpath, DIR),
     withTls(run) {
       return run({ ...this, bootstrap: cluster.tlsBootstrap }, [
         'security.protocol=SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${ca}`])
@@ -69,7 +73,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir): Side {
   const { admin } = weir
   return {
     name: 'Weir', bootstrap: cluster.kafkaBootstrap.join(), grpc: cluster.bootstrap, pids: () => pidsOf(cluster),
-    withTls: (run) => onSecureCluster(run), withOwnCluster: withOwnWeir,
+    withTls: (run) => onSecureCluster(run), withOwnCluster: withOwnWeir(DIR),
     createTopic: async (name, { partitions, replicas, durability }) => {
       await admin.createTopic({
         name, partitions, replicationFactor: replicas, configs: {
