@@ -1,5 +1,5 @@
 // `make bench-kafka`: a real Kafka and Weir on this machine, in turn under the same clients; prints the ratios and
-// writes them to test/bench/RESULTS.md. About an hour.
+// writes them to test/bench/RESULTS.md. Over an hour.
 //
 // ONLY=match,match picks some, the others keep their lines; ROUNDS=n plays each n times (3).
 
