@@ -19,5 +19,10 @@ export function free(bytes: Uint8Array): void {
     closedPort = new MessageChannel().port1
     closedPort.close()
   }
-  closedPort.postMessage(undefined, [bytes.buffer as ArrayBuffer])
+  try {
+    closedPort.postMessage(undefined, [bytes.buffer as ArrayBuffer])
+  } catch (error) {
+    // Node.js may forbid the transfer of a buffer that it has made. Then it is collected as any other.
+    if ((error as Error).name !== 'DataCloneError') throw error
+  }
 }

@@ -1,5 +1,7 @@
 // Tests that only whole, large buffers are freed.
 
+import { markAsUntransferable } from 'node:worker_threads'
+
 import { expect } from 'chai'
 
 import { free } from '../../src/base/free.ts'
@@ -11,6 +13,13 @@ describe('free', () => {
     free(bytes)
     free(bytes)
     expect([bytes.length, view.length]).to.deep.equal([0, 0])
+  })
+
+  it('leaves a buffer alone that must not be transferred', () => {
+    const bytes = Buffer.allocUnsafeSlow(65_536)
+    markAsUntransferable(bytes.buffer)
+    free(bytes)
+    expect(bytes.length).to.equal(65_536)
   })
 
   it('leaves parts of a buffer and small buffers alone', () => {
