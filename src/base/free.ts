@@ -22,7 +22,7 @@ export function free(bytes: Uint8Array): void {
   try {
     closedPort.postMessage(undefined, [bytes.buffer as ArrayBuffer])
   } catch (error) {
-    // Node.js may forbid the transfer of a buffer that it has made. Then it is collected as any other.
+    // Node.js may forbid the transfer of a buffer that it has made. That one is left to the collector.
     if ((error as Error).name !== 'DataCloneError') throw error
   }
 }
