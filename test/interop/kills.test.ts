@@ -19,6 +19,8 @@ import { findKafka, KafkaTools, toolCommand } from './kafka-tools.ts'
 const kills = Number(process.env['KILLS'] ?? 20)
 const TOPIC = 'kills'
 const PARTITIONS = 3
+/** Without keys the producer sticks to one partition for seconds, and most kills would hit no leader in use. */
+const KEYS = 30
 const PER_SECOND = 2_000
 /** Records acknowledged before each kill, and again while the broker is down. */
 const BETWEEN = 300
@@ -28,6 +30,8 @@ const SETTINGS = 'enable.idempotence=true\nretries=2147483647\ndelivery.timeout.
 
 /** When it is stopped, the tool closes its producer and then may try to send one more record. */
 const SENT_AFTER_CLOSING = 'Cannot perform operation after producer has been closed'
+/** A record as ConsoleConsumer prints it. */
+const PRINTED = /^Offset:(\d+)\t(\d+)$/
 
 interface Event { readonly name: string; readonly partition: number; readonly offset: number; readonly value: string }
 
@@ -40,7 +44,8 @@ class SteadyProducer {
 
   constructor(classpath: string, bootstrap: string, settings: string) {
     this.#child = startChild('java', toolCommand(classpath, 'VerifiableProducer', ['--bootstrap-server', bootstrap,
-      '--topic', TOPIC, '--throughput', String(PER_SECOND), '--acks', '-1', '--command-config', settings]),
+      '--topic', TOPIC, '--throughput', String(PER_SECOND), '--acks', '-1', '--repeating-keys', String(KEYS),
+      '--command-config', settings]),
     { stdio: ['ignore', 'pipe', 'ignore'] })
     createInterface({ input: this.#child.stdout! }).on('line', (line) => { this.#take(line) })
   }
@@ -117,10 +122,12 @@ describe(`interop: ${kills} kills under VerifiableProducer`, function () {
       const read: Event[] = []
       for (const line of await tool('GetOffsetShell')) {
         const [, partition, end] = line.split(':').map(Number)
+        expect(end, `end of partition ${partition}`).to.be.above(0)
         const lines = await tool('consumer.ConsoleConsumer', '--partition', String(partition), '--offset', 'earliest',
           '--max-messages', String(end), '--formatter-property', 'print.offset=true')
         read.push(...lines.map((text) => {
-          const [, offset, value] = /^Offset:(\d+)\t(\d+)$/.exec(text)!
+          expect(text).to.match(PRINTED)
+          const [, offset, value] = PRINTED.exec(text)!
           return { name: 'read', partition: partition!, offset: Number(offset), value: value! }
         }))
       }
