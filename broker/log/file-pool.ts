@@ -34,6 +34,8 @@ export class FilePool {
   open(path: string): PooledFile { return new PooledFile(this, path, this.disk.openNow(path), false) }
   /** A durable file of this size, without a look at the disk. Its first use fails with `STALE` if it is not so. */
   known(path: string, sizeBytes: number): PooledFile { return new PooledFile(this, path, sizeBytes, true) }
+  /** A file that is empty or not there yet, without a look at the disk. Its first use makes it. */
+  deferred(path: string): PooledFile { return new PooledFile(this, path, undefined, true) }
 
   /** Closes the files that were not used since the last call. Those with unsynced writes stay, to report errors. */
   closeCold(): void {
@@ -67,14 +69,17 @@ export class PooledFile implements DiskFile {
   #changes = 0
   #syncedChanges: number
   #wasOpen = false
+  #isDeferred: boolean
   #isClosed = false
 
-  constructor(pool: FilePool, path: string, file: DiskFile | number, isSynced: boolean) {
+  /** `file`: open, or its size, or undefined when it may not be there yet. */
+  constructor(pool: FilePool, path: string, file: DiskFile | number | undefined, isSynced: boolean) {
     this.#pool = pool
     this.#path = path
-    this.#file = file
+    this.#file = file ?? 0
+    this.#isDeferred = file === undefined
     this.#syncedChanges = isSynced ? 0 : -1
-    if (typeof file !== 'number') pool.used(this)
+    if (typeof file === 'object') pool.used(this)
   }
 
   get path(): string { return this.#path }
@@ -110,7 +115,10 @@ export class PooledFile implements DiskFile {
   }
 
   /** Throws DiskError when the file is missing or has another size. */
-  confirm(): void {
+  confirm(): void { if (!this.#isDeferred) this.make() }
+
+  /** Makes a deferred file now, and confirms any other. Its name is durable after `syncDir` of its directory. */
+  make(): void {
     if (typeof this.#file !== 'number') return
     this.#opened()
     this.release()
@@ -151,9 +159,22 @@ export class PooledFile implements DiskFile {
 
   #opened(): DiskFile {
     if (this.#isClosed) throw new DiskError('EBADF', this.#path, `${this.#path}: this handle is closed`)
-    if (typeof this.#file === 'number') this.#file = this.#openAgain(this.#file)
+    if (typeof this.#file === 'number') this.#file = this.#created() ?? this.#openAgain(this.#file)
     this.#pool.used(this)
     return this.#file
+  }
+
+  /** Undefined when the file is there already. */
+  #created(): DiskFile | undefined {
+    if (!this.#isDeferred) return undefined
+    let file: DiskFile | undefined
+    try {
+      file = this.#pool.disk.createNow(this.#path)
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code !== 'EEXIST') throw error
+    }
+    this.#isDeferred = false
+    return file
   }
 
   #openAgain(sizeBytes: number): DiskFile {

@@ -70,7 +70,7 @@ export async function loadLog(needs: LoadNeeds, config: LogConfig, hints: LoadHi
 
 /** A log without records in the new directory `needs.dir`, durable when it resolves. Rejects with DiskError. */
 export async function createLog(needs: LoadNeeds, config: LogConfig): Promise<LoadedLog> {
-  const segment = Segment.createNow(segmentPlace(needs, config, 0))
+  const segment = Segment.createFirst(segmentPlace(needs, config, 0))
   try {
     await needs.disk.syncDir(needs.dir)
   } catch (error) {

@@ -3,6 +3,8 @@
 //
 // Appends are writes into the page cache on the caller's turn; `sync` makes them durable. A DiskError leaves the
 // segment in an unknown state: use it no more.
+//
+// The indexes of an empty log are made with its first batch, since a file is the largest cost of a new partition.
 
 import { assert } from '../../src/base/assert.ts'
 import { noop } from '../../src/base/async.ts'
@@ -35,6 +37,8 @@ export interface SegmentPlace {
 
 const KINDS = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX] as const
 
+function isIndex(kind: number): boolean { return KINDS[kind] !== LOG_SUFFIX }
+
 function filePaths({ dir, baseOffset }: SegmentPlace, suffix: string): readonly string[] {
   // A joined string is one piece, where a template would keep all its parts in memory.
   return KINDS.map((kind) => [dir, '/', offsetFileName(baseOffset, kind), suffix].join(''))
@@ -65,11 +69,17 @@ export class Segment {
   /** An empty segment, at once; durable after `syncDir` of its directory. Throws DiskError EEXIST when there is one. */
   static createNow(place: SegmentPlace): Segment { return new Segment(place, (path) => place.files.create(path)) }
 
+  /** As `createNow`, for a log without records. */
+  static createFirst(place: SegmentPlace): Segment {
+    return new Segment(place, (path, kind) => isIndex(kind) ? place.files.deferred(path) : place.files.create(path))
+  }
+
   /** The segment that had this `summary`, without a look at its files. */
   static summarized(place: SegmentPlace, summary: SegmentSummary): Segment {
     const { baseOffset: _base, sizeBytes, indexBytes, timeIndexBytes, ...known } = summary
     const sizes = [sizeBytes, indexBytes, timeIndexBytes]
-    const segment = new Segment(place, (path, kind) => place.files.known(path, sizes[kind]!))
+    const segment = new Segment(place, (path, kind) =>
+      isIndex(kind) && sizeBytes === 0 ? place.files.deferred(path) : place.files.known(path, sizes[kind]!))
     Object.assign(segment.#content, known)
     segment.#isAsSummarized = true
     return segment
@@ -81,18 +91,20 @@ export class Segment {
    */
   static async open(place: SegmentPlace, suspicion?: string): Promise<Segment> {
     let missing: string | undefined
+    let log: PooledFile
     const segment = new Segment(place, (path, kind) => {
+      if (!isIndex(kind)) return log = place.files.open(path)
       try {
         return place.files.open(path)
       } catch (error) {
-        if (KINDS[kind] === LOG_SUFFIX || !(error instanceof DiskError) || error.code !== 'ENOENT') throw error
+        if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
+        if (log.size() === 0) return place.files.deferred(path)
         missing = `the segment lacks an index file, ${path}`
         return place.files.create(path)
       }
     })
     try {
-      segment.#needsRecovery = suspicion ?? (segment.sizeBytes > 0 ? missing : undefined)
-        ?? await segment.indexFault() ?? await readTail(segment.#content)
+      segment.#needsRecovery = suspicion ?? missing ?? await segment.indexFault() ?? await readTail(segment.#content)
       return segment
     } catch (error) {
       await segment.close().catch(noop)
@@ -177,7 +189,8 @@ export class Segment {
   }
 
   #write(bytes: Uint8Array): void {
-    const { file, sizeBytes } = this.#content
+    const { file, files, sizeBytes } = this.#content
+    if (sizeBytes === 0) for (const index of files.slice(1)) index.make()
     this.#isAsSummarized = false
     const zeros = this.#place.preallocates ? preallocation(sizeBytes, bytes.length, file.size()) : undefined
     file.writeNow(zeros === undefined ? [bytes] : [bytes, zeros], sizeBytes)

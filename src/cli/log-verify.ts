@@ -1,7 +1,7 @@
 // `weir log verify`: checks the partitions of a data directory offline: checksums, offsets, and indexes that match the
 // batches. It changes nothing. src/storage/batch-format.ts says which offsets may be missing.
 
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
 import * as batch from '../records/batch.ts'
@@ -204,12 +204,15 @@ class IndexCheck {
   readonly #offsets: Entries<IndexedPosition>
   readonly #times: Entries<IndexedTimestamp>
   readonly #faults: string[] = []
+  /** A log gets its indexes with its first batch. */
+  readonly #isEmpty: boolean
   #offsetAt = 0
   #timeAt = 0
   #largestTimestamp = -1
   #givenUp = false
 
   constructor(logPath: string) {
+    this.#isEmpty = statSync(logPath).size === 0
     this.#paths = { offset: logPath.replace(/\.log$/, '.index'), time: logPath.replace(/\.log$/, '.timeindex') }
     this.#offsets = this.#read(this.#paths.offset, readOffsetIndex)
     this.#times = this.#read(this.#paths.time, readTimeIndex)
@@ -217,7 +220,7 @@ class IndexCheck {
 
   #read<T>(path: string, read: (path: string) => Entries<T>): Entries<T> {
     if (!existsSync(path)) {
-      this.#faults.push(`${basename(path)} is missing`)
+      if (!this.#isEmpty) this.#faults.push(`${basename(path)} is missing`)
       return { entries: [], problem: undefined }
     }
     const found = read(path)

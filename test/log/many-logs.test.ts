@@ -135,3 +135,36 @@ describe('logs that nothing happens to', () => {
     expect(logs.filter(({ logStartOffset }) => logStartOffset === 3)).to.have.length(100)
   })
 })
+
+describe('a log without records', () => {
+  const indexes = async ({ disk }: DirBench) => (await disk.list(DIR)).filter((name) => name.endsWith('index'))
+
+  for (const stop of ['none', 'clean', 'power loss']) {
+    it(`gets its indexes with its first batch; stop before it: ${stop}`, async () => {
+      const bench = dirBench()
+      let manager = await bench.open()
+      await manager.open(orders())
+      if (stop === 'clean') await manager.close(1)
+      if (stop === 'power loss') bench.disk.losePower()
+      if (stop !== 'none') manager = await bench.open()
+      const log = await manager.open(orders())
+      await bench.time.advance(2_000)
+      expect(await indexes(bench)).to.deep.equal([])
+      expect(log.append(batch(0), 0).ok).to.equal(true)
+      await manager.close(2)
+      bench.disk.losePower()
+      expect(await indexes(bench)).to.have.length(2)
+      expect(outline(await readAll(await (await bench.open()).open(orders())))).to.equal('0-0@0')
+    })
+  }
+
+  it('uses the indexes that an earlier release has made', async () => {
+    const bench = dirBench()
+    const manager = await bench.open()
+    await manager.open(orders())
+    await manager.close(1)
+    for (const suffix of ['index', 'timeindex']) bench.disk.put(`${DIR}/${'0'.repeat(20)}.${suffix}`, new Uint8Array(0))
+    const log = await (await bench.open()).open(orders())
+    expect(log.append(batch(0), 0).ok).to.equal(true)
+  })
+})
