@@ -4,7 +4,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
-import { targetReplicas } from '../../src/metadata/reassignment.ts'
+import { countsOf, countsOfCluster, type ReplicaCounts } from './replica-counts.ts'
 
 interface BrokerLoad {
   readonly id: number
@@ -28,11 +28,8 @@ export class Placement {
   /** `seed`: any integer; `full`: brokers that take no records for lack of space. */
   constructor(image: MetadataImage, seed: number, full: readonly number[] = []) {
     this.#seed = seed | 0
-    this.#loads = [...image.brokers.values()].map((broker) => loadOf(broker, full)).sort((a, b) => a.id - b.id)
-    const byId = new Map(this.#loads.map((broker) => [broker.id, broker]))
-    for (const topic of image.topics.values()) {
-      for (const partition of topic.partitions) count(byId, targetReplicas(partition), 'cluster')
-    }
+    const counts = countsOfCluster(image)
+    this.#loads = [...image.brokers.values()].map((broker) => loadOf(broker, full, counts)).sort((a, b) => a.id - b.id)
   }
 
   get brokers(): number { return this.#loads.length }
@@ -40,16 +37,13 @@ export class Placement {
 
   /** Begins with a topic. `assignments` are the replicas of the partitions that it has already. */
   beginTopic(assignments: readonly (readonly number[])[]): void {
+    const counts = countsOf(assignments)
     for (const broker of this.#loads) {
-      broker.topicLeaders = 0
-      broker.topicReplicas = 0
+      broker.topicLeaders = counts.get(broker.id)?.leaders ?? 0
+      broker.topicReplicas = counts.get(broker.id)?.replicas ?? 0
     }
-    const byId = new Map(this.#loads.map((broker) => [broker.id, broker]))
     this.#successions.clear()
-    for (const replicas of assignments) {
-      count(byId, replicas, 'topic')
-      this.#countSuccession(replicas)
-    }
+    for (const replicas of assignments) this.#countSuccession(replicas)
   }
 
   /** Chooses the replicas of one more partition, preferred leader first. Needs 1 <= replicationFactor <= brokers. */
@@ -158,21 +152,13 @@ export function replicasFault(image: MetadataImage, replicas: readonly number[])
   return unknown === undefined ? undefined : `names broker ${unknown}, which is not registered`
 }
 
-function loadOf(broker: BrokerImage, full: readonly number[]): BrokerLoad {
+function loadOf(broker: BrokerImage, full: readonly number[], cluster: ReplicaCounts): BrokerLoad {
+  const count = cluster.get(broker.id)
   const active = !broker.fenced && !broker.draining
   return {
     id: broker.id, rack: broker.rack === '' ? `broker ${broker.id}` : broker.rack,
     active, reluctance: !active ? 2 : full.includes(broker.id) ? 1 : 0,
-    topicLeaders: 0, topicReplicas: 0, clusterLeaders: 0, clusterReplicas: 0
-  }
-}
-
-function count(byId: ReadonlyMap<number, BrokerLoad>, replicas: readonly number[], scope: 'topic' | 'cluster'): void {
-  for (const [position, id] of replicas.entries()) {
-    const broker = byId.get(id)
-    if (broker === undefined) continue
-    broker[`${scope}Replicas`]++
-    if (position === 0) broker[`${scope}Leaders`]++
+    topicLeaders: 0, topicReplicas: 0, clusterLeaders: count?.leaders ?? 0, clusterReplicas: count?.replicas ?? 0
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { targetReplicas } from '../../src/metadata/reassignment.ts'
+import { countsOf, countsOfCluster } from './replica-counts.ts'
 
 /** As the brokers report them in their heartbeats. */
 export interface BrokerLimits {
@@ -21,19 +21,14 @@ export class ReplicaCapacity {
   constructor(image: MetadataImage, { replicas: limits }: BrokerLimits) {
     this.#limits = limits
     if (limits.size === 0) return
-    for (const { partitions } of image.topics.values()) this.#add(partitions.map(targetReplicas), this.#held)
-  }
-
-  #add(assignment: readonly (readonly number[])[], to: Map<number, number>): void {
-    for (const replicas of assignment) for (const id of replicas) to.set(id, (to.get(id) ?? 0) + 1)
+    for (const [id, { replicas }] of countsOfCluster(image)) this.#held.set(id, replicas)
   }
 
   /** Adds the replicas of new partitions to the count. Refuses all of them when one broker would exceed its limit. */
   reserve(assignment: readonly (readonly number[])[]): Fault | undefined {
     if (this.#limits.size === 0) return undefined
-    const more = new Map<number, number>()
-    this.#add(assignment, more)
-    for (const [id, count] of more) {
+    const more = countsOf(assignment)
+    for (const [id, { replicas: count }] of more) {
       const held = this.#held.get(id) ?? 0
       const limit = this.#limits.get(id) ?? Infinity
       if (held + count <= limit) continue
@@ -41,7 +36,7 @@ export class ReplicaCapacity {
         `broker ${id} has ${held} replicas and would get ${count} more: at most max.replicas=${limit}`,
         'raise it and start the broker again, add brokers, or ask for fewer partitions')
     }
-    this.#add(assignment, this.#held)
+    for (const [id, { replicas }] of more) this.#held.set(id, (this.#held.get(id) ?? 0) + replicas)
     return undefined
   }
 }

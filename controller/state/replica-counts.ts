@@ -1,0 +1,39 @@
+// How many replicas each broker has or is about to get. A topic that has not changed is not counted again, so a new
+// topic costs the same in a cluster of any size.
+
+import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
+import { targetReplicas } from '../../src/metadata/reassignment.ts'
+
+/** `leaders`: those of the replicas that are preferred leaders. */
+export interface ReplicaCount { replicas: number; leaders: number }
+
+/** By broker id. Brokers without replicas are missing. */
+export type ReplicaCounts = ReadonlyMap<number, Readonly<ReplicaCount>>
+
+const counted = new WeakMap<TopicImage, ReplicaCounts>()
+
+export function countsOfCluster(image: MetadataImage): ReplicaCounts {
+  const sums = new Map<number, ReplicaCount>()
+  for (const topic of image.topics.values()) {
+    const counts = counted.get(topic) ?? countsOf(topic.partitions.map(targetReplicas))
+    counted.set(topic, counts)
+    for (const [id, { leaders, replicas }] of counts) add(sums, id, replicas, leaders)
+  }
+  return sums
+}
+
+/** `assignment`: the replicas of each partition, preferred leader first. */
+export function countsOf(assignment: readonly (readonly number[])[]): ReplicaCounts {
+  const counts = new Map<number, ReplicaCount>()
+  for (const ids of assignment) for (const id of ids) add(counts, id, 1, id === ids[0] ? 1 : 0)
+  return counts
+}
+
+function add(counts: Map<number, ReplicaCount>, id: number, replicas: number, leaders: number): void {
+  const count = counts.get(id)
+  if (count === undefined) counts.set(id, { replicas, leaders })
+  else {
+    count.replicas += replicas
+    count.leaders += leaders
+  }
+}
