@@ -60,16 +60,18 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
     }
     let created = 0
     for (const count of PARTITIONS) {
-      while (topics.length * TOPIC_PARTITIONS < count) {
-        const topic = `many-${topics.length}`
-        topics.push(topic)
-        created += await seconds(async () => {
+      const added = Array.from({ length: count / TOPIC_PARTITIONS }, (_, at) => `many-${at}`).slice(topics.length)
+      // All before the first record, or the checkpoints of the writes would count as the time of the next topics.
+      created += await seconds(async () => {
+        for (const topic of added) {
           await weir.admin.createTopic({ name: topic, partitions: TOPIC_PARTITIONS, replicationFactor: 1 })
           await weir.admin.offsets(topic, 'end', [TOPIC_PARTITIONS - 1])
-        })
+          options.say(`${topics.push(topic) * TOPIC_PARTITIONS} partitions`)
+        }
+      })
+      for (const topic of added) {
         await Promise.all(Array.from({ length: TOPIC_PARTITIONS }, (_, partition) => (
           producer.send({ topic, partition, value: 'x' }))))
-        options.say(`${topics.length * TOPIC_PARTITIONS} partitions`)
       }
       await sleep(REST_MS)
       lines.push(
