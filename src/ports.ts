@@ -194,8 +194,11 @@ export interface Caller {
 
 /** One end of a bidirectional stream of messages, ordered, at most once. */
 export interface MessageStream<Out, In> {
-  /** Queues one message. False when too much is buffered: wait for `drain` before sending more bulk data. */
-  send(message: Out): boolean
+  /**
+   * Queues one message. False when too much is buffered: wait for `drain` before sending more bulk data. `whenSent` is
+   * called at most once, when the stream no longer needs the bytes in the message.
+   */
+  send(message: Out, whenSent?: () => void): boolean
   /** Half-close: no more `send`; the peer sees `end`. */
   end(): void
   /** Drops the stream now; the peer sees `close` with an error. `close` is still delivered here. */

@@ -4,7 +4,7 @@
 import type { Clock, Metrics, Timer, Timers } from '../../src/ports.ts'
 import { DamageError } from './damage.ts'
 import type { HostedLog } from './hosted-log.ts'
-import { giveBack } from './read-buffers.ts'
+import { giveBack } from './buffer-pool.ts'
 
 /** A broker that has just started has other work, ms. */
 const FIRST_PASS_MS = 5_000

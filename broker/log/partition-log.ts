@@ -159,7 +159,7 @@ export class PartitionLog {
 
   /**
    * Appends one batch that `validateProduceBatch` has passed, as leader. Base offset, leader epoch and (LogAppendTime)
-   * timestamps are patched in place; nobody may change the bytes afterwards: readers of the tail get them.
+   * timestamps are patched in place. The log keeps no reference to the bytes.
    */
   append(batch: Uint8Array, leaderEpoch: number): AppendResult {
     if (!this.#state.isOpen) return this.#state.refusal()

@@ -13,7 +13,7 @@ import { headerFault, offsetFault } from '../../src/storage/batch-format.ts'
 import { HeaderWindow, scanBatches, type Boundary } from './batch-scan.ts'
 import { DamageError, nextSoundBatch, placeFault, type Expected, type KnownEpochs } from './damage.ts'
 import type { TimestampOffset } from './index-file.ts'
-import { borrow } from './read-buffers.ts'
+import { borrow } from './buffer-pool.ts'
 import type { SegmentContent } from './segment-content.ts'
 
 export interface SegmentReadRequest {
@@ -23,7 +23,7 @@ export interface SegmentReadRequest {
   readonly maxBytes: number
   /** Return the first batch even if larger than `maxBytes`. */
   readonly atLeastOneBatch: boolean
-  /** The reader gives the bytes back; see `read-buffers.ts`. */
+  /** The reader gives the bytes back; see `buffer-pool.ts`. */
   readonly borrows?: boolean
 }
 

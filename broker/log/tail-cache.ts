@@ -2,14 +2,14 @@
 // a broker share one budget, which drops the oldest chunk of any log first.
 
 import { assert } from '../../src/base/assert.ts'
+import { borrow, borrowedBytes, giveBack, share } from './buffer-pool.ts'
 
 /** Small, since thousands of logs may have one little batch each. */
 const CHUNK_BYTES_MIN = 1024
 const CHUNK_BYTES_MAX = 256 * 1024
-const KEPT_BYTES_MIN = 16 * 1024
-const KEPT_PARTS_MAX = 4
+const NOTHING = new Uint8Array(0)
 
-/** Whole batches back to back. Bytes once written never change, so views of it stay valid for as long as they live. */
+/** Whole batches back to back. Bytes once written do not change while a reader holds them. */
 interface Chunk {
   readonly owner: TailCache
   readonly bytes: Uint8Array
@@ -44,7 +44,9 @@ export class TailBudget {
   }
 
   forget(chunk: Chunk): void {
-    if (this.#chunks.delete(chunk)) this.#bytes -= chunk.bytes.length
+    if (!this.#chunks.delete(chunk)) return
+    this.#bytes -= chunk.bytes.length
+    giveBack(chunk.bytes)
   }
 }
 
@@ -56,15 +58,10 @@ export class TailCache {
     this.#budget = budget
   }
 
-  /** One whole batch with the records of [baseOffset, nextOffset). It must not change any more. */
+  /** Copies one whole batch, with the records of [baseOffset, nextOffset). */
   append(batch: Uint8Array, baseOffset: number, nextOffset: number): void {
-    if (batch.length > this.#budget.bytesMax) {
+    if (borrowedBytes(batch.length) > this.#budget.bytesMax) {
       this.clear()
-      return
-    }
-    if (isWorthKeeping(batch)) {
-      const used = batch.length
-      this.#add({ owner: this, bytes: batch, used, nextOffsets: [nextOffset], positions: [0], baseOffset })
       return
     }
     let chunk = this.#chunks.at(-1)
@@ -79,21 +76,17 @@ export class TailCache {
 
   #grow(last: Chunk | undefined, length: number, baseOffset: number): Chunk {
     const wanted = Math.min(CHUNK_BYTES_MAX, (last?.bytes.length ?? CHUNK_BYTES_MIN / 2) * 2)
-    const chunk: Chunk = {
-      owner: this, bytes: unfilled(Math.max(wanted, length)), used: 0, nextOffsets: [], positions: [],
-      baseOffset }
-    this.#add(chunk)
-    return chunk
-  }
-
-  #add(chunk: Chunk): void {
+    const bytes = borrow(borrowedBytes(Math.max(wanted, length)))
+    const chunk: Chunk = { owner: this, bytes, used: 0, nextOffsets: [], positions: [], baseOffset }
     this.#chunks.push(chunk)
     this.#budget.add(chunk)
+    return chunk
   }
 
   /**
    * Whole batches from the one that contains `offset`, all before `endOffset`, of one chunk: as many as fit `maxBytes`,
-   * the first even if larger when `atLeastOneBatch`. A view of the cache. Undefined: not (or no longer) here.
+   * the first even if larger when `atLeastOneBatch`. Undefined: not (or no longer) here. The reader becomes a holder of
+   * the bytes; see buffer-pool.ts.
    */
   read(wanted: { readonly offset: number; readonly endOffset: number; readonly maxBytes: number
     readonly atLeastOneBatch: boolean }): { bytes: Uint8Array; nextOffset: number } | undefined {
@@ -143,15 +136,9 @@ function cut(chunk: Chunk, wanted: { readonly offset: number; readonly endOffset
     end = batchEnd
     nextOffset = nextOffsets[index]!
   }
+  if (end === start) return { bytes: NOTHING, nextOffset }
+  share(chunk.bytes)
   return { bytes: chunk.bytes.subarray(start, end), nextOffset }
-}
-
-/**
- * Large batches stay where they came in, small ones are copied. A batch keeps all of the request alive that it came
- * with; the others of it go at about the same time, but many small ones must not hang on a single large one.
- */
-function isWorthKeeping(batch: Uint8Array): boolean {
-  return batch.length >= KEPT_BYTES_MIN && batch.length * KEPT_PARTS_MAX >= batch.buffer.byteLength
 }
 
 /** Index of the first element > `value` in a rising list. */
@@ -164,9 +151,4 @@ function firstAbove(rising: readonly number[], value: number): number {
     else low = middle + 1
   }
   return low
-}
-
-/** Not zeroed, since nothing after `used` is ever read, and not from Node's shared pool. */
-function unfilled(bytes: number): Uint8Array {
-  return Buffer.allocUnsafeSlow(bytes)
 }

@@ -4,7 +4,7 @@ import { ErrorCode } from '../../src/base/error-code.ts'
 import type { Quotas } from '../../src/access/quotas.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Caller, Clock, Metrics, Timers } from '../../src/ports.ts'
-import { giveBack } from '../log/read-buffers.ts'
+import { giveBack } from '../log/buffer-pool.ts'
 import { findReplica, type ReadScope } from './lookup.ts'
 import { readPartition, type FetchOutcome, type Isolation, type ReadFrom, type ReadNeeds } from './partition-read.ts'
 import type { Partition } from './partition.ts'
@@ -75,6 +75,7 @@ export async function fetch(
       }
       const leftMs = deadlineMs - needs.clock.monotonicMs()
       if (leftMs <= 0 || signal.aborted || hasNewFault(firstFaults, faults) || isEnough(request, progress, outcomes)) {
+        if (progress !== start) release(outcomes)
         const answer = progress === start ? outcomes : await readAll(needs, principal, request, start)
         const fetched = answer.reduce((sum, { bytes }) => sum + bytes, 0)
         needs.metrics.count('weir_fetched_bytes_total', fetched)

@@ -31,7 +31,7 @@ export interface ReadLimits {
   readonly maxBytes: number
   /** The first batch is returned even if larger than `maxBytes`, so that a consumer never stalls (KIP-74). */
   readonly atLeastOneBatch: boolean
-  /** The reader gives the bytes back; see `read-buffers.ts`. */
+  /** The reader gives the bytes back; see `buffer-pool.ts`. */
   readonly borrows: boolean
 }
 

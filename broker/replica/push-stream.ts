@@ -3,6 +3,7 @@
 
 import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
 import type { Timers } from '../../src/ports.ts'
+import { giveBack } from '../log/buffer-pool.ts'
 import { DamageError } from '../log/damage.ts'
 import { damageFault } from './damage-fault.ts'
 import type { Partition } from './partition.ts'
@@ -49,8 +50,8 @@ export interface PushPolicy {
   spent(subscription: Subscription, bytes: number): void
   /** How long a new high watermark or log start may wait for records to be sent with, ms; undefined: for ever. */
   readonly highWatermarkDelayMs: number | undefined
-  /** Sends one message. False when the stream's buffer is full: nothing more is sent before `drained`. */
-  emit(pushes: readonly Push[]): boolean
+  /** Sends one message, as `MessageStream.send` does. After false nothing more is sent before `drained`. */
+  emit(pushes: readonly Push[], whenSent: () => void): boolean
 }
 
 interface Entry {
@@ -223,7 +224,8 @@ export class PushStream {
     const budget = this.#policy.budget(subscription)
     if (subscription.offset >= endOffset || budget <= 0) return undefined
     const read = partition.log.read({
-      offset: subscription.offset, endOffset, maxBytes: Math.min(budget, READ_BYTES_MAX), atLeastOneBatch: true })
+      offset: subscription.offset, endOffset, maxBytes: Math.min(budget, READ_BYTES_MAX), atLeastOneBatch: true,
+      borrows: true })
     if (!(read instanceof Promise)) return this.#pushOf(entry, read)
     entry.reading = true
     read.then(
@@ -264,6 +266,7 @@ export class PushStream {
       subscription.sentHighWatermark = subscription.partition.log.highWatermark
       subscription.sentLogStart = subscription.partition.log.logStartOffset
     }
-    if (!this.#policy.emit(pushes)) this.#blocked = true
+    const whenSent = () => { for (const { bytes } of pushes) giveBack(bytes) }
+    if (!this.#policy.emit(pushes, whenSent)) this.#blocked = true
   }
 }

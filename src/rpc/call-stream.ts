@@ -38,11 +38,17 @@ export interface StreamCodec<Out, In> {
   readonly decode: (bytes: Uint8Array) => In
 }
 
+interface Queued {
+  readonly parts: readonly Uint8Array[]
+  readonly size: number
+  readonly whenSent: (() => void) | undefined
+}
+
 export class CallStream<Out, In> implements MessageStream<Out, In> {
   readonly #transport: StreamTransport
   readonly #codec: StreamCodec<Out, In>
   #handlers: StreamHandlers<In> | undefined
-  readonly #queue: { readonly parts: readonly Uint8Array[]; readonly size: number }[] = []
+  readonly #queue: Queued[] = []
   /** Bytes queued or in flight; `#inflightBytes` is the part in flight. */
   #bufferedBytes = 0
   #inflightBytes = 0
@@ -64,7 +70,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   /** This side has sent its end. */
   get finished(): boolean { return this.#finished }
 
-  send(message: Out): boolean {
+  send(message: Out, whenSent?: () => void): boolean {
     if (this.#over || this.#sendEnded) return true
     const parts = this.#codec.encode(message)
     const bytes = parts.reduce((sum, part) => sum + part.length, 0)
@@ -74,7 +80,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
       return true
     }
     const size = bytes + FRAME_BYTES
-    this.#queue.push({ parts, size })
+    this.#queue.push({ parts, size, whenSent })
     this.#bufferedBytes += size
     this.#write()
     if (this.#bufferedBytes > HIGH_WATER_BYTES) this.#full = true
@@ -144,9 +150,12 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
 
   #write(): void {
     while (this.#queue.length > 0 && (this.#inflightBytes === 0 || this.#inflightBytes < this.#transport.windowBytes)) {
-      const { parts, size } = this.#queue.shift()!
+      const { parts, size, whenSent } = this.#queue.shift()!
       this.#inflightBytes += size
-      this.#transport.write(parts, () => { this.#written(size) })
+      this.#transport.write(parts, () => {
+        whenSent?.()
+        this.#written(size)
+      })
     }
     if (!this.#sendEnded || this.#finished || this.#bufferedBytes > 0) return
     this.#finished = true

@@ -37,7 +37,7 @@ export function forNodesOnly<Req>(
 function checked<Out, In>(
   stream: MessageStream<Out, In>, fault: (message: In) => string | undefined): MessageStream<Out, In> {
   return {
-    send: (message) => stream.send(message),
+    send: (message, whenSent) => stream.send(message, whenSent),
     end: () => { stream.end() },
     destroy: (reason) => { stream.destroy(reason) },
     pause: () => { stream.pause() },

@@ -315,7 +315,7 @@ function guardedStream<Out, In>(
     return true
   }
   return {
-    send: (message) => faults.crashed || cut() || inner.send(message),
+    send: (message, whenSent) => faults.crashed || cut() || inner.send(message, whenSent),
     end: () => {
       if (!faults.crashed && !cut()) inner.end()
     },

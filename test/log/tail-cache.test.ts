@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { giveBack } from '../../broker/log/buffer-pool.ts'
 import { TailBudget, TailCache } from '../../broker/log/tail-cache.ts'
 
 const BATCH_BYTES = 6_000
@@ -23,18 +24,22 @@ describe('tail cache', () => {
     expect(firstRead(cache, 50)).to.equal(undefined)
   })
 
-  it('keeps a large batch where it is, unless it hangs on much that is none of its own', () => {
-    const cache = new TailCache(new TailBudget(10 * 2 ** 20))
-    const large = new Uint8Array(64 * 1024).fill(1)
-    const one = new Uint8Array(640 * 1024).fill(2).subarray(0, large.length)
-    cache.append(large, 0, 1)
-    cache.append(one, 1, 2)
-    for (let offset = 2; offset < 30; offset++) append(cache, offset, offset % 3 === 0 ? 20_000 : 100)
-    const bufferAt = (offset: number) => (
-      cache.read({ offset, endOffset: 100, maxBytes: 1, atLeastOneBatch: true })!.bytes.buffer)
-    expect(bufferAt(0)).to.equal(large.buffer)
-    expect(bufferAt(1)).to.not.equal(one.buffer)
-    for (let offset = 2; offset < 30; offset++) expect(firstRead(cache, offset)).to.equal(offset)
+  it('uses the memory of dropped batches again, but not while a reader holds it', () => {
+    const large = 200_000
+    const cache = new TailCache(new TailBudget(2 * 2 ** 20))
+    const read = (offset: number) => cache.read({ offset, endOffset: 999, maxBytes: 1, atLeastOneBatch: true })!.bytes
+    append(cache, 0, large)
+    const held = read(0)
+    giveBack(read(0))
+    const buffers = new Set<ArrayBufferLike>()
+    for (let offset = 1; offset < 200; offset++) {
+      append(cache, offset, large)
+      const bytes = read(offset)
+      buffers.add(bytes.buffer)
+      giveBack(bytes)
+    }
+    expect(buffers.size).to.equal(9)
+    expect(held.every((byte) => byte === 0)).to.equal(true)
   })
 
   it('has no hole after a truncation and more appends', () => {

@@ -257,7 +257,7 @@ export class StreamEnd implements AnyStream, Exchange {
 
   // ---- MessageStream --------------------------------------------------------------------------------------
 
-  send(message: unknown): boolean {
+  send(message: unknown, whenSent?: () => void): boolean {
     if (this.over || this.#sendEnded || !this.lifetime.alive) return true
     const bytes = this.#isServer ? this.method.encodeResponse(message) : this.method.encodeRequest(message)
     if (bytes.length > MESSAGE_BYTES_MAX) {
@@ -265,6 +265,7 @@ export class StreamEnd implements AnyStream, Exchange {
       return true
     }
     if (!this.#isServer) this.#network.onMessage?.(this.lifetime.node, this.method.path, message)
+    whenSent?.()
     this.#bufferedBytes += bytes.length
     if (this.#bufferedBytes > this.#network.highWaterBytes) this.#full = true
     this.#transmit(bytes)

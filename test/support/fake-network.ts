@@ -316,11 +316,12 @@ class End implements MessageStream<unknown, unknown> {
     this.#options = options
   }
 
-  send(message: unknown): boolean {
+  send(message: unknown, whenSent?: () => void): boolean {
     if (this.#over || this.#ended) return true
     const { from, to, path } = this.#options
     this.#wire.network.onSent?.({ from, to, path, message })
     const bytes = this.#options.encode(message)
+    whenSent?.()
     this.#queuedBytes += bytes.length
     if (this.#queuedBytes > this.#wire.network.highWaterBytes) this.#full = true
     this.#transmit(bytes)

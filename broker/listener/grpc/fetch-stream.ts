@@ -96,12 +96,12 @@ function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamReq
     session.replenished()
     return { ...push, bytes: kept }
   }
-  const emit = (found: readonly Push[]) => {
+  const emit = (found: readonly Push[], whenSent: () => void) => {
     const pushes = isolation === 'committed' ? found.map(leaveOutAborted) : found
     const partitions = pushes.map((push) => pushed(needs, push, raw))
     for (const [index, result] of partitions.entries()) stopAtDamage(session, pushes[index]!, result)
     goOnAfterWait()
-    return incoming.send({ partitions })
+    return incoming.send({ partitions }, whenSent)
   }
   const session = new PushStream(consumerPolicy(needs, caller, credit, isolation, emit), needs.timers)
   return { caller, session, credit, raw }

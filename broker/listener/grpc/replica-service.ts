@@ -62,7 +62,7 @@ function open(request: ReplicaRequest, incoming: Incoming, needs: ReplicaService
   }
   return new FollowerStream({
     replicaId: hello.replicaId, brokerEpoch: hello.brokerEpoch, windowBytes: needs.windowBytes, timers: needs.timers,
-    emit: (pushes) => incoming.send({ partitions: pushes.map(toWire) }) })
+    emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent) })
 }
 
 function take(

@@ -47,6 +47,8 @@ export interface Client {
 export interface Call {
   readonly version: number
   readonly client: Client
+  /** The bytes in the request are views of it. */
+  readonly frame: Uint8Array
   /** Set by a handler to be called once the response was sent. Never called if the connection breaks before. */
   whenSent?: () => void
 }
@@ -128,7 +130,7 @@ export class Dispatch {
     const request = readRequest(api, header.version, reader)
     if (reader.fault !== undefined) return closeAfter(header, `malformed ${api.name}: ${reader.fault}`)
     client.clientId = header.clientId ?? ''
-    const call: Call = { version: header.version, client }
+    const call: Call = { version: header.version, client, frame }
     const startedMs = this.#needs.clock.monotonicMs()
     try {
       const running = run(request as never, call)

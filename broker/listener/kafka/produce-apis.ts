@@ -1,6 +1,7 @@
 // Produce and InitProducerId.
 
 import { fault, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
+import { free } from '../../../src/base/free.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { initProducerId, produce as produceApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
@@ -26,7 +27,7 @@ const ZSTD_FROM = 7
 const NO_BYTES = new Uint8Array(0)
 
 export function produceHandler(needs: ProduceNeeds): Handler {
-  return handler(produceApi, (request, { version, client }) => new Promise((resolve) => {
+  return handler(produceApi, (request, { version, client, frame }) => new Promise((resolve) => {
     const partitions = partitionsOf(request, version)
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
     produce(needs, {
@@ -34,12 +35,14 @@ export function produceHandler(needs: ProduceNeeds): Handler {
       transaction: request.transactionalId === null ? undefined
         : { transactionalId: request.transactionalId, joins: version >= JOINING_FROM }
     }, (outcomes) => {
+      const failed = outcomes.find((outcome) => outcome.fault !== undefined)
+      // After a timeout a batch may still wait for its compression or its transaction.
+      if (failed === undefined) free(frame)
       if (request.acks !== 0) {
         return resolve({
           responses: responsesOf(needs, client.principal, request, outcomes),
           nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client) })
       }
-      const failed = outcomes.find((outcome) => outcome.fault !== undefined)
       // With acks=0 there is no response: closing the connection is the only way to report an error.
       resolve(failed === undefined ? NO_RESPONSE : new CloseConnection(`produce with acks=0: ${failed.fault!.message}`))
     })

@@ -2,23 +2,32 @@
 
 import { expect } from 'chai'
 
-import { borrow, giveBack } from '../../broker/log/read-buffers.ts'
+import { borrow, giveBack, share } from '../../broker/log/buffer-pool.ts'
 
 const LARGE = 1024 * 1024
 
-describe('read buffers', () => {
-  it('are used again once given back, and not before', () => {
+describe('the buffer pool', () => {
+  it('lends a buffer again once it is given back, and not before', () => {
     const one = borrow(LARGE)
     const other = borrow(LARGE - 1)
     expect(other.length).to.equal(LARGE - 1)
     expect(other.buffer).to.not.equal(one.buffer)
     giveBack(one.subarray(10, 20))
-    const again = borrow(LARGE / 2)
+    const again = borrow(LARGE / 2 + 1)
     expect(again.buffer).to.equal(one.buffer)
     expect(borrow(LARGE).buffer).to.not.equal(one.buffer)
   })
 
-  it('do not come back twice, nor from elsewhere', () => {
+  it('waits for every holder', () => {
+    const one = borrow(LARGE)
+    share(one)
+    giveBack(one)
+    expect(borrow(LARGE).buffer).to.not.equal(one.buffer)
+    giveBack(one)
+    expect(borrow(LARGE).buffer).to.equal(one.buffer)
+  })
+
+  it('takes none back twice, nor from elsewhere', () => {
     const one = borrow(LARGE)
     giveBack(one)
     giveBack(one)
@@ -29,7 +38,7 @@ describe('read buffers', () => {
     expect(next).to.not.include(foreign.buffer)
   })
 
-  it('any length is had', () => {
+  it('lends any length', () => {
     for (const length of [0, 1, 70_000, LARGE, LARGE + 1, 5 * LARGE]) expect(borrow(length).length).to.equal(length)
   })
 })
