@@ -1,9 +1,9 @@
 #!/bin/sh
-//usr/bin/env true; exec node --initial-old-space-size=128 "$0" "$@"
+//usr/bin/env true; exec node --initial-old-space-size=48 --max-semi-space-size=8 "$0" "$@"
 // The command line, bin `weir`.
 //
-// The second line is a command for the shell and a comment for Node. `env -S` could pass the flag as well, but busybox
-// does not have it. src/node/flags.ts says what the flag is for.
+// The second line is a command for the shell and a comment for Node. `env -S` could pass the flags as well, but busybox
+// does not have it. src/node/flags.ts says what they are for.
 
 import * as modules from 'node:module'
 import { exit as exitProcess } from 'node:process'
