@@ -73,7 +73,7 @@ class LevelStore implements KeyValueStore {
     for (const kind of [/^MANIFEST-/, /^\d+\.log$/]) {
       const name = names.filter((one) => kind.test(one)).sort().at(-1)
       if (name === undefined) return this.#path
-      const identity = await identityOf(join(this.#path, name))
+      const identity = identityOf(join(this.#path, name))
       const known = this.#open.get(kind.source)
       if (identity === undefined || (known?.name === name && known.identity !== identity)) return join(this.#path, name)
       if (known !== undefined && name < known.name) return join(this.#path, known.name)

@@ -34,7 +34,7 @@ export function nodeDisk(): Disk {
       }
     },
     list: (dir) => attempt(dir, 'list', async () => (await readdir(dir)).sort()),
-    exists: (path) => attempt(path, 'look up', async () => await identityOf(path) !== undefined),
+    exists: (path) => attempt(path, 'look up', () => identityOf(path) !== undefined),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
     makeDir: (dir) => attempt(dir, 'make directory', async () => {
       await fs.promises.mkdir(dir, { recursive: true })
@@ -68,7 +68,7 @@ function fileOf(fd: number, path: string): NodeFile {
   }
 }
 
-async function attempt<T>(path: string, tried: string, call: () => Promise<T>): Promise<T> {
+async function attempt<T>(path: string, tried: string, call: () => T | Promise<T>): Promise<T> {
   try {
     return await call()
   } catch (error) {
@@ -76,10 +76,13 @@ async function attempt<T>(path: string, tried: string, call: () => Promise<T>): 
   }
 }
 
-/** Device and inode; undefined when `path` does not exist. */
-export async function identityOf(path: string): Promise<string | undefined> {
+/**
+ * Device and inode; undefined when `path` does not exist. Not in the thread pool: nodes ask every second for files that
+ * they have open, which the system knows without the disk.
+ */
+export function identityOf(path: string): string | undefined {
   try {
-    const { dev, ino } = await fs.promises.stat(path)
+    const { dev, ino } = fs.statSync(path)
     return `${dev}:${ino}`
   } catch (error) {
     if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR') return undefined

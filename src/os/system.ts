@@ -8,6 +8,8 @@ import type { Clock, Random, Timer, Timers } from '../ports.ts'
 
 /** Longest delay of setTimeout; with a longer one Node would fire at once. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
+/** From this delay on a timer is set a millisecond later: if it fired early, the process would have to wake twice. */
+const PADDED_MS_MIN = 20
 
 export function systemClock(): Clock {
   return { monotonicMs: () => performance.now(), wallMs: () => Date.now() }
@@ -43,7 +45,8 @@ class SystemTimer implements Timer {
   #arm(): NodeJS.Timeout {
     // Node warns of a negative delay.
     const leftMs = Math.max(Math.ceil(this.#dueMs - performance.now()), 0)
-    return setTimeout(() => { this.#elapsed() }, Math.min(leftMs, LONGEST_TIMEOUT_MS))
+    const delayMs = leftMs < PADDED_MS_MIN ? leftMs : leftMs + 1
+    return setTimeout(() => { this.#elapsed() }, Math.min(delayMs, LONGEST_TIMEOUT_MS))
   }
 
   /** Node counts whole milliseconds and may fire slightly early; then wait for the rest. */
