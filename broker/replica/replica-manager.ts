@@ -52,6 +52,8 @@ export class ReplicaManager {
   /** By the settings of a topic in the metadata, so that its partitions share them. */
   readonly #configs = new WeakMap<object, Configs>()
   readonly #hosted = new Map<string, Map<number, Partition>>()
+  /** By topic id. */
+  readonly #ledCounts = new Map<string, number>()
   readonly #followers = new Map<number, ReplicaFollower>()
   /** Changes of metadata and restored replicas, one at a time. */
   readonly #changes = new SerialQueue()
@@ -119,7 +121,7 @@ export class ReplicaManager {
       if (partition?.leaderEpoch === change.image.leaderEpoch) partition.update(change.image)
     })
     this.#reconfigure(delta, next)
-    if (changes.length > 0 || !this.#hasSwept) this.#showCounts()
+    if (changes.length > 0 || !this.#hasSwept) this.#showCounts(changes)
     // A broker that was unfenced may join ISRs at once, even where no writes would trigger a check.
     if ([...delta.changedBrokers].length > 0) await this.#checkIsrs()
     if (!this.#hasSwept) await this.#sweep(next)
@@ -193,6 +195,7 @@ export class ReplicaManager {
       }
       // The replica must not act in an older epoch. The change to the newer epoch will give it its role.
       if (change.image.leaderEpoch >= leaderEpoch) await this.#act(change, this.#image, 'info')
+      this.#showCounts([change])
     })
     return undefined
   }
@@ -208,15 +211,16 @@ export class ReplicaManager {
     return { kind, topicId, topic: topic.name, partition, image }
   }
 
-  #showCounts(): void {
-    let hosted = 0
-    let led = 0
-    for (const { role } of this.partitions()) {
-      hosted++
-      if (role === 'leader') led++
+  /** Counts only the partitions of the topics that have changed. */
+  #showCounts(changed: readonly ReplicaName[]): void {
+    for (const topicId of new Set(changed.map((replica) => replica.topicId))) {
+      const led = [...this.#hosted.get(topicId)?.values() ?? []].filter(({ role }) => role === 'leader').length
+      if (led === 0) this.#ledCounts.delete(topicId)
+      else this.#ledCounts.set(topicId, led)
     }
-    this.#needs.ports.metrics.gauge('weir_partitions_hosted', hosted)
-    this.#needs.ports.metrics.gauge('weir_partitions_led', led)
+    const { metrics } = this.#needs.ports
+    metrics.gauge('weir_partitions_hosted', [...this.#hosted.values()].reduce((sum, { size }) => sum + size, 0))
+    metrics.gauge('weir_partitions_led', [...this.#ledCounts.values()].reduce((sum, led) => sum + led, 0))
   }
 
   // ---- changes --------------------------------------------------------------------------------------------

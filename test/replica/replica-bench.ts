@@ -12,7 +12,7 @@ import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { NO_SCRUB, cleanerOf } from '../log/bench.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
-import { fakePorts, type FakeData } from '../support/fake-ports.ts'
+import { fakePorts, noMetrics, type FakeData } from '../support/fake-ports.ts'
 import type { FakeTime } from '../support/fake-time.ts'
 
 /** A topic whose partitions have these replicas, the first of each leads. */
@@ -34,9 +34,10 @@ export type ReplicaBench = Awaited<ReturnType<typeof start>>
 
 export async function start(
   time: FakeTime, data: FakeData, settings: Readonly<Record<string, string>> = {},
-  { brokerId = 1, network = new FakeNetwork(time) }: { readonly brokerId?: number; readonly network?: FakeNetwork } = {}
+  { brokerId = 1, network = new FakeNetwork(time), metrics = noMetrics }: {
+    readonly brokerId?: number; readonly network?: FakeNetwork; readonly metrics?: typeof noMetrics } = {}
 ) {
-  const ports = fakePorts({ time, network, name: `b${brokerId}`, data, seed: 1 })
+  const ports = { ...fakePorts({ time, network, name: `b${brokerId}`, data, seed: 1 }), metrics }
   const config = loadConfig(BROKER_KEYS, 'broker', { flags: {
     'node.id': String(brokerId), 'cluster.id': 'c1', 'data.dir': '/data', 'controllers': '1@h:1', 'listen': 'h:2',
     ...settings } })

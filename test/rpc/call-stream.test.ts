@@ -66,6 +66,18 @@ describe('stream', () => {
     expect(seen()).to.deep.equal(['write c'])
   })
 
+  it('says that a message is sent when the transport is done with it, and never of one that was dropped', () => {
+    const { stream, done } = handled()
+    const sent: string[] = []
+    for (const message of ['a', 'b', 'c']) stream.send(message, () => { sent.push(message) })
+    expect(sent).to.deep.equal([])
+    done()
+    expect(sent).to.deep.equal(['a'])
+    stream.destroy('enough')
+    done()
+    expect(sent).to.deep.equal(['a', 'b'])
+  })
+
   it('writes on while less than its window is in flight', () => {
     const { stream, seen, done } = handled({ windowBytes: 12 })
     for (const message of ['a', 'b', 'c', 'd']) stream.send(message)

@@ -1,0 +1,27 @@
+// The gauges of hosted and led partitions, which are counted only for the topics that change.
+
+import { expect } from 'chai'
+
+import { fakeData, FakeMetrics } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+import { start, topic } from './replica-bench.ts'
+
+const ID = { first: '1'.repeat(32), second: '2'.repeat(32) }
+
+describe('replica manager, gauges', () => {
+  it('follow new topics, new leaders and deletions', async () => {
+    const time = new FakeTime()
+    const metrics = new FakeMetrics()
+    const bench = await start(time, fakeData(time), {}, { metrics })
+    const shown = () => ['hosted', 'led'].map((kind) => metrics.gauges.get(`weir_partitions_${kind}`))
+    await bench.apply(...topic(ID.first, 'first', [1], [1, 2], [2, 1], [2]))
+    expect(shown()).to.deep.equal([3, 2])
+    await bench.apply(...topic(ID.second, 'second', [1]))
+    expect(shown()).to.deep.equal([4, 3])
+    await bench.apply({ kind: 'partitionChange', topicId: ID.first, partition: 1, leader: 2, partitionEpoch: 1 })
+    expect(shown()).to.deep.equal([4, 2])
+    await bench.apply({ kind: 'removeTopic', topicId: ID.first })
+    expect(shown()).to.deep.equal([1, 1])
+    await bench.stop()
+  })
+})
