@@ -189,8 +189,8 @@ export class Segment {
   }
 
   #write(bytes: Uint8Array): void {
-    const { file, files, sizeBytes } = this.#content
-    if (sizeBytes === 0) for (const index of files.slice(1)) index.make()
+    const { file, sizeBytes } = this.#content
+    if (sizeBytes === 0) for (const index of this.#content.files.slice(1)) index.make()
     this.#isAsSummarized = false
     const zeros = this.#place.preallocates ? preallocation(sizeBytes, bytes.length, file.size()) : undefined
     file.writeNow(zeros === undefined ? [bytes] : [bytes, zeros], sizeBytes)

@@ -1,5 +1,5 @@
 // How many replicas each broker has or is about to get. A topic that has not changed is not counted again, so a new
-// topic costs the same in a cluster of any size.
+// topic needs no walk over all partitions.
 
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'

@@ -66,7 +66,8 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
         for (const topic of added) {
           await weir.admin.createTopic({ name: topic, partitions: TOPIC_PARTITIONS, replicationFactor: 1 })
           await weir.admin.offsets(topic, 'end', [TOPIC_PARTITIONS - 1])
-          options.say(`${topics.push(topic) * TOPIC_PARTITIONS} partitions`)
+          topics.push(topic)
+          options.say(`${topics.length * TOPIC_PARTITIONS} partitions`)
         }
       })
       for (const topic of added) {

@@ -177,6 +177,14 @@ describe('weir log', () => {
     await isRed(index.broker, '.index is missing')
   })
 
+  it('verify misses no index in a log without records', async () => {
+    const broker = dir()
+    await (await openLog(broker)).logs.close(9)
+    expect(readdirSync(join(broker, 'a-b-2')).filter((name) => name.endsWith('index'))).to.deep.equal([])
+    const { verdict } = await verify(broker)
+    expect([verdict.verdict, verdict.partitions.map(({ problems }) => problems)]).to.deep.equal(['green', [[]]])
+  })
+
   it('verify sees an index that says something else than the batches', async () => {
     for (const [suffix, at, part] of [['.index', 3, 'offset'], ['.index', 7, 'where no batch begins'],
       ['.timeindex', 7, 'the batches say'], ['.timeindex', 11, 'where no batch ends']] as const) {
