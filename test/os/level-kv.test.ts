@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { levelStore } from '../../src/os/level-kv.ts'
 import { failureOf } from '../support/failures.ts'
 import { behavesAsKeyValueStore } from '../support/kv-contract.ts'
+import { until } from '../support/ledger.ts'
 import { LevelPlace } from '../support/level-place.ts'
 import { scratch } from '../support/scratch.ts'
 
@@ -28,7 +29,10 @@ describe('levelStore', () => {
     for (let key = 0; key < 10; key++) {
       await store.write([{ kind: 'put', key: Uint8Array.of(key), value: new Uint8Array(2 ** 20) }], 'sync')
     }
-    const log = readdirSync(path).findLast((name) => name.endsWith('.log'))!
+    // LevelDB writes a table in the background. It needs the table only from when it removes the log of its entries.
+    const logs = () => readdirSync(path).filter((name) => name.endsWith('.log'))
+    await until(() => Promise.resolve(logs().length === 1 ? undefined : `the logs ${logs().join(', ')}`))
+    const log = logs()[0]!
     const needed = [...readdirSync(path).filter((name) => /^(CURRENT|MANIFEST.*|.*\.ldb)$/.test(name)), log]
     expect(needed.map((name) => name.replace(/\d+/, ''))).to.include.members(['CURRENT', 'MANIFEST-', '.ldb', '.log'])
     expect(await store.lostFile()).to.equal(undefined)
