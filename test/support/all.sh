@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs all test files but those that the arguments leave out. Simulations only compute: they run beside the others, at
-# the lowest priority. The last line has the totals of both: `N passed, N failed[, N skipped]`.
+# the lowest priority. The last lines name what failed, and have the totals of both: `N passed, N failed[, N skipped]`.
 set -uo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -9,12 +9,12 @@ reports=$(mktemp -d)
 trap 'rm -rf "$reports"' EXIT
 [ ! -t 1 ] || export FORCE_COLOR=1
 
-# part NAME COMMAND...: runs the command, and keeps its closing line for the totals.
+# part NAME COMMAND...: runs the command, and keeps its closing lines for the end.
 part() {
   local name=$1
   shift
   "$@" 2>&1 | awk -v closing="$reports/$name.closing" '
-    /^[0-9]+ passed, [0-9]+ failed/ { print > closing; next }
+    /^(FAILED |[0-9]+ passed, [0-9]+ failed)/ { print > closing; next }
     { print; fflush() }'
 }
 
@@ -26,6 +26,7 @@ status=$?
 wait $! || status=1
 cat "$reports/simulations"
 awk -v status="$status" '
+  /^FAILED / { print; next }
   { passed += $1; failed += $3; skipped += $5 }
   END {
     # A run that ended early has no closing line.
