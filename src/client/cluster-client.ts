@@ -2,6 +2,7 @@
 //
 // - Every broker or controller can serve as bootstrap; a controller names the brokers.
 // - One refresh runs at a time. It asks a second node after 50 ms, and still accepts a late answer of the first.
+// - A new topic is looked up apart from the known ones, which may have thousands of partitions.
 // - A leader named in an error response is used at once.
 
 import { weirError, type LeaderHint, type WeirError } from '../base/error-code.ts'
@@ -40,6 +41,7 @@ export class ClusterClient {
   /** Address -> when the node last failed to answer, monotonic ms. Such nodes are asked last. */
   readonly #failedMs = new Map<string, number>()
   #round: Promise<void> | undefined
+  #lookup: Promise<void> | undefined
 
   constructor(ports: ClientPorts, bootstrap: readonly string[], timeoutMs: number) {
     this.ports = ports
@@ -75,8 +77,15 @@ export class ClusterClient {
 
   /** Joins the running refresh or starts one. Rejects when no node answered. */
   refresh(): Promise<void> {
-    this.#round ??= this.#refresh().finally(() => { this.#round = undefined })
+    this.#round ??= this.#refresh(() => [...this.#topics]).finally(() => { this.#round = undefined })
     return this.#round
+  }
+
+  /** As `refresh`, for the brokers and the topics that are not known yet. */
+  #lookUp(): Promise<void> {
+    const unknown = () => [...this.#topics].filter((name) => this.#view.topic(name) === undefined)
+    this.#lookup ??= this.#refresh(unknown).finally(() => { this.#lookup = undefined })
+    return this.#lookup
   }
 
   /** Resolves when a node has answered. */
@@ -84,7 +93,7 @@ export class ClusterClient {
     let failure: unknown
     for (let attempt = 0; ; attempt++) {
       try {
-        await this.#refreshBefore(deadlineMs, 'connecting', failure)
+        await this.#lookUpBefore(deadlineMs, 'connecting', failure)
         return
       } catch (error) {
         if (this.lifetime.over !== undefined || !worthRetrying(error)) throw asWeirError(error)
@@ -109,7 +118,7 @@ export class ClusterClient {
       let failure = weirError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${JSON.stringify(name)}`,
         '`weir topic list` shows all; `weir topic create` makes one')
       try {
-        await this.#refreshBefore(deadlineMs, 'metadata', failure)
+        await this.#lookUpBefore(deadlineMs, 'metadata', failure)
         if (this.#view.topic(name) !== undefined) continue
         const refused = this.#view.refusal(name)
         if (refused !== undefined) throw refused
@@ -198,7 +207,7 @@ export class ClusterClient {
       const address = this.#byHealth(nodes())[0]
       try {
         if (address === undefined) {
-          await this.#refreshBefore(deadlineMs, 'metadata', failure)
+          await this.#lookUpBefore(deadlineMs, 'metadata', failure)
           if (nodes().length > 0) continue
         } else {
           const timeoutMs = Math.min(deadlineMs - this.nowMs, ATTEMPT_TIMEOUT_MS)
@@ -218,18 +227,19 @@ export class ClusterClient {
   }
 
   /** `what` and `failure` explain a timeout. */
-  #refreshBefore(deadlineMs: number, what: string, failure: unknown): Promise<void> {
-    return this.lifetime.within(this.refresh(), { atMs: deadlineMs, error: () => this.#timeoutError(what, failure) })
+  #lookUpBefore(deadlineMs: number, what: string, failure: unknown): Promise<void> {
+    return this.lifetime.within(this.#lookUp(), { atMs: deadlineMs, error: () => this.#timeoutError(what, failure) })
   }
 
-  async #refresh(): Promise<void> {
+  async #refresh(topics: () => readonly string[]): Promise<void> {
     this.lifetime.check()
     const nodes = this.#byHealth([...this.#view.brokerAddresses(), ...this.#bootstrap])
-    await metadataRound({ lifetime: this.lifetime, hedgeMs: HEDGE_MS, ask: (address) => this.#ask(address) }, nodes)
+    const ask = (address: string) => this.#ask(address, topics())
+    await metadataRound({ lifetime: this.lifetime, hedgeMs: HEDGE_MS, ask }, nodes)
   }
 
-  async #ask(address: string): Promise<readonly string[] | undefined> {
-    const answer = this.#controllers.has(address) ? undefined : await this.#metadataOf(address)
+  async #ask(address: string, topics: readonly string[]): Promise<readonly string[] | undefined> {
+    const answer = this.#controllers.has(address) ? undefined : await this.#metadataOf(address, topics)
     if (answer !== undefined) {
       const changed = this.#view.take(answer)
       if (changed === undefined) throw this.#wrongCluster(address, answer.clusterId)
@@ -245,8 +255,8 @@ export class ClusterClient {
   }
 
   /** Undefined when the node answered but serves no metadata: it may be a controller. */
-  async #metadataOf(address: string): Promise<GetMetadataResponse | undefined> {
-    const topics = this.#topics.size === 0 ? [NO_TOPIC] : [...this.#topics]
+  async #metadataOf(address: string, wanted: readonly string[]): Promise<GetMetadataResponse | undefined> {
+    const topics = wanted.length === 0 ? [NO_TOPIC] : wanted
     try {
       return await this.callAt(address, methods.data.getMetadata, { topics }, ASK_TIMEOUT_MS)
     } catch (error) {

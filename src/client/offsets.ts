@@ -118,7 +118,9 @@ function byLeader(cluster: ClusterClient, open: ReadonlyMap<number, Query>): Map
       throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} has partitions 0 to ${count - 1}, not ${partition}`)
     }
     const address = cluster.partition(topic, partition)?.address ?? ''
-    if (address !== '') groups.set(address, [...groups.get(address) ?? [], index])
+    if (address === '') continue
+    if (!groups.has(address)) groups.set(address, [])
+    groups.get(address)!.push(index)
   }
   return groups
 }

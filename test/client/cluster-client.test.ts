@@ -118,7 +118,15 @@ describe('ClusterClient', () => {
     make(cluster.broker(1).address)
     const both = Promise.all([client.refresh(), client.refresh()])
     await time.result(both)
-    expect(cluster.broker(1).metadataRequests).to.equal(1)
+    expect(cluster.broker(1).metadataRequests).to.have.length(1)
+  })
+
+  it('looks up a new topic without those that it knows, and refreshes all', async () => {
+    cluster.create('u', 1)
+    make(cluster.broker(1).address)
+    for (const topic of ['t', 'u']) await time.result(client.follow(topic, time.monotonicMs() + 1_000))
+    await time.result(client.refresh())
+    expect(cluster.broker(1).metadataRequests).to.deep.equal([['t'], ['u'], ['t', 'u']])
   })
 
   it('ignores the metadata of a broker that is behind', async () => {

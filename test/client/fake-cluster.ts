@@ -76,7 +76,8 @@ export class FakeBroker {
   isMute = false
   /** All produce requests received. */
   readonly produced: ProduceRequest[] = []
-  metadataRequests = 0
+  /** The topics of each. */
+  readonly metadataRequests: (readonly string[])[] = []
   /** Outdated metadata that this broker answers with; undefined: the current metadata. */
   stale: GetMetadataResponse | undefined
   readonly fetchers = new Set<FakeFetchStream>()
@@ -87,7 +88,7 @@ export class FakeBroker {
     this.address = `${this.name}:7201`
     this.handlers = [
       unary(methods.data.getMetadata, ({ topics }) => {
-        this.metadataRequests++
+        this.metadataRequests.push(topics)
         return Promise.resolve(this.stale ?? cluster.metadata(topics))
       }),
       unary(methods.data.listOffsets, ({ partitions }) => Promise.resolve({
