@@ -64,10 +64,11 @@ export class Checkpoints {
   /** The offsets of a partition as they were loaded or set; zeros when it has none. */
   get(name: string): LogOffsets { return this.#offsets.get(name) ?? NO_OFFSETS }
 
-  /** With undefined the next `write` omits the partition. */
+  /** With undefined the next `write` omits the partition. So it does with a new log, until its offsets move. */
   set(name: string, offsets: PartitionOffsets | undefined): void {
     const before = this.#offsets.get(name)
-    const stale = FILES.filter(([key]) => before?.[key] !== offsets?.[key])
+    if (before === undefined && offsets === undefined) return
+    const stale = FILES.filter(([key]) => (before ?? NO_OFFSETS)[key] !== offsets?.[key])
     if (stale.length === 0) return
     for (const [, file] of stale) this.#staleFiles.add(file)
     this.#changed.add(name)

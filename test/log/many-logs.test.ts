@@ -1,9 +1,12 @@
 // What a start and the timers cost: the work follows what has happened to logs, not their number or size.
 
 import { expect } from 'chai'
+import { dirname } from 'node:path'
 
 import type { Disk, DiskFile } from '../../src/ports.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
+import { RECOVERY_POINTS_FILE } from '../../src/storage/file-names.ts'
+import { readSmallFile } from '../../src/storage/small-file.ts'
 import { dirBench, orders, outline, readAll, TOPIC_ID, type DirBench } from './bench.ts'
 import { batch, DIR } from './samples.ts'
 
@@ -157,6 +160,16 @@ describe('a log without records', () => {
       expect(outline(await readAll(await (await bench.open()).open(orders())))).to.equal('0-0@0')
     })
   }
+
+  it('is in no checkpoint, so that new topics do not have them all written again', async () => {
+    const bench = dirBench()
+    const manager = await bench.open()
+    const [, used] = await Promise.all([0, 1].map((partition) => manager.open(orders({}, TOPIC_ID, partition))))
+    used!.append(batch(0), 0)
+    await used!.flushNow()
+    await manager.checkpoint()
+    expect(await readSmallFile(bench.disk, `${dirname(DIR)}/${RECOVERY_POINTS_FILE}`)).to.equal('0\n1\norders 1 1\n')
+  })
 
   it('uses the indexes that an earlier release has made', async () => {
     const bench = dirBench()
