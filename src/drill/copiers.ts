@@ -4,6 +4,7 @@ import { sleep } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
 import type { Weir } from '../client/types.ts'
 import type { Clock, Timers } from '../ports.ts'
+import { until } from './steady.ts'
 
 const COPIERS = 3
 const POLL_MS = 100
@@ -16,6 +17,12 @@ export interface CopierNeeds {
   readonly timers: Timers
   readonly from: string
   readonly to: string
+}
+
+/** A commit is answered before its markers are written, and only they show its records to readers. */
+export function untilMarked(ports: Pick<CopierNeeds, 'clock' | 'timers'>, weir: Weir): Promise<void> {
+  return until(ports, 'all transactions that were decided have their markers', async () => (
+    !(await weir.admin.listTransactions()).some(({ state }) => state.startsWith('Prepare'))))
 }
 
 export class Copiers {
@@ -52,7 +59,7 @@ export class Copiers {
     await producer.close()
   }
 
-  /** Call it when nothing more is written. Resolves when all is copied. */
+  /** Call it when nothing more is written. Resolves when all is copied, and can be read. */
   async finish(): Promise<void> {
     const { clock, from, timers, weir } = this.#needs
     const ends = await weir.admin.offsets(from, 'end')
@@ -64,6 +71,7 @@ export class Copiers {
       await sleep(timers, POLL_MS)
     }
     await this.stop()
+    await untilMarked(this.#needs, weir)
   }
 
   async stop(): Promise<void> {
