@@ -117,10 +117,12 @@ mutants: build
 .cache/node-%/node_modules/$(NODE_PACKAGE)/bin/node:
 	npm install --prefix .cache/node-$* --no-save --no-package-lock --no-audit --no-fund $(NODE_PACKAGE)@$*
 
-# The suite, or with SHORT=1 a slice of it, on every Node of NODES.
+# The suite, or with SHORT=1 a slice of it, on every Node of NODES; and a seed that must give the same run on all.
 test-nodes: build $(NODE_BINARIES)
-	@status=0; for node in $(NODE_BINARIES); do \
+	@trace() { SEED=3 $$1 dist/test/sim/main.js | grep '^trace hash'; }; \
+	expected=$$(trace node); status=$$?; for node in $(NODE_BINARIES); do \
 		echo "Node $$($$node --version)"; \
+		[ "$$(trace $$node)" = "$$expected" ] || { echo "FAILED seed 3 has another trace on $$node"; status=1; }; \
 		PATH="$(CURDIR)/$$(dirname $$node):$$PATH" $$node $(MOCHA) $(addprefix --ignore ,$(LONG)) \
 			$(if $(SHORT),$(SLICE),'dist/test/**/*.test.js') || status=1; \
 	done; exit $$status

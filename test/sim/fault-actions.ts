@@ -4,7 +4,7 @@
 import type { Weir } from '../../src/client/types.ts'
 import type { Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
-import { unit } from './links.ts'
+import { power, unit } from './links.ts'
 import type { FaultName } from './plan.ts'
 import { flipBit, loseWrites } from './disk-damage.ts'
 import type { SimNode } from './sim-node.ts'
@@ -100,7 +100,7 @@ export class FaultActions {
   #everybody(): readonly string[] { return [...this.#cluster.nodes.map(({ name }) => name), ...CLIENTS] }
 
   /** Mostly short, sometimes longer than a session timeout, rarely longer than a failover. */
-  #duration(): number { return 10 * 800 ** unit(this.#random) }
+  #duration(): number { return 10 * power(800, unit(this.#random)) }
 
   #later(undo: () => void): void { this.#phase.undoAfter(this.#duration(), undo) }
 
@@ -132,7 +132,7 @@ export class FaultActions {
   #slow(): void {
     const { links } = this.#cluster.network
     const [from, to] = [this.#any(this.#everybody()), this.#any(this.#cluster.nodes).name]
-    const ms = 5 * 300 ** unit(this.#random)
+    const ms = 5 * power(300, unit(this.#random))
     this.#cluster.world.note('nemesis', 'slow', `${from}>${to} ${ms.toFixed(0)} ms`)
     links.slow(from, to, ms)
     this.#later(() => { links.slow(from, to, 0) })

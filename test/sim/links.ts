@@ -32,7 +32,7 @@ export class Links {
     const link = this.#link(from, to)
     let ms = link.baseMs * (0.8 + unit(this.#random) * 0.8)
     if (link.slowMs > 0) ms += link.slowMs * unit(this.#random)
-    if (this.tailOneIn > 0 && this.#random.below(this.tailOneIn) === 0) ms += 40 * unit(this.#random) ** 3
+    if (this.tailOneIn > 0 && this.#random.below(this.tailOneIn) === 0) ms += 40 * power(unit(this.#random), 3)
     return ms
   }
 
@@ -63,7 +63,7 @@ export class Links {
   }
 
   /** Time until a sender retransmits lost packets, ms. */
-  retransmitMs(): number { return 5 + 400 * unit(this.#random) ** 2 }
+  retransmitMs(): number { return 5 + 400 * power(unit(this.#random), 2) }
 
   #link(from: string, to: string): Link {
     const key = `${from}>${to}`
@@ -79,3 +79,6 @@ export class Links {
 
 /** Uniform in [0, 1). */
 export function unit(random: Random): number { return random.uint32() / 2 ** 32 }
+
+/** Rounded to 24 bits: the last bit of `**` differs between releases of Node.js, and a seed must replay on all. */
+export function power(base: number, exponent: number): number { return Math.fround(base ** exponent) }

@@ -1,7 +1,7 @@
 // What a seed determines: the configuration of its cluster, its topics and clients, and its faults and their rates.
 
 import type { Random } from '../../src/ports.ts'
-import { unit } from './links.ts'
+import { power, unit } from './links.ts'
 import type { Script } from './script.ts'
 
 export const FAULTS = [
@@ -52,7 +52,7 @@ export interface Plan {
 export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   const random = script.randomFor('plan')
   const among = <T>(...choices: readonly T[]): T => choices[random.below(choices.length)]!
-  const logUniform = (low: number, high: number) => low * (high / low) ** unit(random)
+  const logUniform = (low: number, high: number) => low * power(high / low, unit(random))
   const topics = Array.from({ length: 1 + random.below(2) }, (_, index): TopicPlan => {
     const segmentBytes = Math.round(logUniform(4_096, 200_000))
     return {

@@ -2,7 +2,7 @@
 // what was not synced (`sim-file.ts`, `sim-directory.ts`). Operations take random time, and fail on demand.
 
 import { DiskError, type Disk, type DiskFile, type DiskLock, type Random } from '../../src/ports.ts'
-import { unit } from './links.ts'
+import { power, unit } from './links.ts'
 import { SimDirectory, type Entry } from './sim-directory.ts'
 import { SimFile } from './sim-file.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
@@ -43,7 +43,7 @@ export class SimDisk {
   constructor(world: World, name: string) {
     this.#world = world
     this.#random = world.random.fork(`disk ${name}`)
-    this.syncMs = 0.2 + 4 * unit(this.#random) ** 3
+    this.syncMs = 0.2 + 4 * power(unit(this.#random), 3)
     // With the low limit a broker has to close files of its segments all the time.
     this.#openFilesMax = this.#random.fork('files').below(4) === 0 ? 100 : Infinity
   }

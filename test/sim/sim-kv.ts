@@ -2,7 +2,7 @@
 // kill keeps all that was written, a power loss drops a suffix of the batches that no later sync covers.
 
 import { DiskError, type KeyValueStore, type KvOp, type OpenKeyValueStore, type Random } from '../../src/ports.ts'
-import { unit } from './links.ts'
+import { power, unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'
 
@@ -73,7 +73,7 @@ export class SimStores {
   constructor(world: World, name: string) {
     this.#world = world
     this.#random = world.random.fork(`stores ${name}`)
-    this.syncMs = 0.2 + 4 * unit(this.#random) ** 3
+    this.syncMs = 0.2 + 4 * power(unit(this.#random), 3)
   }
 
   port(lifetime: ProcessLifetime): OpenKeyValueStore {

@@ -4,7 +4,7 @@ import { NetworkError, type ForwardedCaller, type MessageStream, type Method, ty
 import { type Connection, ConnectionEnd } from './connection.ts'
 import type { CallNetwork, CallingPeer, Service, PendingExchange } from './call-network.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
-import { unit } from './links.ts'
+import { power, unit } from './links.ts'
 import { reach } from './reach.ts'
 import { startCall, startStream } from './sim-calls.ts'
 
@@ -98,7 +98,7 @@ export class SimPeer implements Peer, CallingPeer {
   #refused(why: string): void {
     const { world, random } = this.#network
     this.#connecting = false
-    const backoffMs = Math.min(BACKOFF_MS * 1.6 ** this.#attempts++, BACKOFF_MS_MAX)
+    const backoffMs = Math.min(BACKOFF_MS * power(1.6, this.#attempts++), BACKOFF_MS_MAX)
     this.#refusedUntilMs = world.nowMs + backoffMs * (0.8 + 0.4 * unit(random))
     this.#fail(why)
   }
