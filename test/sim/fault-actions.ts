@@ -157,14 +157,15 @@ export class FaultActions {
     const target = this.#any(this.#cluster.nodes)
     const path = this.#any(PROMISE_PATHS)
     let countdown = 1 + this.#random.below(20)
-    const [power, delayMs] = [this.#random.below(2) === 0, this.#random.below(2) === 0 ? 0 : 3 * unit(this.#random)]
+    const losesPower = this.#random.below(2) === 0
+    const delayMs = this.#random.below(2) === 0 ? 0 : 3 * unit(this.#random)
     network.onSend = (host, sent) => {
       if (host !== target.name || sent !== path || --countdown > 0) return
       network.onSend = undefined
       world.after(delayMs, undefined, 'crash', () => {
         if (this.#phase.isOver) return
         world.note('nemesis', 'crash at send', `${target.name} ${path}`)
-        this.#down([target], (node) => { if (power) node.losePower(); else node.kill() })
+        this.#down([target], (node) => { if (losesPower) node.losePower(); else node.kill() })
       })
     }
   }
