@@ -71,6 +71,8 @@ export class ReplicaFollower {
   #lastSubscription = 0
   #peer: Peer | undefined
   #stream: MessageStream<ReplicaRequest, ReplicaResponse> | undefined
+  /** The broker epoch in which `#stream` was opened. */
+  #brokerEpoch = -1
   #scheduled = false
   #reopening = false
   #probing = false
@@ -100,6 +102,11 @@ export class ReplicaFollower {
     partition.onAckable = undefined
     this.#toSubscribe.delete(followed)
     this.#unsubscribe(followed, true)
+  }
+
+  /** Opens another stream if this broker has registered again: the leader lets no former epoch into an ISR. */
+  checkBrokerEpoch(): void {
+    if (this.#brokerEpoch !== this.#needs.brokerEpoch()) this.#stream?.destroy('the follower has registered again')
   }
 
   close(): void {
@@ -169,7 +176,7 @@ export class ReplicaFollower {
     if (!opening && subscribe.length + acks.length + unsubscribe.length === 0) return
     this.#stream!.send({
       open: opening ? {
-        replicaId: this.#needs.brokerId, brokerEpoch: this.#needs.brokerEpoch(), leaderId: this.#needs.leaderId
+        replicaId: this.#needs.brokerId, brokerEpoch: this.#brokerEpoch, leaderId: this.#needs.leaderId
       } : null,
       subscribe, acks, unsubscribe
     })
@@ -202,6 +209,7 @@ export class ReplicaFollower {
     }
     const stream = this.#peer.open(methods.replica.fetchStream)
     this.#stream = stream
+    this.#brokerEpoch = this.#needs.brokerEpoch()
     stream.handle({
       borrows: true,
       message: (message) => {

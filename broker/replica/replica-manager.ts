@@ -108,6 +108,7 @@ export class ReplicaManager {
   }
 
   async #apply(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): Promise<void> {
+    for (const follower of this.#followers.values()) follower.checkBrokerEpoch()
     const changes = localChanges(this.#needs.brokerId, delta, previous, next)
     const { timers } = this.#needs.ports
     const of = (wanted: LocalChangeKind) => changes.filter(({ kind }) => kind === wanted)

@@ -23,11 +23,13 @@ export function topic(topicId: string, name: string, ...replicas: readonly (read
 }
 
 /** Unfenced brokers; the id of each is its broker epoch, too. */
-export function brokers(...ids: readonly number[]): MetadataRecord[] {
-  return ids.flatMap((brokerId): MetadataRecord[] => [
-    { kind: 'registerBroker', brokerId, brokerEpoch: brokerId, incarnationId: `i${brokerId}`, address: `b${brokerId}`,
+export function brokers(...ids: readonly number[]): MetadataRecord[] { return ids.flatMap((id) => registered(id, id)) }
+
+export function registered(brokerId: number, brokerEpoch: number): MetadataRecord[] {
+  return [
+    { kind: 'registerBroker', brokerId, brokerEpoch, incarnationId: `i${brokerId}`, address: `b${brokerId}`,
       httpAddress: '', kafkaAddress: '', rack: '', directoryId: `d${brokerId}` },
-    { kind: 'brokerChange', brokerId, brokerEpoch: brokerId, fenced: false }])
+    { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }]
 }
 
 export type ReplicaBench = Awaited<ReturnType<typeof start>>
@@ -51,7 +53,8 @@ export async function start(
   const proposals: (readonly number[])[] = []
   const replicas = new ReplicaManager({
     recompress: recompressHere,
-    brokerId, ports, config, logs, image: () => image, brokerEpoch: () => brokerId,
+    brokerId, ports, config, logs, image: () => image,
+    brokerEpoch: () => image.brokers.get(brokerId)?.epoch ?? brokerId,
     proposeIsr: (_partition, isr) => { proposals.push(isr) },
     onUnreachable: () => {}, onLead: () => {}, keepAlive: () => {}, onReplicaFailed: () => { faults++ } })
   return {

@@ -10,7 +10,7 @@ import { batch } from '../log/samples.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import { fakeData, type FakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
+import { brokers, registered, start, topic, type ReplicaBench } from './replica-bench.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 
@@ -80,6 +80,17 @@ describe('replica follower', () => {
     expect([pair.replica(2).log.logEndOffset, pair.replica(1).log.highWatermark]).to.deep.equal([1, 1])
     pair.network.healAll()
     await pair.agree(3)
+    await pair.stop()
+  })
+
+  // Found by seed 1156 of the simulator: a late registration of an earlier process made the broker register again.
+  it('joins the ISR after its broker has registered again without a restart', async () => {
+    const pair = await new Pair().start()
+    await pair.time.advance(200)
+    await pair.apply([
+      ...registered(2, 9), { kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 1, isr: [1] }])
+    await pair.time.advance(1_000)
+    expect(pair.brokers[0]!.proposals).to.deep.equal([[1, 2]])
     await pair.stop()
   })
 
