@@ -117,7 +117,10 @@ async function staticMembers(context: GroupCheckContext): Promise<void> {
   await group.join(start(), { instance: `${name}-a` })
   await group.join(start(), { instance: `${name}-b` })
   const before = await group.settled()
-  group.kill(group.members[1]!)
+  const killed = group.members[1]!
+  group.kill(killed)
+  // Its place is not free while its process still has a connection.
+  await killed.close()
   await group.join(restarted, { instance: `${name}-b` })
   const after = await group.settled()
   expect(after.map(({ assigned }) => assigned)).to.deep.equal(before.map(({ assigned }) => assigned))
