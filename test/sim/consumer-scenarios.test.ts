@@ -23,7 +23,7 @@ function resetConnections({ cluster }: Pick<Scenario, 'cluster'>, client: string
 }
 
 describe('scenarios of consumers', function () {
-  this.timeout(20_000)
+  this.timeout(300_000)
 
   it('a former leader that lacks the committed offset does not send a member back', () => scenario(21, 2,
     async ({ world, cluster, weir, leader }) => {

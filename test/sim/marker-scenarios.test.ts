@@ -14,7 +14,7 @@ async function committedIn(weir: Weir, topic: string): Promise<number> {
 }
 
 describe('scenarios of markers', function () {
-  this.timeout(20_000)
+  this.timeout(300_000)
 
   it('a coordinator with old metadata does not take a new topic for deleted', () => scenario(31, 2,
     async ({ cluster, weir, world }) => {

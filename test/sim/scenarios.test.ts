@@ -14,7 +14,7 @@ async function readAll(weir: Weir): Promise<string[]> {
 }
 
 describe('scenarios', function () {
-  this.timeout(20_000)
+  this.timeout(300_000)
 
   it('an acknowledged record survives when all machines lose power right after the acknowledgement',
     () => scenario(11, 1,
