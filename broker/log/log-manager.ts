@@ -390,7 +390,9 @@ export class LogManager {
 }
 
 function durableOffsets(log: PartitionLog): LoadHints {
+  // Records whose deletion was not saved come back. On a follower they may be others than its leader had.
+  const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : log.highWatermark
   return {
     clean: false, recoveryPoint: log.recoveryPoint, logStartOffset: log.savedLogStart,
-    highWatermark: log.highWatermark, cleanedOffset: log.compaction.cleanedOffset }
+    highWatermark, cleanedOffset: log.compaction.cleanedOffset }
 }

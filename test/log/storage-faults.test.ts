@@ -209,6 +209,21 @@ describe('partition log, storage faults', () => {
     expect([next.logStartOffset, next.logEndOffset]).to.deep.equal([1, 5])
   })
 
+  // Found by seed 1220 of the simulator: a follower deletes records unseen that its leader has no more to compare with.
+  it('does not take records for committed that come back because their deletion was not saved', async () => {
+    const bench = dirBench()
+    const manager = await bench.open()
+    const of = orders({ flushMode: 'sync' })
+    const failed = await manager.open(of)
+    for (let number = 0; number < 3; number++) append(failed)
+    failed.deleteRecordsBefore(3)
+    bench.disk.failNext('sync', /\.log$/, 'EIO')
+    await bench.time.settle()
+    expect([failed.offline, failed.highWatermark]).to.deep.equal([true, 3])
+    const again = await manager.open(of)
+    expect([again.logStartOffset, again.highWatermark, again.logEndOffset]).to.deep.equal([0, 0, 3])
+  })
+
   it('a start that cannot be saved leaves the log as it is, and is saved later', async () => {
     const bench = dirBench()
     const manager = await bench.open()
