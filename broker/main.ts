@@ -1,5 +1,4 @@
 // Entry point of a broker process: `node FLAGS dist/broker/main.js --config FILE`; see src/node/flags.ts.
-// What the flag is for: src/node/flags.ts.
 
 import { launchNode } from '../src/node/launch.ts'
 

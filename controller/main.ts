@@ -1,5 +1,4 @@
 // Entry point of a controller process: `node FLAGS dist/controller/main.js --config FILE`; see src/node/flags.ts.
-// What the flag is for: src/node/flags.ts.
 
 import { launchNode } from '../src/node/launch.ts'
 
