@@ -12,7 +12,8 @@ import type { TailCache } from './tail-cache.ts'
 const NOTHING = new Uint8Array(0)
 
 /** The offsets and leader epochs of the log as they are now. */
-interface LogBounds extends KnownEpochs { readonly logStartOffset: number; readonly logEndOffset: number }
+interface LogBounds extends KnownEpochs {
+  readonly logStartOffset: number; readonly highWatermark: number; readonly logEndOffset: number }
 
 export interface LogReaderNeeds {
   readonly topic: string
@@ -44,6 +45,7 @@ export class LogReader {
     const nothing = { bytes: NOTHING, nextOffset: wanted.offset }
     if (wanted.offset >= endOffset || this.#state.isOffline) return nothing
     const request = { ...wanted, endOffset }
+    if (usesCache && wanted.offset < this.#log.highWatermark) this.#tail.consumed()
     const cached = usesCache ? this.#tail.read(request) : undefined
     if (cached !== undefined) return cached
     const segment = this.#segments.find(wanted.offset)

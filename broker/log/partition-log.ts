@@ -152,6 +152,7 @@ export class PartitionLog {
     assert(offset >= this.#highWatermark && offset <= this.#logEndOffset,
       () => `high watermark ${offset} lies in [${this.#highWatermark}, ${this.#logEndOffset}]`)
     this.#highWatermark = offset
+    this.#tail.committed(offset)
     this.#needs.onChange()
   }
 

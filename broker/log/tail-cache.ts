@@ -1,5 +1,8 @@
 // Caches the newest batches of each partition log, so that replication and tailing consumers read no files. All logs of
 // a broker share one budget, which drops the oldest chunk of any log first.
+//
+// A log without consumers keeps only what its followers still need. It then copies into the same few buffers again and
+// again, which stay in the processor's cache.
 
 import { assert } from '../../src/base/assert.ts'
 import { borrow, borrowedBytes, giveBack, share } from './buffer-pool.ts'
@@ -7,6 +10,8 @@ import { borrow, borrowedBytes, giveBack, share } from './buffer-pool.ts'
 /** Small, since thousands of logs may have one little batch each. */
 const CHUNK_BYTES_MIN = 1024
 const CHUNK_BYTES_MAX = 256 * 1024
+/** A log counts as without consumers after so many bytes were appended and no committed record was read. */
+const UNREAD_BYTES_MAX = 2 * 1024 * 1024
 const NOTHING = new Uint8Array(0)
 
 /** Whole batches back to back. Bytes once written do not change while a reader holds them. */
@@ -53,6 +58,7 @@ export class TailBudget {
 export class TailCache {
   readonly #budget: TailBudget
   #chunks: Chunk[] = []
+  #unreadBytes = 0
 
   constructor(budget: TailBudget) {
     this.#budget = budget
@@ -72,6 +78,16 @@ export class TailCache {
     chunk.nextOffsets.push(nextOffset)
     chunk.positions.push(chunk.used)
     chunk.used += batch.length
+    this.#unreadBytes += batch.length
+  }
+
+  /** Somebody reads committed records of the log, from here or from its files. */
+  consumed(): void { this.#unreadBytes = 0 }
+
+  /** Every follower in the ISR has the records before `highWatermark`. */
+  committed(highWatermark: number): void {
+    if (this.#unreadBytes <= UNREAD_BYTES_MAX) return
+    while ((this.#chunks[1]?.baseOffset ?? Infinity) <= highWatermark) this.dropOldest()
   }
 
   #grow(last: Chunk | undefined, length: number, baseOffset: number): Chunk {

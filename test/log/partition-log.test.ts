@@ -200,6 +200,25 @@ describe('partition log, read', () => {
     }
   })
 
+  it('fills the tail cache only for a consumer, which gets from the file what is not there', async () => {
+    const tailBudget = new TailBudget(32 * 2 ** 20)
+    const log = await (await logBench({ tailBudget })).open({}, { segmentBytes: 2 ** 30 })
+    const cachedAfter = async (read: (offset: number) => Promise<void>) => {
+      for (let count = 0; count < 40; count++) {
+        append(log, { valueBytes: 200_000 })
+        await read(log.logEndOffset - 1)
+        log.setHighWatermark(log.logEndOffset)
+      }
+      return tailBudget.bytes / (256 * 1024)
+    }
+    const readOne = async (offset: number) => {
+      const { bytes } = await log.read({ offset, endOffset: offset + 1, maxBytes: 1, atLeastOneBatch: true })
+      expect(outline(bytes)).to.equal(`${offset}-${offset}@0`)
+    }
+    expect(await cachedAfter(readOne), 'chunks with a follower').to.equal(1)
+    expect(await cachedAfter((offset) => readOne(offset - 3)), 'chunks with a consumer').to.equal(41)
+  })
+
   it('finds the first record of a time, in whatever segment, and the first with the largest time', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: 2 * BATCH_BYTES })

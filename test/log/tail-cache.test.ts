@@ -42,6 +42,25 @@ describe('tail cache', () => {
     expect(held.every((byte) => byte === 0)).to.equal(true)
   })
 
+  it('keeps only what followers lack while nobody consumes, and all again for a consumer', () => {
+    const budget = new TailBudget(32 * 2 ** 20)
+    const cache = new TailCache(budget)
+    const appendUpTo = (from: number, to: number) => {
+      for (let offset = from; offset < to; offset++) {
+        append(cache, offset, 200_000)
+        cache.committed(offset - 2)
+      }
+    }
+    appendUpTo(0, 100)
+    expect([96, 97, 99].map((offset) => firstRead(cache, offset))).to.deep.equal([undefined, 97, 99])
+    expect(budget.bytes).to.equal(3 * 256 * 1024)
+    for (let offset = 100; offset < 150; offset += 5) {
+      cache.consumed()
+      appendUpTo(offset, offset + 5)
+    }
+    expect(firstRead(cache, 97)).to.equal(97)
+  })
+
   it('has no hole after a truncation and more appends', () => {
     for (let cut = 1; cut < 50; cut++) {
       const cache = new TailCache(new TailBudget(10 * 2 ** 20))
