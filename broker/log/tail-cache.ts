@@ -10,8 +10,8 @@ import { borrow, borrowedBytes, giveBack, share } from './buffer-pool.ts'
 /** Small, since thousands of logs may have one little batch each. */
 const CHUNK_BYTES_MIN = 1024
 const CHUNK_BYTES_MAX = 256 * 1024
-/** A log counts as without consumers after so many bytes were appended and no committed record was read. */
-const UNREAD_BYTES_MAX = 2 * 1024 * 1024
+/** A log counts as without consumers after this part of the budget was appended and no committed record was read. */
+const UNREAD_PART_MAX = 1 / 16
 const NOTHING = new Uint8Array(0)
 
 /** Whole batches back to back. Bytes once written do not change while a reader holds them. */
@@ -86,7 +86,7 @@ export class TailCache {
 
   /** Every follower in the ISR has the records before `highWatermark`. */
   committed(highWatermark: number): void {
-    if (this.#unreadBytes <= UNREAD_BYTES_MAX) return
+    if (this.#unreadBytes <= this.#budget.bytesMax * UNREAD_PART_MAX) return
     while ((this.#chunks[1]?.baseOffset ?? Infinity) <= highWatermark) this.dropOldest()
   }
 
