@@ -7,6 +7,7 @@ import { join } from 'node:path'
 
 import { repoPath, repoRoot } from '../support/paths.ts'
 import { brokenPromises } from './broken-promises.ts'
+import { corrected } from './corrected.ts'
 import { NOT_YET } from './not-yet.ts'
 import { INTERFACES } from './take/interface.ts'
 import { ended, Release } from './take/release.ts'
@@ -22,7 +23,7 @@ const today = new Release(repoRoot)
 const versions = readdirSync(repoPath(SAMPLES))
 
 function linesOf(version: string, name: string): readonly string[] {
-  return readFileSync(repoPath(SAMPLES, version, 'interface', `${name}.txt`), 'utf8').trimEnd().split('\n')
+  return corrected(readFileSync(repoPath(SAMPLES, version, 'interface', `${name}.txt`), 'utf8').trimEnd().split('\n'))
 }
 
 /** Drops the line of `command`, and the indented ones that belong to it. */

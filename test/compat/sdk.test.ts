@@ -28,10 +28,11 @@ describe('SDK programs of earlier releases', function () {
     it(`names what ${version} had and today's types have not`, () => {
       const types = join(scratch.path, 'types')
       cpSync(join(sample, 'types'), types, { recursive: true })
-      const file = join(types, 'client', 'types.d.ts')
-      writeFileSync(file, readFileSync(file, 'utf8')
-        .replace('readonly lingerMs?: number;', '$& readonly lingerBytes?: number;')
-        .replace('deleteTopic(name: string)', 'deleteTopic(name: string | RegExp)'))
+      for (const file of readdirSync(join(types, 'client')).map((name) => join(types, 'client', name))) {
+        writeFileSync(file, readFileSync(file, 'utf8')
+          .replace('readonly lingerMs?: number;', '$& readonly lingerBytes?: number;')
+          .replace('deleteTopic(name: string)', 'deleteTopic(name: string | RegExp)'))
+      }
       const sentenceOf = typeChecks(types, scratch.path)
       const sentences = compile(scratch.path).map(sentenceOf).join('\n')
       expect(sentences).to.contain("a member of ProducerOptions of 'weir'").and.contain('lingerBytes')

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { partitionDirs, verifyPartition } from '../../src/cli/log-verify.ts'
-import { connect } from '../../src/client/index.ts'
+import { connect, readClientFile } from '../../src/client/index.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { buildBatch } from '../../src/records/builder.ts'
@@ -14,11 +14,14 @@ import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { repoPath } from '../support/paths.ts'
 import { scratch } from '../support/scratch.ts'
-import { leaderAddress, storedBatches, storedLines, type StoredBatch } from './stored.ts'
+import { aclLines, leaderAddress, storedBatches, storedLines, type StoredBatch } from './stored.ts'
 
 const SAMPLES = 'test/fixtures/compat'
-/** By default brokers forget producers after a day without records, and samples are older. */
-const KEEP_PRODUCERS = { 'producer.id.expiration.ms': String(Number.MAX_SAFE_INTEGER) }
+/** Samples are old: by default their producers, offsets and transactional ids would expire during the test. */
+const KEEP_EVERYTHING = {
+  'producer.id.expiration.ms': String(Number.MAX_SAFE_INTEGER), 'offsets.retention.minutes': String(2 ** 31 - 1),
+  'transactional.id.expiration.ms': String(2 ** 31 - 1), 'log.cleaner.backoff.ms': '86400000' }
+const WITH_ACLS = { 'super.users': 'User:admin' }
 const TIMEOUT_MS = 10_000
 
 describe('data stored by earlier releases', function () {
@@ -30,13 +33,15 @@ describe('data stored by earlier releases', function () {
       let cluster: LocalCluster
       let weir: Weir
       let problems: readonly string[]
+      const stored = readFileSync(repoPath(SAMPLES, version, 'data.txt'), 'utf8').trimEnd().split('\n')
+      const isAcl = (line: string) => line.startsWith('acl ')
 
       before(async () => {
         const data = directory()
         execFileSync('tar', ['-xzf', repoPath(SAMPLES, version, 'data.tar.gz'), '-C', data])
         problems = partitionDirs(data).flatMap((dir) => verifyPartition(dir).problems)
         cluster = await LocalCluster.start({
-          controllers: 3, brokers: 3, data, port: 'free', brokerConfig: KEEP_PRODUCERS })
+          controllers: 3, brokers: 3, data, port: 'free', brokerConfig: KEEP_EVERYTHING })
         weir = await connect({ bootstrap: cluster.bootstrap })
       })
       after(async () => {
@@ -48,7 +53,7 @@ describe('data stored by earlier releases', function () {
       it('is whole for `weir log verify`', () => { expect(problems).to.deep.equal([]) })
 
       it('gives back every record, batch, producer, place and configuration', async () => {
-        const then = readFileSync(repoPath(SAMPLES, version, 'data.txt'), 'utf8').trimEnd().split('\n')
+        const then = stored.filter((line) => !isAcl(line))
         const now = await storedLines(weir)
         expect(then.filter((line) => !now.includes(line)), 'lost or changed').to.deep.equal([])
         expect(now.filter((line) => !then.includes(line)), 'was not there').to.deep.equal([])
@@ -80,15 +85,24 @@ describe('data stored by earlier releases', function () {
 
       it('takes records for every topic, behind what was there', async () => {
         const producer = weir.producer()
-        for (const { name } of await weir.admin.listTopics()) {
+        for (const { name } of (await weir.admin.listTopics()).filter(({ internal }) => !internal)) {
           const [end] = await weir.admin.offsets(name, 'end', [0])
-          const { offset } = await producer.send({ topic: name, partition: 0, value: 'new' })
+          const { offset } = await producer.send({ topic: name, partition: 0, key: 'new', value: 'new' })
           expect(offset, name).to.equal(end!.offset)
         }
         await producer.close()
         await weir.admin.createTopic({ name: 'gone', partitions: 1, replicationFactor: 3 })
         await weir.admin.waitForTopic('gone', TIMEOUT_MS)
         expect(await weir.admin.offsets('gone', 'end')).to.deep.equal([{ partition: 0, offset: 0, timestamp: -1 }])
+      })
+
+      it('has its ACLs when it is restarted with security', async () => {
+        await weir.close()
+        await cluster.close()
+        cluster = await LocalCluster.start({ controllers: 3, brokers: 3, data: cluster.data, port: 'free', secure: true,
+          brokerConfig: WITH_ACLS, controllerConfig: WITH_ACLS })
+        weir = await connect(readClientFile(cluster.clientFile!))
+        expect(await aclLines(weir)).to.deep.equal(stored.filter(isAcl))
       })
     })
   }

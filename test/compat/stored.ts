@@ -25,12 +25,15 @@ export interface StoredBatch {
   readonly sequence: number
 }
 
-/** Configurations that somebody set, of topics and brokers; who holds what; every batch, record and producer. */
+/**
+ * Configurations that somebody set, of topics and brokers; who holds what; every batch, record and producer.
+ * The internal topics are represented by the groups and transactions that they store.
+ */
 export async function storedLines(weir: Weir): Promise<string[]> {
   const { clusterId } = await weir.admin.describeCluster()
-  const topics = await weir.admin.listTopics()
+  const topics = (await weir.admin.listTopics()).filter(({ internal }) => !internal)
   const parts = await Promise.all([
-    brokerLines(weir), ...topics.map(({ name }) => topicLines(weir, name))])
+    brokerLines(weir), coordinatorLines(weir), accessLines(weir), ...topics.map(({ name }) => topicLines(weir, name))])
   return [`cluster ${clusterId}`, ...parts.flat()].sort()
 }
 
@@ -45,6 +48,27 @@ async function brokerLines(weir: Weir): Promise<string[]> {
   return [...brokers.map(({ id }) => `broker ${id} is registered`), ...lines.flat()]
 }
 
+async function coordinatorLines({ admin }: Weir): Promise<string[]> {
+  const groups = await Promise.all((await admin.listGroups()).map(({ group }) => admin.describeGroup(group)))
+  const transactions = await Promise.all((await admin.listTransactions())
+    .map(({ transactionalId }) => admin.describeTransaction(transactionalId)))
+  return [
+    ...groups.flatMap(({ group, partitions }) => partitions.map(({ topic, partition, offset }) => (
+      `offset ${group} ${topic}:${partition} ${offset}`))),
+    ...transactions.map(({ transactionalId, state, producerId, producerEpoch, timeoutMs }) => (
+      `transaction ${transactionalId} ${JSON.stringify({ state, producerId, producerEpoch, timeoutMs })}`))]
+}
+
+async function accessLines({ admin }: Weir): Promise<string[]> {
+  const stored = { user: await admin.listUsers(), quota: await admin.listQuotas() }
+  return Object.entries(stored).flatMap(([kind, all]) => all.map((one) => `${kind} ${JSON.stringify(one)}`))
+}
+
+/** Needs a secure cluster. */
+export async function aclLines({ admin }: Weir): Promise<string[]> {
+  return (await admin.listAcls()).map((acl) => `acl ${JSON.stringify(acl)}`).sort()
+}
+
 export async function topicLines(weir: Weir, name: string): Promise<string[]> {
   const topic = await weir.admin.describeTopic(name)
   const partitions = await Promise.all(topic.partitions.map(async ({ partition, replicas }) => {
@@ -54,7 +78,9 @@ export async function topicLines(weir: Weir, name: string): Promise<string[]> {
       weir.admin.describeProducers({ topic: name, partition }), storedBatches(weir, name, partition)])
     return [
       `partition ${place} ${JSON.stringify({ replicas, start: start!.offset, end: end!.offset })}`,
-      ...producers.map((producer) => `producer ${place} ${JSON.stringify(producer)}`),
+      // Without a batch in its epoch, a producer's timestamp is the time when this broker last loaded it.
+      ...producers.map((producer) => `producer ${place} ${JSON.stringify(
+        producer.lastSequence < 0 ? { ...producer, lastTimestamp: undefined } : producer)}`),
       ...batches.map((batch) => `batch ${place} ${JSON.stringify(batch)}`)]
   }))
   const records = await recordsOf(weir, name)

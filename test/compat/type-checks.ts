@@ -56,7 +56,8 @@ function endOfParameters(text: string, from: number): number {
 function* checksOf(types: string, entry: string, index: number): Generator<readonly [what: string, code: string]> {
   const text = readFileSync(join(types, entry), 'utf8')
   const [now, then] = [`now${index}`, `then${index}`]
-  for (const [, name] of text.matchAll(/^export declare function (\w+)/gm)) {
+  const declared = [...text.matchAll(/^export declare function (\w+)/gm)].map(([, name]) => name!)
+  for (const name of [...declared, ...reexported(text).filter(isFunction)]) {
     yield [`function ${name}`, `export const ${name}: typeof ${then}.${name} = ${now}.${name}`]
   }
   for (const name of exportedTypes(types, entry)) {
@@ -71,8 +72,14 @@ function exportedTypes(types: string, entry: string): string[] {
   const text = readFileSync(join(types, entry), 'utf8')
   const own = [...text.matchAll(/^export (?:interface|type) (\w+)(<)?/gm)]
     .map(([, name, generic]) => (generic === undefined ? name! : `${name}<object>`))
-  const named = [...text.matchAll(/^export (?:type )?\{ (.+) \} from/gm)].flatMap(([, names]) => names!.split(', '))
+  const named = reexported(text).filter((name) => !isFunction(name))
   const whole = [...text.matchAll(/^export type \* from '\.\/(.+)\.ts'/gm)]
     .flatMap(([, file]) => exportedTypes(types, join(dirname(entry), `${file}.d.ts`)))
   return [...own, ...named, ...whole]
 }
+
+function reexported(declarations: string): string[] {
+  return [...declarations.matchAll(/^export (?:type )?\{ (.+) \} from/gm)].flatMap(([, names]) => names!.split(', '))
+}
+
+function isFunction(name: string): boolean { return /^[a-z]/.test(name) }

@@ -7,7 +7,9 @@ import { join } from 'node:path'
 import type { CodecName, NewTopic, OutgoingRecord, Producer, Weir } from '../../../src/client/types.ts'
 import { makeTempDir } from '../../support/paths.ts'
 import { storedLines, topicLines } from '../stored.ts'
+import { fillAcls, fillCoordinated } from './coordinated-data.ts'
 import { ended, type Release, type UpDocument } from './release.ts'
+import { until } from './until.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const SMALL = { 'retention.ms': '-1', 'segment.bytes': '2048', 'index.interval.bytes': '128' }
@@ -16,7 +18,6 @@ const EPOCH_MS = Date.UTC(2026, 0, 1)
 const LEFT_OUT = /^(config\.json|log|LOG|LOG\.old|LOCK|lock|\.lock|compile-cache)$/
 /** For each codec and topic: enough for several segments in a partition. */
 const RECORDS = 36
-const POLL_MS = 50
 const WAIT_MS = 30_000
 
 const TOPICS: readonly NewTopic[] = [
@@ -48,20 +49,27 @@ export async function takeData(release: Release, port: number, into: string): Pr
   }
 }
 
-/** Starts the cluster twice: the metadata is then in snapshots, in tables and in the log of the controllers. */
+/** Starts the cluster three times: the metadata is then in snapshots, in tables and in the log of the controllers. */
 async function filled(release: Release, port: number, data: string): Promise<string[]> {
   const settings = ['--data', data, '--port', String(port)]
   await onCluster(release, [...settings, '--brokers', '4'], fill)
   rmSync(join(data, 'broker-4'), { recursive: true })
-  return onCluster(release, settings, (weir, document) => crash(weir, document, release))
+  // ACLs can be created and listed only in a secure cluster. Its certificates and keys stay out of the sample.
+  const acls = await onCluster(release, [...settings, '--secure'], fillAcls)
+  rmSync(join(data, 'secure'), { recursive: true })
+  return [...acls, ...await onCluster(release, settings, (weir, document) => crash(weir, document, release))]
 }
 
 async function onCluster<T>(
   release: Release, args: readonly string[], run: (weir: Weir, document: UpDocument) => Promise<T>): Promise<T> {
-  const up = await release.up(args, { WEIR_RAFT_SNAPSHOT_ENTRIES: '30' })
-  const { connect } = await release.sdk()
+  const up = await release.up(args, {
+    WEIR_RAFT_SNAPSHOT_ENTRIES: '30', WEIR_LOG_CLEANER_BACKOFF_MS: '100',
+    ...args.includes('--secure') ? { WEIR_SUPER_USERS: 'User:admin' } : {} })
+  const { connect, readClientFile } = await release.sdk()
   try {
-    const weir = await connect({ bootstrap: up.document.brokers.slice(0, 3).map(({ grpc }) => grpc) })
+    const { brokers, client } = up.document
+    const weir = await connect(
+      client === undefined ? { bootstrap: brokers.slice(0, 3).map(({ grpc }) => grpc) } : readClientFile(client))
     try {
       return await run(weir, up.document)
     } finally {
@@ -88,6 +96,7 @@ async function fill(weir: Weir, document: UpDocument): Promise<void> {
   await weir.admin.createTopic({ name: 'again', partitions: 1, replicationFactor: 3, configs: SMALL })
   await weir.admin.waitForTopic('again', WAIT_MS)
   await weir.admin.trimPartition({ topic: 'trimmed', partition: 0 }, 100)
+  await fillCoordinated(weir)
 }
 
 /** Resolves with the lines that `storedLines` must give from now on. */
@@ -119,14 +128,6 @@ function isOf(line: string, topic: string): boolean {
 
 function kill({ brokers }: UpDocument, id: number, signal: NodeJS.Signals): void {
   process.kill(brokers.find((broker) => broker.id === id)!.pid, signal)
-}
-
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS
-  while (!await holds()) {
-    if (performance.now() > deadlineMs) throw new Error(`not within ${WAIT_MS} ms: ${what}`)
-    await new Promise((resolve) => { setTimeout(resolve, POLL_MS) })
-  }
 }
 
 // ---- records ----------------------------------------------------------------------------------------------

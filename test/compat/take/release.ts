@@ -15,6 +15,8 @@ interface Manifest {
 }
 
 export interface UpDocument {
+  /** The client file of a secure cluster. */
+  readonly client?: string
   readonly controllers: readonly NodeProcess[]
   readonly brokers: readonly (NodeProcess & { readonly kafka: string; readonly dir: string })[]
 }

@@ -1,0 +1,15 @@
+// Lines of a sample that a later release changed on purpose, because the old behaviour gave wrong results.
+
+export interface Correction {
+  /** The line in a file of `interface/`, and the line that replaces it. */
+  readonly was: string
+  readonly is: string
+  readonly reason: string
+}
+
+const CORRECTIONS: readonly Correction[] = []
+
+/** The lines of a sample as today's build must have them. */
+export function corrected(lines: readonly string[]): readonly string[] {
+  return lines.map((line) => CORRECTIONS.find(({ was }) => was === line)?.is ?? line)
+}
