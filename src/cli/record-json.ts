@@ -2,7 +2,7 @@
 // `{"base64": "…"}`. `produce --jsonl` reads what `consume --format json` prints.
 
 import type { ConsumedRecord, OutgoingRecord } from '../client/types.ts'
-import { nearest } from '../config/keys.ts'
+import { nearest } from '../base/spelling.ts'
 import type { OutputBuffer } from './output-buffer.ts'
 import { quoted, UsageError } from './parse.ts'
 

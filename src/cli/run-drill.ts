@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 
 import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
-import { nearest } from '../config/keys.ts'
+import { nearest } from '../base/spelling.ts'
 import { volumeFor } from '../drill/disk-full.ts'
 import { runDrill, type DrillOptions, type DrillReport } from '../drill/run.ts'
 import { DRILLS, type DrillScript } from '../drill/scripts.ts'

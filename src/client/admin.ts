@@ -246,7 +246,7 @@ export class WeirAdmin implements Admin {
 
   abortTransaction(transactionalId: string): Promise<void> { return this.#transactions.abort(transactionalId) }
 
-  async waitForTopic(name: string, timeoutMs: number): Promise<TopicDescription> {
+  async waitForTopic(name: string, timeoutMs = this.#cluster.timeoutMs): Promise<TopicDescription> {
     const cluster = this.#cluster
     const deadlineMs = cluster.nowMs + timeoutMs
     for (;;) {

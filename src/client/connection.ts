@@ -2,6 +2,8 @@
 
 import { weirError } from '../base/error-code.ts'
 import { WeirAdmin } from './admin.ts'
+import { withArgumentChecks } from './admin-arguments.ts'
+import { checkConsumerOptions, checkProducerOptions } from './arguments.ts'
 import { WeirConsumer } from './consumer.ts'
 import { WeirGroupConsumer } from './group-consumer.ts'
 import { integerOption, TIMEOUT_MS } from './options.ts'
@@ -23,13 +25,14 @@ class Connection implements Weir {
 
   constructor(cluster: ClusterClient) {
     this.#cluster = cluster
-    this.admin = new WeirAdmin(cluster)
+    this.admin = withArgumentChecks(new WeirAdmin(cluster))
   }
 
   producer(options: TransactionalProducerOptions): TransactionalProducer
   producer(options?: ProducerOptions): Producer
   producer(options: ProducerOptions | TransactionalProducerOptions = {}): Producer | TransactionalProducer {
     this.#cluster.lifetime.check()
+    checkProducerOptions(options)
     return this.#keep('transactionalId' in options ? new WeirTransactionalProducer(this.#cluster, options)
       : new WeirProducer(this.#cluster, options))
   }
@@ -38,6 +41,7 @@ class Connection implements Weir {
   consumer(options: ConsumerOptions): Consumer
   consumer(options: ConsumerOptions | GroupConsumerOptions): Consumer {
     this.#cluster.lifetime.check()
+    checkConsumerOptions(options)
     return this.#keep(options.group === undefined ? new WeirConsumer(this.#cluster, options)
       : new WeirGroupConsumer(this.#cluster, options as GroupConsumerOptions))
   }

@@ -5,6 +5,7 @@ import { weirError } from '../base/error-code.ts'
 import { Certificates } from '../os/certificates.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
+import { checkConnectOptions } from './arguments.ts'
 import { openConnection } from './connection.ts'
 import type { ClientPorts, ConnectOptions, Weir } from './types.ts'
 
@@ -17,6 +18,7 @@ export type * from './types.ts'
  * when none did within `timeoutMs`, INVALID_REQUEST on malformed options.
  */
 export async function connect(options: ConnectOptions): Promise<Weir> {
+  checkConnectOptions(options)
   return openConnection(options, options.ports ?? systemPorts(options))
 }
 

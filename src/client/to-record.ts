@@ -3,6 +3,7 @@
 import { weirError } from '../base/error-code.ts'
 import type { NewRecord } from '../records/builder.ts'
 import type { Clock } from '../ports.ts'
+import { checkRecord } from './arguments.ts'
 import type { HeaderValue, OutgoingRecord } from './types.ts'
 
 const encoder = new TextEncoder()
@@ -10,6 +11,7 @@ const NO_HEADERS: NewRecord['headers'] = []
 
 /** Throws INVALID_REQUEST or INVALID_TIMESTAMP. */
 export function toRecord(outgoing: OutgoingRecord, clock: Clock): NewRecord {
+  checkRecord(outgoing)
   if (typeof outgoing.topic !== 'string' || outgoing.topic === '') {
     throw weirError('INVALID_TOPIC_EXCEPTION', 'the record has no topic', 'set `topic`')
   }
@@ -25,7 +27,7 @@ export function toRecord(outgoing: OutgoingRecord, clock: Clock): NewRecord {
 }
 
 function headersOf(headers: OutgoingRecord['headers']): NewRecord['headers'] {
-  if (headers === undefined) return NO_HEADERS
+  if (headers === undefined || headers === null) return NO_HEADERS
   if (isList(headers)) return headers.map(({ key, value }) => ({ key, value: bytesOf(value, `header ${key}`) }))
   return Object.entries(headers).map(([key, value]) => ({ key, value: bytesOf(value, `header ${key}`) }))
 }

@@ -4,6 +4,7 @@
 // Topic keys keep Kafka's names and defaults, plus `flush.mode`.
 
 import { fault, ok, refuse, type Fault, type Result } from '../base/error-code.ts'
+import { nearest } from '../base/spelling.ts'
 
 export interface NodeAddress { readonly id: number; readonly address: string }
 
@@ -360,26 +361,4 @@ export function topicSetting<Name extends keyof TopicConfig>(
   const text = entries.get(name)
   const parsed = text === undefined ? undefined : parseValue(name, key, text)
   return (parsed?.ok === true ? parsed.value : key.default) as TopicConfig[Name]
-}
-
-/** The most similar name, if its edit distance is at most 3. */
-export function nearest(names: readonly string[], name: string): string | undefined {
-  if (name.length > 100) return undefined
-  const ranked = names.map((candidate) => ({ candidate, distance: editDistance(candidate, name) }))
-    .sort((a, b) => a.distance - b.distance || (a.candidate < b.candidate ? -1 : 1))
-  const best = ranked[0]
-  return best !== undefined && best.distance <= 3 ? best.candidate : undefined
-}
-
-function editDistance(a: string, b: string): number {
-  let previous = Array.from({ length: b.length + 1 }, (_, index) => index)
-  for (let row = 1; row <= a.length; row++) {
-    const current = [row]
-    for (let column = 1; column <= b.length; column++) {
-      const same = a[row - 1] === b[column - 1] ? 0 : 1
-      current.push(Math.min(previous[column]! + 1, current[column - 1]! + 1, previous[column - 1]! + same))
-    }
-    previous = current
-  }
-  return previous[b.length]!
 }

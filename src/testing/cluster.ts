@@ -3,10 +3,11 @@
 
 import { noop, sleep } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'
+import { applyRule, INTEGER, required, STRING } from '../client/argument-rules.ts'
 import { connect, type NewTopic, type Weir } from '../client/index.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
-import type { ClusterOptions } from './options.ts'
+import { checkClusterOptions, type ClusterOptions } from './options.ts'
 import { remindToClose } from './reminder.ts'
 import { storedClusterId } from './stored-cluster.ts'
 import { TestNode, type Shape } from './test-node.ts'
@@ -47,6 +48,7 @@ export interface Cluster extends AsyncDisposable {
  * with what kept a node from starting; nothing is left running then.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  checkClusterOptions(options)
   const stored = options.directory === undefined ? undefined : storedClusterId(options.directory)
   const shape: Shape = {
     clusterId: stored ?? `test-${systemRandom().id().slice(0, 12)}`, options, nodes: [], used: true }
@@ -117,6 +119,8 @@ class RunningCluster implements Cluster {
   }
 
   async leaderOf(topic: string, partition: number): Promise<number> {
+    applyRule(required(STRING), topic, 'leaderOf', 'topic')
+    applyRule(required(INTEGER), partition, 'leaderOf', 'partition')
     let leader = -1
     await this.#until(`${topic}-${partition} has a leader`, async (weir) => {
       const { partitions } = await weir.admin.describeTopic(topic)

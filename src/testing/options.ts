@@ -1,5 +1,8 @@
-// Options of `startCluster`.
+// The options of `startCluster`, and their validation.
 
+import { NEW_TOPIC } from '../client/admin-arguments.ts'
+import { applyRule, CHECKED_ON_USE, dictionaryOf, INTEGER, listOf, STRING, tuning } from '../client/argument-rules.ts'
+import { shape } from '../client/argument-shape.ts'
 import type { NewTopic } from '../client/types.ts'
 
 export interface ClusterOptions {
@@ -21,4 +24,25 @@ export interface ClusterOptions {
   readonly controllerConfig?: Readonly<Record<string, string>>
   /** Least severe log line written to stderr. Default: silent. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
+}
+
+const CLUSTER_OPTIONS = shape<ClusterOptions>({
+  controllers: INTEGER,
+  brokers: INTEGER,
+  directory: STRING,
+  topics: listOf(NEW_TOPIC),
+  racks: listOf(STRING),
+  brokerConfig: dictionaryOf(CHECKED_ON_USE),
+  controllerConfig: dictionaryOf(CHECKED_ON_USE),
+  logLevel: tuning(CHECKED_ON_USE)
+}, {
+  aliases: {
+    numBrokers: 'brokers', brokerCount: 'brokers', numControllers: 'controllers', controllerCount: 'controllers',
+    dir: 'directory', data: 'directory', dataDir: 'directory', config: 'brokerConfig', configs: 'brokerConfig'
+  }
+})
+
+/** Throws INVALID_REQUEST. */
+export function checkClusterOptions(options: ClusterOptions): void {
+  applyRule(CLUSTER_OPTIONS, options, 'startCluster', 'options')
 }

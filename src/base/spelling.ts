@@ -1,0 +1,28 @@
+// Finds the name that a misspelled one was meant to be, for "did you mean" hints.
+
+/** The most similar name, if its edit distance is at most `maxDistance`. */
+export function nearest(names: readonly string[], name: string, maxDistance = 3): string | undefined {
+  if (name.length > 100) return undefined
+  const ranked = names.map((candidate) => ({ candidate, distance: editDistance(candidate, name) }))
+    .sort((a, b) => a.distance - b.distance || (a.candidate < b.candidate ? -1 : 1))
+  const best = ranked[0]
+  return best !== undefined && best.distance <= maxDistance ? best.candidate : undefined
+}
+
+/** Counts insertions, deletions, substitutions, and swaps of adjacent characters. */
+function editDistance(a: string, b: string): number {
+  let beforePrevious: number[] = []
+  let previous = Array.from({ length: b.length + 1 }, (_, index) => index)
+  for (let row = 1; row <= a.length; row++) {
+    const current = [row]
+    for (let column = 1; column <= b.length; column++) {
+      const substitution = previous[column - 1]! + (a[row - 1] === b[column - 1] ? 0 : 1)
+      const isSwap = row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1]
+      current.push(Math.min(previous[column]! + 1, current[column - 1]! + 1, substitution,
+        isSwap ? beforePrevious[column - 2]! + 1 : Infinity))
+    }
+    beforePrevious = previous
+    previous = current
+  }
+  return previous[b.length]!
+}

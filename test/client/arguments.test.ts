@@ -1,0 +1,143 @@
+// What the SDK and weir/testing do with arguments that their types forbid, as JavaScript programs pass them.
+
+import { expect } from 'chai'
+
+import { connect, WeirError, type Weir } from '../../src/client/index.ts'
+import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
+
+const TOPIC = 'flights'
+const ACL = { resourceType: 'TOPIC', resourceName: TOPIC, principal: 'User:alice', operation: 'READ' }
+
+/** Passes a value that the compiler would reject. */
+function untyped(value: unknown): never { return value as never }
+
+describe('SDK arguments', () => {
+  let cluster: Cluster
+  let weir: Weir
+  let warnings: string[]
+  const emitWarning = process.emitWarning.bind(process)
+
+  before(async function () {
+    this.timeout(60_000)
+    cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name: TOPIC, replicationFactor: 1 }] })
+    weir = await cluster.connect()
+  })
+  after(() => cluster.close())
+  beforeEach(() => {
+    warnings = []
+    process.emitWarning = (warning) => { warnings.push(String(warning)) }
+  })
+  afterEach(() => { process.emitWarning = emitWarning })
+
+  const send = (record: object) => weir.producer().send(untyped({ topic: TOPIC, ...record }))
+  const consume = (options: object) => weir.consumer(untyped({ topics: [TOPIC], ...options }))
+  const open = (options: object) => connect(untyped({ bootstrap: cluster.bootstrap, timeoutMs: 1_000, ...options }))
+    .then((other) => other.close())
+  const create = (topic: object) => weir.admin.createTopic(untyped({ name: 'new', replicationFactor: 1, ...topic }))
+  const start = (options: object) => startCluster(untyped({ controllers: 1, brokers: 0, ...options }))
+    .then((other) => other.close())
+
+  const REJECTED: readonly (readonly [title: string, call: () => unknown, message: string])[] = [
+    ['the messages of kafkajs', () => send({ messages: [{ value: 'a' }] }), 'did you mean value?'],
+    ['a misspelled value', () => send({ vaule: 'a' }), 'did you mean value?'],
+    ['a record whose only content is unknown', () => send({ text: 'a' }), 'unknown key record.text'],
+    ['headers in a Map', () => send({ value: 'a', headers: new Map([['a', 'b']]) }), 'record.headers'],
+    ['headers in a string', () => send({ value: 'a', headers: 'ab' }), 'record.headers'],
+    ['a header without a key', () => send({ headers: [{ name: 'a', value: 'b' }] }), 'did you mean key?'],
+    ['an array of records', () => weir.producer().send(untyped([{ topic: TOPIC }])), 'got an array'],
+    ['messages in a transaction', () => weir.producer({ transactionalId: 'a' }).transaction((transaction) => (
+      transaction.send(untyped({ topic: TOPIC, messages: [] })))), 'did you mean value?'],
+    ['transactionId', () => weir.producer(untyped({ transactionId: 'a' })), 'did you mean transactionalId?'],
+    ['a partitioner that is no function', () => weir.producer(untyped({ partitioner: 'murmur2' })), 'a function'],
+    ['groupId', () => consume({ groupId: 'g' }), 'did you mean group?'],
+    ['group.id', () => consume({ 'group.id': 'g' }), 'did you mean group?'],
+    ['fromBeginning', () => consume({ fromBeginning: true }), 'did you mean from?'],
+    ['fromBeginning: false in a group', () => consume({ group: 'g', fromBeginning: false }), 'did you mean from?'],
+    ['enableAutoCommit', () => consume({ group: 'g', enableAutoCommit: false }), 'did you mean autoCommit?'],
+    ['autoCommit as a string', () => consume({ group: 'g', autoCommit: 'false' }), 'true or false'],
+    ['a string as topics', () => consume({ topics: TOPIC }), 'did you mean ["flights"]?'],
+    ['from earliest', () => consume({ from: 'earliest' }), 'did you mean \'start\'?'],
+    ['the offset of a partition', () => weir.consumer(untyped(
+      { partitions: [{ topic: TOPIC, partition: 0, offset: 5 }] })), 'did you mean from?'],
+    ['a string as bootstrap', () => open({ bootstrap: 'a:1,b:2' }), 'did you mean ["a:1","b:2"]?'],
+    ['brokers', () => open({ bootstrap: undefined, brokers: cluster.bootstrap }), 'did you mean bootstrap?'],
+    ['ssl', () => open({ ssl: true }), 'did you mean tls?'],
+    ['no options for connect', () => connect(untyped(undefined)), 'options is missing'],
+    ['numPartitions', () => create({ numPartitions: 3 }), 'did you mean partitions?'],
+    ['NaN partitions', () => create({ partitions: NaN }), 'expected an integer, got NaN'],
+    ['configEntries', () => create({ configEntries: [] }), 'did you mean configs?'],
+    ['a number as a setting', () => create({ configs: { 'retention.ms': 5 } }), 'did you mean "5"?'],
+    ['validateOnly in the wrong argument', () => weir.admin.createTopics(
+      untyped([{ name: 'new', validateOnly: true }])), 'validateOnly'],
+    ['a dry run that does not exist', () => weir.admin.deleteTopic(
+      ...untyped(['missing', { validateOnly: true }]) as [string]), 'validateOnly'],
+    ['a broker id that would mean all brokers', () => weir.admin.alterConfigs(
+      untyped({ scope: 'broker', name: 1 }), {}), 'did you mean "1"?'],
+    ['an unknown scope', () => weir.admin.describeConfigs(untyped({ scope: 'topics', name: '' })), '"topic"'],
+    ['settings outside of set', () => weir.admin.alterConfigs(
+      { scope: 'topic', name: TOPIC }, untyped({ 'retention.ms': '5' })), 'set, unset'],
+    ['a string as a list of topics', () => weir.admin.listPartitions(untyped(TOPIC)), 'did you mean ["flights"]?'],
+    ['a filter that would match every ACL', () => weir.admin.removeAcls(untyped({ who: 'User:bob' })), 'filter.who'],
+    ['an array as an ACL filter', () => weir.admin.removeAcls(untyped([ACL])), 'got an array'],
+    ['a DENY that would allow', () => weir.admin.addAcls(
+      untyped([{ ...ACL, permissionType: 'DENY' }])), 'did you mean permission?'],
+    ['a quota for a wider entity', () => weir.admin.setQuota(
+      untyped({ user: 'a', client_id: 'b' }), { producer_byte_rate: 1 }), 'did you mean clientId?'],
+    ['a reset of all topics instead of one', () => weir.admin.resetGroup(
+      'g', 'start', untyped({ topic: TOPIC })), 'did you mean partitions?'],
+    ['a missing broker id', () => weir.admin.drainBroker(untyped(undefined)), 'id is missing'],
+    ['dataDir for a test cluster', () => start({ dataDir: 'data' }), 'did you mean directory?'],
+    ['numPartitions for a test cluster', () => start({ topics: [{ name: 'a', numPartitions: 2 }] }),
+      'options.topics[0].numPartitions'],
+    ['leaderOf without a partition', () => cluster.leaderOf(TOPIC, untyped(undefined)), 'partition is missing']
+  ]
+
+  for (const [title, call, message] of REJECTED) {
+    it(`rejects ${title}`, async () => {
+      const error = await Promise.resolve().then(call).then(() => undefined, (thrown: unknown) => thrown)
+      expect(error).to.be.instanceOf(WeirError).and.include({ name: 'INVALID_REQUEST' })
+      expect((error as WeirError).message).to.include(message)
+    })
+  }
+
+  it('warns once about an unknown key, and carries out the call', async () => {
+    await send({ value: 'a', colour: 'red' })
+    await send({ value: 'b', colour: 'blue' })
+    expect(warnings).to.deep.equal(['send: unknown key record.colour is ignored'])
+  })
+
+  it('only warns about a misspelled option that does not change the result', () => {
+    weir.producer(untyped({ linger_ms: 5 }))
+    expect(warnings).to.deep.equal(['producer: unknown key options.linger_ms is ignored; did you mean lingerMs?'])
+  })
+
+  it('only warns when the correct key is given too, or the value asks for the default', async () => {
+    await consume({ group: 'g', groupId: 'g', fromBeginning: true }).close()
+    await open({ ssl: false })
+    expect(warnings).to.have.length(3)
+  })
+
+  it('accepts the results of other calls as arguments, without a warning', async () => {
+    await send({ key: 'k', value: 'v', headers: { a: 'b' } })
+    const [record] = await weir.consumer({ topics: [TOPIC], from: { fromEnd: 1 } }).poll(5_000)
+    await weir.producer().send(record!)
+    await weir.admin.describeProducers(record!)
+    await weir.consumer({ partitions: [record!], from: 'start' }).close()
+    await weir.admin.electLeaders(await weir.admin.listPartitions([TOPIC]))
+    const [listing] = await weir.admin.listTopics()
+    await weir.admin.createTopic({ ...listing!, name: 'copy' })
+    expect(warnings).to.deep.equal([])
+  })
+
+  it('accepts values outside of the types that have always been understood', async () => {
+    expect(await create({ name: 'lenient', partitions: '3', configs: null })).to.include({ partitions: 3 })
+    await consume({ topics: new Set([TOPIC]), groupId: undefined }).close()
+    await weir.admin.waitForTopic(TOPIC, untyped(undefined))
+    expect(warnings).to.deep.equal([])
+  })
+
+  it('never puts a secret into an error', async () => {
+    const error = await open({ tls: { key: '-----BEGIN PRIVATE KEY-----\nsecret' } }).catch((thrown: unknown) => thrown)
+    expect((error as WeirError).message).to.include('path').and.not.include('secret')
+  })
+})
