@@ -55,8 +55,9 @@ async function coordinatorLines({ admin }: Weir): Promise<string[]> {
   return [
     ...groups.flatMap(({ group, partitions }) => partitions.map(({ topic, partition, offset }) => (
       `offset ${group} ${topic}:${partition} ${offset}`))),
-    ...transactions.map(({ transactionalId, state, producerId, producerEpoch, timeoutMs }) => (
-      `transaction ${transactionalId} ${JSON.stringify({ state, producerId, producerEpoch, timeoutMs })}`))]
+    ...transactions.map((one) => (
+      `transaction ${one.transactionalId} ${
+        JSON.stringify(one, ['state', 'producerId', 'producerEpoch', 'timeoutMs'])}`))]
 }
 
 async function accessLines({ admin }: Weir): Promise<string[]> {
