@@ -28,7 +28,7 @@ NODE_BINARIES = $(foreach version,$(NODES),.cache/node-$(version)/node_modules/$
 
 # What `make drill-smoke` runs, and how often.
 DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller pause-leader kill-all disk-full \
-	kill-coordinator group-churn transactions bit-rot
+	isolate-leader kill-coordinator group-churn transactions bit-rot
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 

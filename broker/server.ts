@@ -11,7 +11,7 @@ import { forKnownCallers } from '../src/login/callers.ts'
 import type { VisitorFault } from '../src/login/visitors.ts'
 import { partitionOf } from '../src/metadata/image.ts'
 import type { Handler, Listener, Ports, Protection } from '../src/ports.ts'
-import type { ReplicaRequest } from '../src/rpc/messages.ts'
+import type { PingRequest, ReplicaRequest } from '../src/rpc/messages.ts'
 import { forNodesOnly } from '../src/rpc/node-callers.ts'
 import { methods } from '../src/rpc/protos.ts'
 import { adminCalls, type AdminCalls } from './cluster/admin-calls.ts'
@@ -21,6 +21,7 @@ import { BrokerLifecycle, type BrokerState } from './cluster/broker-lifecycle.ts
 import { InternalTopics } from './cluster/internal-topics.ts'
 import { LogEndReports } from './cluster/log-end-reports.ts'
 import { MetadataLoader } from './cluster/metadata-loader.ts'
+import { PeerMonitor } from './cluster/peer-monitor.ts'
 import { ProducerIdManager } from './cluster/producer-id-manager.ts'
 import { adminService } from './listener/grpc/admin-service.ts'
 import { groupService } from './listener/grpc/group-service.ts'
@@ -118,6 +119,7 @@ export async function startBroker(
   }
   parts.replicas.start()
   parts.lifecycle.start()
+  parts.peers.start()
   parts.internalTopics.start()
   parts.groupLag.start()
   const directory = new DataDirectory({
@@ -185,7 +187,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     storage: () => ({
       full: logs.isFull, replicasMax: config['max.replicas'], failedReplicas: failedReplicas.count,
       damaged: repairs.ranges }),
-    onState: (state) => { parts.onState(state) },
+    disconnectedPeers: () => peers.disconnected, onState: (state) => { parts.onState(state) },
     onRefused: (reason) => { ports.die(`the controller refuses this broker: ${reason}`) }
   })
   const brokerEpoch = () => lifecycle.brokerEpoch
@@ -199,9 +201,10 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const replicas: ReplicaManager = new ReplicaManager({
     brokerId, ports, config, logs, image, brokerEpoch, onUnreachable, recompress: options.recompress ?? recompressHere,
     proposeIsr: (partition, isr) => { isrUpdates.propose(partition, isr) },
-    onReplicaFailed: (replica) => { failedReplicas.add(replica) },
+    onReplicaFailed: (replica) => { failedReplicas.add(replica) }, isDisconnected: (id) => peers.disconnected.has(id),
     keepAlive: () => { lifecycle.keepAlive() }, onLead: (partition) => { coordinators.onLead(partition) }
   })
+  const peers = peerMonitorOf(ports, { brokerId, metadata, replicas }, lifecycle)
   const brokerCalls = new BrokerCalls({ network, image, brokerId, brokerEpoch })
   const repairs = repairsOf(ports, logs, { brokerCalls, brokerId, metadata })
   const security = securityOf(config, ports, metadata)
@@ -216,7 +219,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const internalTopics = new InternalTopics({ brokerId, clock, timers, logger, calls, image }, [
     offsetsTopic(config), transactionsTopic(config)])
   const parts = {
-    visitorFault: security.visitorFault, repairs,
+    visitorFault: security.visitorFault, repairs, peers,
     logEndReports: new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch }),
     groupLag: new GroupLagMetrics({ clock, timers, metrics: ports.metrics, groups, brokerCalls }),
     metadata, link, brokerCalls, lifecycle, isrUpdates, failedReplicas, replicas, ...coordinators, internalTopics,
@@ -230,9 +233,23 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     },
     handlers: grpcHandlers(config, ports, {
       ...security, ...coordinators, brokerId, replicas, metadata, producerIds, calls, internalTopics, brokerCalls,
-      onUnreachable })
+      onUnreachable, peers })
   }
   return parts
+}
+
+function peerMonitorOf(
+  ports: Ports, { brokerId, metadata, replicas }: Pick<GrpcParts, 'brokerId' | 'metadata' | 'replicas'>,
+  lifecycle: BrokerLifecycle): PeerMonitor {
+  const peers = new PeerMonitor({
+    ...ports, brokerId, image: () => metadata.image,
+    onChange: () => {
+      lifecycle.reportDisconnectedPeers()
+      void replicas.checkIsrs()
+    }
+  })
+  metadata.subscribe(() => Promise.resolve(peers.forgetFormerRegistrations()))
+  return peers
 }
 
 function repairsOf(ports: Ports, logs: LogManager,
@@ -256,6 +273,7 @@ interface GrpcParts extends Security, Coordinators {
   readonly calls: AdminCalls
   readonly internalTopics: InternalTopics
   readonly brokerCalls: BrokerCalls
+  readonly peers: PeerMonitor
   readonly onUnreachable: (brokerId: number) => void
 }
 
@@ -284,6 +302,7 @@ function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): rea
     partition: (topicId, index) => replicas.partition(topicId, index), onFollowerLost: onUnreachable })
   return [
     ...forKnownCallers(parts.logins, forUsers),
+    ...forNodesOnly('broker', (ping: PingRequest) => ping.brokerId, [parts.peers.handler]),
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...forNodes, ...transactionLinks({ access, clock, image, onMarker, replicas, timers, transactions })])
   ]
@@ -328,6 +347,7 @@ async function stop(config: BrokerConfig, parts: Parts, listener: Listener, logs
   parts.internalTopics.close()
   await parts.replicas.close()
   parts.lifecycle.close()
+  parts.peers.close()
   await Promise.all([listener.close(CLOSE_GRACE_MS), parts.kafka.close(CLOSE_GRACE_MS)])
   parts.link.close()
   parts.brokerCalls.close()

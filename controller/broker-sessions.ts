@@ -57,6 +57,8 @@ interface Session {
   streams: number
   /** Id of the reporting broker → time of its last report. */
   readonly reports: Map<number, number>
+  /** The brokers that it is disconnected from, as of its last heartbeat. */
+  disconnectedPeers: readonly number[]
 }
 
 interface Waiter {
@@ -110,7 +112,7 @@ export class BrokerSessions {
     if (!this.#running || this.#sessions.get(brokerId)?.brokerEpoch === brokerEpoch) return
     this.#sessions.set(brokerId, {
       brokerId, brokerEpoch, lastContactMs: this.#nowMs(), metadataOffset: -1, streams: 0, reports: new Map(),
-      storage: UNKNOWN_STORAGE, fullSinceMs: undefined, lastFullMs: -Infinity })
+      storage: UNKNOWN_STORAGE, fullSinceMs: undefined, lastFullMs: -Infinity, disconnectedPeers: [] })
   }
 
   /** The broker was unregistered, or registers anew. */
@@ -158,6 +160,12 @@ export class BrokerSessions {
     session.fullSinceMs = storage.full ? session.fullSinceMs ?? this.#nowMs() : undefined
   }
 
+  /** Comes with each heartbeat. Only brokers with a session are kept, which bounds the list. */
+  setDisconnectedPeers(brokerId: number, brokerEpoch: number, peers: readonly number[]): void {
+    const session = this.#current(brokerId, brokerEpoch)
+    if (session !== undefined) session.disconnectedPeers = [...new Set(peers)].filter((id) => this.#sessions.has(id))
+  }
+
   /** Broker `reporterId` says that it cannot reach `brokerId`. */
   unreachable(brokerId: number, reporterId: number): void {
     const session = this.#sessions.get(brokerId)
@@ -177,6 +185,9 @@ export class BrokerSessions {
     return {
       replicas: new Map(limited.map(({ brokerId, storage }) => [brokerId, storage.replicasMax])),
       full: this.fullFor(0) }
+  }
+  disconnectedPeers(brokerId: number): readonly number[] {
+    return this.#sessions.get(brokerId)?.disconnectedPeers ?? []
   }
   failedReplicas(brokerId: number): number { return this.#sessions.get(brokerId)?.storage.failedReplicas ?? 0 }
   damaged(brokerId: number): readonly DamagedRange[] { return this.#sessions.get(brokerId)?.storage.damaged ?? [] }

@@ -1,11 +1,12 @@
 // Background work of the active controller: keeps a session for every broker, fences failed brokers, gives a new
-// cluster its id, and balances leaderships.
+// cluster its id, balances leaderships, and moves them away from brokers that cannot reach each other.
 
 import { WeirError } from '../src/base/error-code.ts'
 import type { MetadataDelta } from '../src/metadata/delta.ts'
 import type { Clock, Logger, Metrics, Timers } from '../src/ports.ts'
 import type { ActiveController } from './active-controller.ts'
 import { BrokerSessions } from './broker-sessions.ts'
+import { DisconnectionMonitor } from './disconnection-monitor.ts'
 import type { Command } from './state/commands.ts'
 import { PreferredLeaderRebalancer } from './preferred-leader-rebalancer.ts'
 
@@ -27,6 +28,7 @@ export class Maintenance {
   readonly sessions: BrokerSessions
   readonly #needs: MaintenanceNeeds
   readonly #rebalancer: PreferredLeaderRebalancer
+  readonly #disconnections: DisconnectionMonitor
   /** Brokers for which a fence command is under way. */
   readonly #fencing = new Set<number>()
 
@@ -36,9 +38,15 @@ export class Maintenance {
     this.sessions = new BrokerSessions({
       clock, timers, logger, sessionTimeoutMs, hints: fenceOnHints, graceMs,
       expire: (brokerId, brokerEpoch, reason) => { this.#fence(brokerId, brokerEpoch, reason) } })
-    const submit = (command: Command) => { this.#submitted(needs.controller().submit(command)) }
+    const submit = (command: Command) => { void this.#submitted(needs.controller().submit(command)) }
+    this.#disconnections = new DisconnectionMonitor({
+      timers, logger, image: () => needs.controller().image,
+      reportedBy: (brokerId) => this.sessions.disconnectedPeers(brokerId),
+      avoid: (disconnections) => (
+        this.#submitted(needs.controller().submit({ kind: 'avoidDisconnections', disconnections }))) })
     this.#rebalancer = new PreferredLeaderRebalancer({
       clock, timers, delayMs: rebalanceDelayMs, image: () => needs.controller().image,
+      disconnected: () => this.#disconnections.current().keys(),
       fullFor: (ms) => this.sessions.fullFor(ms),
       fullWithin: (ms) => this.sessions.fullWithin(ms),
       leaveFullBrokers: (full, notTo) => { submit({ kind: 'leaveFullBrokers', full, notTo }) },
@@ -54,9 +62,10 @@ export class Maintenance {
     this.#needs.metrics.gauge('weir_controller_active', 1)
     this.sessions.begin()
     this.#rebalancer.begin()
+    this.#disconnections.begin()
     for (const { id, epoch } of image.brokers.values()) this.sessions.started(id, epoch)
     if (image.clusterId !== '') return
-    this.#submitted(this.#needs.controller().submit({ kind: 'formCluster', clusterId: this.#needs.clusterId }))
+    void this.#submitted(this.#needs.controller().submit({ kind: 'formCluster', clusterId: this.#needs.clusterId }))
   }
 
   /** Called when it stops being active. */
@@ -64,6 +73,7 @@ export class Maintenance {
     this.#needs.metrics.gauge('weir_controller_active', 0)
     this.sessions.end()
     this.#rebalancer.end()
+    this.#disconnections.end()
   }
 
   /** Called for each committed entry while this controller is active. Sessions follow the registrations of brokers. */
@@ -85,15 +95,16 @@ export class Maintenance {
     this.#needs.logger.warn('broker is fenced', { broker: brokerId, brokerEpoch, reason })
     this.#needs.metrics.count('weir_broker_fences_total')
     this.#fencing.add(brokerId)
-    this.#submitted(controller.submit({ kind: 'fenceBroker', brokerId, brokerEpoch })
+    void this.#submitted(controller.submit({ kind: 'fenceBroker', brokerId, brokerEpoch })
       .finally(() => { this.#fencing.delete(brokerId) }))
   }
 
-  /** A command that is refused is submitted again by the next check. */
-  #submitted(decision: Promise<unknown>): void {
-    decision.catch((error: unknown) => {
+  /** Resolves with false when the command is refused. It is submitted again by the next check. */
+  #submitted(decision: Promise<unknown>): Promise<boolean> {
+    return decision.then(() => true, (error: unknown) => {
       if (!(error instanceof WeirError)) throw error
       this.#needs.logger.debug('own decision not taken', { code: error.name, reason: error.message })
+      return false
     })
   }
 }

@@ -26,6 +26,8 @@ export interface RebalancerNeeds {
   fullFor(ms: number): readonly number[]
   /** Brokers whose volume was full at some time within the last so many ms. */
   fullWithin(ms: number): readonly number[]
+  /** Brokers that cannot reach some other broker. */
+  disconnected(): Iterable<number>
   rebalance(brokers: readonly number[], max: number): void
   /** Moves the leaderships of the `full` brokers to others, but to none of `notTo`. */
   leaveFullBrokers(full: readonly number[], notTo: readonly number[]): void
@@ -84,7 +86,8 @@ export class PreferredLeaderRebalancer {
     const image = this.#needs.image()
     // Damage that all replicas have may stay for long, and no other leader is better.
     const repairing = this.#needs.damaged().filter(({ noGoodCopy }) => !noGoodCopy)
-    const unfit = new Set([...this.#needs.fullFor(0), ...repairing.map(({ brokerId }) => brokerId)])
+    const unfit = new Set([
+      ...this.#needs.fullFor(0), ...this.#needs.disconnected(), ...repairing.map(({ brokerId }) => brokerId)])
     for (const { id, epoch, fenced, draining } of image.brokers.values()) {
       const known = this.#unfencedSince.get(id)
       if (fenced || draining || unfit.has(id)) this.#unfencedSince.delete(id)

@@ -30,6 +30,8 @@ export interface BrokerLifecycleNeeds {
   registration(): RegisterBrokerRequest
   /** State of the data directory, for each heartbeat. */
   storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged'>
+  /** See `PeerMonitor`. */
+  disconnectedPeers(): Iterable<number>
   onState(state: BrokerState): void
   /** A refusal that no retry can change: another cluster's id, a node.id in use, metadata of a lost quorum. */
   onRefused(reason: string): void
@@ -70,6 +72,9 @@ export class BrokerLifecycle {
     this.#unreachable.add(brokerId)
     this.#heartbeat()
   }
+
+  /** Sends `disconnectedPeers` now instead of with the next heartbeat. */
+  reportDisconnectedPeers(): void { this.#heartbeat() }
 
   /** Call it within long work: sends the heartbeat whose timer cannot fire, so that a busy broker is not fenced. */
   keepAlive(): void {
@@ -231,6 +236,7 @@ export class BrokerLifecycle {
       wantShutdown: this.#wantShutdown,
       wantFence: this.#wantFence,
       unreachable,
+      disconnected: [...this.#needs.disconnectedPeers()],
       ...this.#needs.storage()
     })
     if (sent === undefined) return

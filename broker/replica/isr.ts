@@ -19,13 +19,15 @@ export interface FollowerState {
   sampleMs: number
   /** Since when it has been close behind the leader (monotonic ms); undefined while it is not. See `isAwaited`. */
   closeSinceMs: number | undefined
+  /** True from when it was found to lag until its next acknowledgement. */
+  isSilent: boolean
 }
 
 /** `caughtUpMs` is now for a member of the ISR, which gets a full replica.lag.time.max.ms to subscribe, else 0. */
 export function newFollower(id: number, caughtUpMs: number): FollowerState {
   return {
     id, ackOffset: -1, logStartOffset: -1, brokerEpoch: -1, lastCaughtUpMs: caughtUpMs, sampleEnd: 0, sampleMs: 0,
-    closeSinceMs: undefined }
+    closeSinceMs: undefined, isSilent: false }
 }
 
 /**
@@ -35,6 +37,7 @@ export function newFollower(id: number, caughtUpMs: number): FollowerState {
 export function recordAck(follower: FollowerState, ack: {
   readonly offset: number; readonly logStartOffset: number; readonly leaderEnd: number; readonly nowMs: number
 }): void {
+  follower.isSilent = false
   follower.ackOffset = Math.max(follower.ackOffset, ack.offset)
   follower.logStartOffset = Math.max(follower.logStartOffset, ack.logStartOffset)
   if (follower.ackOffset < follower.sampleEnd) return
@@ -86,6 +89,12 @@ export function lowWatermark(from: {
   return Math.min(from.ownStart, ...others.map((id) => from.followers.get(id)?.logStartOffset ?? -1))
 }
 
+/**
+ * Least lag for which the ISR shrinks below min.insync.replicas, ms. If the followers lag because this leader is cut
+ * off from them, the controller needs this long to elect one of them, and they must still be in the ISR then.
+ */
+const BELOW_MIN_ISR_LAG_MS = 3_000
+
 /** Members of the ISR that have been behind for longer than `lagMaxMs`. */
 export function outOfSync(from: {
   readonly leaderId: number
@@ -94,29 +103,34 @@ export function outOfSync(from: {
   readonly followers: ReadonlyMap<number, FollowerState>
   readonly nowMs: number
   readonly lagMaxMs: number
+  readonly minIsr: number
 }): readonly number[] {
-  return from.isr.filter((id) => {
+  const behindFor = (lagMs: number) => from.isr.filter((id) => {
     if (id === from.leaderId) return false
     const follower = from.followers.get(id)
     if (follower === undefined) return true
-    return follower.ackOffset < from.leaderEnd && from.nowMs - follower.lastCaughtUpMs > from.lagMaxMs
+    return follower.ackOffset < from.leaderEnd && from.nowMs - follower.lastCaughtUpMs > lagMs
   })
+  const late = behindFor(from.lagMaxMs)
+  return from.isr.length - late.length >= from.minIsr ? late : behindFor(Math.max(from.lagMaxMs, BELOW_MIN_ISR_LAG_MS))
 }
 
 /**
  * A follower may join when it has reached the high watermark *and* the start of the leader's epoch (KAFKA-7128), with
  * acknowledgements of its current registration, and is neither fenced nor draining. It must also have deleted the
- * records that the leader has deleted: as leader it would bring them back.
+ * records that the leader has deleted: as leader it would bring them back. One that was removed for its lag must have
+ * acknowledged something since: below min.insync.replicas the high watermark stands still, so that reaching it is no
+ * sign of life.
  */
 export function mayJoinIsr(follower: FollowerState, from: {
   readonly highWatermark: number
   readonly epochStartOffset: number
   readonly logStartOffset: number
-  /** The broker epoch the image names for it; undefined when it is unregistered, fenced or draining. */
+  /** The broker epoch the image names for it; undefined when it is unregistered, fenced, draining or disconnected. */
   readonly eligibleBrokerEpoch: number | undefined
 }): boolean {
   return follower.ackOffset >= from.highWatermark && follower.ackOffset >= from.epochStartOffset
-    && follower.logStartOffset >= from.logStartOffset
+    && follower.logStartOffset >= from.logStartOffset && !follower.isSilent
     && from.eligibleBrokerEpoch !== undefined && follower.brokerEpoch === from.eligibleBrokerEpoch
 }
 

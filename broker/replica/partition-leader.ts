@@ -33,7 +33,7 @@ export interface PartitionLeaderNeeds {
   readonly parkedMax: number
   /** replica.lag.time.max.ms */
   readonly lagMaxMs: number
-  /** Epoch of the broker's registration; undefined when it is unregistered, fenced or draining. */
+  /** Epoch of the broker's registration; undefined when it is unregistered, fenced, draining or disconnected. */
   eligibleBrokerEpoch(brokerId: number): number | undefined
 }
 
@@ -237,16 +237,16 @@ export class PartitionLeader {
 
   /**
    * Proposes an ISR without the members that have lagged for too long, or repeats an expansion that was refused. Also
-   * lets the high watermark go on when its wait for a follower is over. Called by timer, and when a broker was fenced
-   * or unfenced.
+   * lets the high watermark go on when its wait for a follower is over. Called by timer, and when a broker was fenced,
+   * unfenced, disconnected or reconnected.
    */
   checkIsr(): void {
     if (this.#proposedIsr !== undefined) return
     this.advanceHighWatermark()
-    const { image: { isr }, index, log, topic } = this.#partition
+    const { image: { isr }, index, log, minIsr, topic } = this.#partition
     const late = outOfSync({
       leaderId: this.#needs.brokerId, leaderEnd: log.logEndOffset, isr, followers: this.#followers,
-      nowMs: this.#needs.clock.monotonicMs(), lagMaxMs: this.#needs.lagMaxMs })
+      nowMs: this.#needs.clock.monotonicMs(), lagMaxMs: this.#needs.lagMaxMs, minIsr })
     if (late.length === 0) {
       this.#expandIsr()
       if (this.#isSettled) this.#needs.unsettled.delete(this)
@@ -254,6 +254,7 @@ export class PartitionLeader {
     }
     this.#needs.logger.warn('followers lag: asks to shrink the ISR', {
       topic, partition: index, late: late.join(','), isr: isr.join(',') })
+    for (const follower of this.#followers.values()) follower.isSilent ||= late.includes(follower.id)
     this.#propose(isr.filter((id) => !late.includes(id)))
   }
 

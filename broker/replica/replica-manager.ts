@@ -40,6 +40,8 @@ export interface ReplicaManagerNeeds {
   /** A replica has begun to lead, in a new leader epoch. Its `watchers` tell when that is over. */
   onLead(partition: Partition): void
   onUnreachable(brokerId: number): void
+  /** See `PeerMonitor`. */
+  isDisconnected(brokerId: number): boolean
   /** See `BrokerLifecycle.keepAlive`. */
   keepAlive(): void
   /** The log of a replica cannot be used, or takes no records: it leaves the ISR, and is restored by `restore`. */
@@ -72,7 +74,7 @@ export class ReplicaManager {
       lagMaxMs: config['replica.lag.time.max.ms'],
       eligibleBrokerEpoch: (id) => {
         const broker = needs.image().brokers.get(id)
-        return isActive(broker) ? broker.epoch : undefined
+        return isActive(broker) && !needs.isDisconnected(id) ? broker.epoch : undefined
       },
       proposeIsr: (of, isr) => {
         metrics.count('weir_isr_changes_total')
@@ -124,7 +126,7 @@ export class ReplicaManager {
     this.#reconfigure(delta, next)
     if (changes.length > 0 || !this.#hasSwept) this.#showCounts(changes)
     // A broker that was unfenced may join ISRs at once, even where no writes would trigger a check.
-    if ([...delta.changedBrokers].length > 0) await this.#checkIsrs()
+    if ([...delta.changedBrokers].length > 0) await this.checkIsrs()
     if (!this.#hasSwept) await this.#sweep(next)
   }
 
@@ -373,12 +375,13 @@ export class ReplicaManager {
 
   #scheduleIsrCheck(): void {
     this.#isrTimer = this.#needs.ports.timers.after(this.#needs.config['replica.lag.time.max.ms'] / 4, () => {
-      void this.#checkIsrs()
+      void this.checkIsrs()
       this.#scheduleIsrCheck()
     })
   }
 
-  #checkIsrs(): Promise<void> {
+  /** Also call it when `isDisconnected` has changed. */
+  checkIsrs(): Promise<void> {
     const { unsettled } = this.#partitionNeeds
     return forEachYielding(this.#needs.ports.timers, [...unsettled], 1, (leader) => {
       if (unsettled.has(leader)) leader.checkIsr()

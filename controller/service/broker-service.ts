@@ -162,7 +162,10 @@ export class BrokerStream {
   }
 
   #recordReports(message: WatchRequest): void {
-    for (const unreachable of message.unreachable) this.#needs.sessions.unreachable(unreachable, this.#broker!.id)
+    const { sessions } = this.#needs
+    const { id, epoch } = this.#broker!
+    for (const unreachable of message.unreachable) sessions.unreachable(unreachable, id)
+    sessions.setDisconnectedPeers(id, epoch, message.disconnected)
   }
 
   /**

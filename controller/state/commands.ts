@@ -10,6 +10,7 @@ import {
 } from './broker-commands.ts'
 import { alterConfigs } from './config-commands.ts'
 import { decommissionBroker } from './decommission.ts'
+import { avoidDisconnections } from './disconnected-brokers.ts'
 import { failReplicas } from './failed-replicas.ts'
 import { leaveDamagedReplicas } from './damaged-replicas.ts'
 import { electLeaders, rebalanceLeaders, leaveFullBrokers } from './leadership.ts'
@@ -40,7 +41,7 @@ const HANDLERS = {
   formCluster, createTopics, deleteTopics, addPartitions, alterConfigs, registerBroker, unregisterBroker,
   fenceBroker, unfenceBroker, drainBroker, resumeBroker, alterPartition, electLeaders, rebalanceLeaders,
   movePartitions, decommissionBroker, allocateProducerIds, failReplicas, leaveFullBrokers, alterUsers,
-  createAcls, deleteAcls, alterQuotas, electNewestLogs, leaveDamagedReplicas
+  createAcls, deleteAcls, alterQuotas, electNewestLogs, leaveDamagedReplicas, avoidDisconnections
 }
 
 export type CommandKind = keyof typeof HANDLERS

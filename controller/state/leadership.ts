@@ -214,7 +214,7 @@ export function leaveFullBrokers(
 
 // ---- walking --------------------------------------------------------------------------------------------
 
-function changePartitions(
+export function changePartitions(
   image: MetadataImage, decide: (topic: TopicImage, old: PartitionImage) => Change | undefined
 ): PartitionChangeRecord[] {
   const records: PartitionChangeRecord[] = []

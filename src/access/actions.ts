@@ -66,7 +66,8 @@ export const ACTIONS = {
   /** The certificate of a node, whatever the ACLs say. */
   actAsNode: on('CLUSTER', 'CLUSTER_ACTION', 'BrokerLink/Register', 'BrokerLink/Watch', 'BrokerLink/AlterPartitions',
     'BrokerLink/AllocateProducerIds', 'BrokerLink/FailReplicas', 'Replica/FetchStream', 'Replica/KnownEpoch',
-    'Replica/ReadCopy', 'Replica/WriteMarkers', 'Replica/JoinTransaction', 'Raft/Exchange', 'BrokerLink/ReportLogEnds')
+    'Replica/ReadCopy', 'Replica/WriteMarkers', 'Replica/JoinTransaction', 'Raft/Exchange', 'BrokerLink/ReportLogEnds',
+    'Replica/Ping')
 } satisfies Readonly<Record<string, Action>>
 
 export type ActionName = keyof typeof ACTIONS

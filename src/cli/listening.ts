@@ -1,6 +1,6 @@
 // Finds out at once whether anything listens at an address, and which process has a port of this machine.
 
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { connect } from 'node:net'
 
 import { errnoOf } from '../os/disk-error.ts'
@@ -52,7 +52,7 @@ function reach(address: string): Promise<void> {
  * does, and only of one's own processes.
  */
 export function listenerOn(port: number): string | undefined {
-  const socket = socketOn(port)
+  const socket = findSocket(({ local, state }) => hasPort(local, port) && state === LISTENS)
   const pid = socket === undefined ? undefined
     : tried(() => readdirSync('/proc'))?.find((name) => /^\d+$/.test(name) && hasOpen(name, socket))
   const command = tried(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').join(' ').trim())
@@ -60,14 +60,27 @@ export function listenerOn(port: number): string | undefined {
   return `process ${pid} (${command.length > COMMAND_SHOWN ? `${command.slice(0, COMMAND_SHOWN)}…` : command})`
 }
 
-/** Link to the socket that listens there, as in /proc/PID/fd. */
-function socketOn(port: number): string | undefined {
-  const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')}`
+export function canSeeConnections(): boolean { return existsSync('/proc/net/tcp') }
+
+/** Which of the processes `pids` has the connection from `localPort` to `remotePort`. */
+export function processConnectedFrom(
+  localPort: number, remotePort: number, pids: readonly number[]): number | undefined {
+  const socket = findSocket(({ local, remote }) => hasPort(local, localPort) && hasPort(remote, remotePort))
+  return socket === undefined ? undefined : pids.find((pid) => hasOpen(String(pid), socket))
+}
+
+/** `address` is as in /proc/net/tcp. */
+function hasPort(address: string, port: number): boolean {
+  return address.endsWith(`:${port.toString(16).toUpperCase().padStart(4, '0')}`)
+}
+
+/** Link to the first socket that matches, as in /proc/PID/fd. */
+function findSocket(matches: (socket: Record<'local' | 'remote' | 'state', string>) => boolean): string | undefined {
   const lines = ['/proc/net/tcp', '/proc/net/tcp6']
     .flatMap((file) => tried(() => readFileSync(file, 'utf8'))?.split('\n') ?? [])
   for (const line of lines) {
-    const [, local, , state, , , , , , inode] = line.trim().split(/\s+/)
-    if (local?.endsWith(wanted) === true && state === LISTENS) return `socket:[${inode!}]`
+    const [, local = '', remote = '', state = '', , , , , , inode] = line.trim().split(/\s+/)
+    if (matches({ local, remote, state })) return `socket:[${inode!}]`
   }
   return undefined
 }

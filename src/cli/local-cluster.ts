@@ -53,6 +53,8 @@ export interface LocalClusterOptions {
   /** More configuration for each broker or controller, as in a configuration file. */
   readonly brokerConfig?: Readonly<Record<string, string>>
   readonly controllerConfig?: Readonly<Record<string, string>>
+  /** The gRPC address that each broker advertises, in the order of the brokers. Default: the one it listens on. */
+  readonly advertised?: readonly string[]
   /** Gives up starting: `start` rejects. */
   readonly signal?: AbortSignal
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
@@ -330,11 +332,13 @@ function writeConfig(node: LocalNode, of: {
 }): void {
   const { options, clusterId, controllers, secured } = of
   const more = node.kind === 'broker' ? options.brokerConfig : options.controllerConfig
+  const advertised = node.kind === 'broker' ? options.advertised?.[node.id - 1] : undefined
   const config = {
     'node.id': node.id, 'cluster.id': clusterId, 'listen': node.grpc, 'http': node.http, 'data.dir': node.dir,
     'controllers': controllers, 'log.level': options.logLevel ?? 'info',
     ...(node.kind !== 'broker' ? {} : {
       'kafka.listen': node.kafka, 'drain.timeout.ms': DRAIN_TIMEOUT_MS, ...LOCAL_GROUPS }),
+    ...advertised === undefined ? {} : { advertised },
     ...secured === undefined ? {} : { ...secured, ...LOGIN }, ...more
   }
   mkdirSync(node.dir, { recursive: true })

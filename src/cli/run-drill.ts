@@ -11,6 +11,7 @@ import { DRILLS, type DrillScript } from '../drill/scripts.ts'
 import type { Spread } from '../drill/statistics.ts'
 import { nodeDisk } from '../os/node-disk.ts'
 import { systemClock, systemTimers } from '../os/system.ts'
+import { BrokerProxies } from './broker-proxies.ts'
 import { startDrillMember } from './drill-member/start.ts'
 import { LocalCluster } from './local-cluster.ts'
 import { UsageError } from './parse.ts'
@@ -51,13 +52,15 @@ function scriptOf(name: string): DrillScript {
 
 async function onOwnCluster(run: CommandRun, script: DrillScript, options: DrillCommandOptions): Promise<DrillReport> {
   const volume = script.fillsDisk === true ? await volumeFor(nodeDisk(), PLACES) : undefined
+  const proxies = script.isolatesLeader === true ? await BrokerProxies.listen(3) : undefined
   run.note('starting 3 controllers and 3 brokers')
   const stop = new AbortController()
   const forget = run.io.onInterrupt(() => { stop.abort() }, 'withParent')
   const cluster = await LocalCluster.start({
-    controllers: 3, brokers: 3, port: 'free', signal: stop.signal,
+    controllers: 3, brokers: 3, port: 'free', signal: stop.signal, ...proxies && { advertised: proxies.addresses },
     ...volume === undefined ? {} : {
       temporaryRoot: volume.dir, brokerConfig: { 'log.min.free.bytes': String(volume.limitBytes) } } })
+  proxies?.forwardTo(cluster.brokers)
   const interrupted = new Promise<never>((_resolve, reject) => {
     stop.signal.addEventListener('abort', () => {
       reject(weirError('REQUEST_TIMED_OUT', 'the drill was interrupted', 'start it again'))
@@ -74,13 +77,14 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
   try {
     run.note(`ready in ${Math.round(cluster.readyMs)} ms; ${options.trials} trials of: ${script.about}`)
     const trials = runTrials(run, {
-      script, ...options, cluster, onTrial, disk: nodeDisk(),
+      script, ...options, cluster, onTrial, disk: nodeDisk(), ...proxies && { network: proxies },
       startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
       ...volume === undefined ? {} : { volume } })
     return await Promise.race([trials, interrupted])
   } finally {
     forget()
     progress.stop()
+    proxies?.close()
     cluster.killAll()
     await cluster.close()
   }
@@ -118,6 +122,7 @@ function reportText(report: DrillReport): string {
       ['found and repaired', String(report.rot.repaired)] as const,
       ['served', String(report.rot.served)] as const,
       ['with all copies damaged', report.rot.withoutGoodCopy] as const]),
+    ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
     [report.rot === undefined ? 'unavailable' : 'start to repair', three(unavailableMs)],
     ...(metadataCommitMs === undefined ? [] : [['next metadata commit', three(metadataCommitMs)] as const]),
     ...(restartMs === undefined ? [] : [['start to ready', three(restartMs)] as const]),

@@ -9,6 +9,7 @@ import type { Clock, Disk, Random, Timers } from '../ports.ts'
 import { RotDrill, type RotVerdict } from './bit-rot.ts'
 import { fillAndFree, type Volume } from './disk-full.ts'
 import { Copiers } from './copiers.ts'
+import { IsolationDrill, type BrokerNetwork, type IsolationVerdict } from './isolation.ts'
 import { isGreen, isUndamaged, Ledger, type LedgerVerdict } from './ledger.ts'
 import type { DrillMember, GroupVerdict, StartMember } from './group-readers.ts'
 import { DRILL_GROUP, GroupDrill } from './group-trials.ts'
@@ -55,6 +56,8 @@ export interface DrillOptions {
   readonly disk: Disk
   /** Of all brokers; for drills that fill it. */
   readonly volume?: Volume
+  /** For drills that cut it. */
+  readonly network?: BrokerNetwork
   /** For drills with a consumer group: starts a process that reads `topic` as a member. */
   readonly startMember?: (topic: string, group: string, ...report: Parameters<StartMember>) => DrillMember
   /** Each trial as it ends. */
@@ -66,6 +69,7 @@ interface Found extends LedgerVerdict {
   /** What is wrong with the copy that was made in transactions. */
   readonly copy?: Damage
   readonly rot?: RotVerdict
+  readonly isolation?: IsolationVerdict
 }
 
 export interface DrillReport extends Found {
@@ -94,10 +98,12 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const group = groupOf(options)
   const copiers = options.script.copies === true ? await startCopiers(options) : undefined
   const rotting = options.script.flipsBits === true ? rotDrill(options) : undefined
+  const { network } = options
+  const isolating = network && new IsolationDrill({ ...options, network, topic: TOPIC, silences: ledger.silences })
   try {
     await group?.start()
     await rotting?.start()
-    const measured = await runTrials(options, ledger, rotting ?? (group && {
+    const measured = await runTrials(options, ledger, rotting ?? isolating ?? (group && {
       runTrial: (random) => group.runTrial(options.script.strikesGroup!, random) }))
     const rot = await rotting?.judge(seededRandom(options.seed))
     await workload.stop()
@@ -107,7 +113,9 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
     await copiers?.finish()
     const copy = copiers && await ledger.judgeCopy(
       weir.consumer({ topics: [COPY], from: 'start', until: 'end', isolation: 'read_committed' }))
-    const all = { ...found, ...groupVerdict && { group: groupVerdict }, ...copy && { copy }, ...rot && { rot } }
+    const all = {
+      ...found, ...groupVerdict && { group: groupVerdict }, ...copy && { copy }, ...rot && { rot },
+      ...isolating && { isolation: isolating.verdict } }
     return judge(options, all, measured, workload.failure)
   } finally {
     group?.end()
@@ -170,6 +178,7 @@ function judge(
     ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets went back']),
     ...((found.rot?.served ?? 0) === 0 ? [] : ['damage has reached a consumer']),
     ...(found.rot?.withoutGoodCopy === '' ? ['damage in all copies was not named to the consumer'] : []),
+    ...((found.isolation?.unstable ?? 0) === 0 ? [] : ['leaders or ISRs did not settle without the isolated broker']),
     ...(found.failed === 0 ? [] : [`${found.failed} sends failed (${failure})`]),
     ...(unavailableMs.p99 <= script.limitMs ? [] : [`unavailable for longer than ${script.limitMs} ms`])
   ]

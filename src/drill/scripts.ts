@@ -37,6 +37,8 @@ export interface DrillScript {
   readonly copies?: true
   /** Flips bits in the files of brokers. Measures the time until they are repaired. */
   readonly flipsBits?: true
+  /** Cuts a partition leader off from the other brokers, without touching a process. */
+  readonly isolatesLeader?: true
   faults(roles: ClusterRoles): readonly FaultAction[]
 }
 
@@ -62,6 +64,10 @@ export const DRILLS: readonly DrillScript[] = [
   {
     name: 'pause-leader', about: 'SIGSTOP of a partition leader: its sockets stay open and say nothing', limitMs: 1_800,
     faults: ({ leader }) => [{ kind: 'broker', id: leader, signal: 'SIGSTOP' }]
+  },
+  {
+    name: 'isolate-leader', limitMs: 3_000, isolatesLeader: true, faults: () => [],
+    about: 'packets between a partition leader and the other brokers are dropped: both ways, then each way alone'
   },
   {
     name: 'kill-all', about: 'kill -9 of every controller and broker at once, and a start of all of them',

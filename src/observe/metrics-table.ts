@@ -49,6 +49,10 @@ export const METRICS: readonly MetricRow[] = [
   { name: 'weir_partitions_led', kind: 'gauge', help: 'Partitions that this broker leads.' },
   { name: 'weir_partitions_hosted', kind: 'gauge', help: 'Partitions of which this broker has a replica.' },
   {
+    name: 'weir_disconnected_brokers', kind: 'gauge',
+    help: 'Registered brokers with which this broker has exchanged no pings for a second: down, or cut off.'
+  },
+  {
     name: 'weir_isr_changes_total', kind: 'counter',
     help: 'Changes of an in-sync set that this broker proposed as partition leader.'
   },

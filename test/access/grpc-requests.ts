@@ -89,6 +89,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
   'Replica/FetchStream': of({ open: { replicaId: 1, brokerEpoch: 0 } }),
   'Replica/ReadCopy': of({ topicId: '', partition: 0, offset: 0, endOffset: 1, leaderEpoch: 0 }),
   'Replica/KnownEpoch': of({ topicId: '', partition: 0 }),
+  'Replica/Ping': of({ brokerId: 1 }),
   'Replica/WriteMarkers': of({ partitions: [] }),
   'Replica/JoinTransaction': of({
     transactionalId: '', producerId: 0, producerEpoch: 0, topic: 'secret', partition: 0, joins: false }),

@@ -75,7 +75,7 @@ async function bench() {
     registration: () => ({
       clusterId: 'c', brokerId: 7, incarnationId: 'i', address: 'b7', httpAddress: '', kafkaAddress: '', rack: '',
       previousBrokerEpoch: -1, directoryId: 'd' }),
-    storage: () => ({ full: false, replicasMax: 100, failedReplicas: 0, damaged: [] }),
+    storage: () => ({ full: false, replicasMax: 100, failedReplicas: 0, damaged: [] }), disconnectedPeers: () => [],
     onState: (state) => { states.push(state) }, onRefused: (reason) => { refusals.push(reason) } })
   lifecycle.start()
   return { busy, time, network, lifecycle, states, refusals, first: controllers[0], second: controllers[1] }

@@ -17,7 +17,7 @@ function bench() {
   const rebalancer = new PreferredLeaderRebalancer({
     clock: time, timers: time, delayMs: 0, image: () => EMPTY_IMAGE, rebalance: () => { /* never asked */ },
     fullFor: (ms) => sessions.fullFor(ms), fullWithin: (ms) => sessions.fullWithin(ms),
-    damaged: () => [], leaveDamagedReplicas: () => {},
+    disconnected: () => [], damaged: () => [], leaveDamagedReplicas: () => {},
     leaveFullBrokers: (full, notTo) => {
       const fit = [1, 2, 3].filter((id) => !full.includes(id) && !notTo.includes(id))
       if (fit.length > 0) moves.push(`${full.join()} to ${fit.join()}`)

@@ -79,7 +79,7 @@ describe('isr: caught up and late', () => {
     expect(state.ackOffset).to.equal(10)
   })
 
-  const base = { leaderId: 1, leaderEnd: 100, isr: [1, 2, 3], nowMs: 20_000, lagMaxMs: 10_000 }
+  const base = { leaderId: 1, leaderEnd: 100, isr: [1, 2, 3], nowMs: 20_000, lagMaxMs: 10_000, minIsr: 2 }
 
   it('late is behind, and for longer than the lag time; neither alone', () => {
     const known = followers(

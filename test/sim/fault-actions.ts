@@ -63,6 +63,10 @@ export class FaultActions {
       case 'cutLeaderFromController': {
         return this.#cut([this.#any(brokers).name], controllers.map((node) => node.name), 'both')
       }
+      case 'cutBrokerFromBrokers': {
+        const way = this.#any(['both', 'in', 'out'] as const)
+        return this.#cut([this.#any(brokers).name], brokers.map((node) => node.name), way)
+      }
       case 'slowLink': return this.#slow()
       case 'reset': return this.#reset()
       case 'diskStall': return this.#stall(this.#any(nodes))

@@ -12,8 +12,9 @@ export const FAULTS = [
 ] as const
 /** Faults against which nothing is guaranteed. Few seeds have them; the loss must be reported then. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const
-/** `movePartitions` and `bitRot` are drawn separately: half of the seeds never reassign a partition. */
-export type FaultName = typeof FAULTS[number] | typeof BEYOND_GUARANTEES[number] | 'movePartitions' | 'bitRot'
+/** The last three are drawn separately: half of the seeds never reassign a partition. */
+export type FaultName =
+  typeof FAULTS[number] | typeof BEYOND_GUARANTEES[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
 /** One in this many seeds has faults of `BEYOND_GUARANTEES`. */
 const BEYOND_ONE_IN = 5
 
@@ -73,6 +74,8 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   // Moves and lost writes could take the good copies away.
   const rots = moves.below(3) > 0 && !weights.some(([name]) => name === 'movePartitions' || name === 'lostWrites')
   if (rots) weights.push(['bitRot', 0.5 + 3 * unit(moves)])
+  const brokerCuts = script.randomFor('broker cuts')
+  if (brokerCuts.below(3) === 0) weights.push(['cutBrokerFromBrokers', 0.5 + 3 * unit(brokerCuts)])
   const groups = script.randomFor('groups')
   const compaction = script.randomFor('compaction')
   return {

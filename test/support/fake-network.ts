@@ -146,9 +146,10 @@ class FakePeer implements Peer {
       this.#network, [this.#from, served?.node ?? this.address], method, () => { this.#own.delete(wire) })
     this.#own.add(wire)
     this.#network.arrival(() => {
-      if (this.#closed || served === undefined || handler?.kind !== 'stream') {
-        wire.broken()
-        return
+      if (this.#closed || served === undefined) return wire.broken()
+      if (handler?.kind !== 'stream') {
+        const refusal = weirError('UNSUPPORTED_VERSION', `${method.path} is not served`)
+        return wire.close(new NetworkError('UNAVAILABLE', refusal.message, refusal))
       }
       if (wire.cut) {
         wire.hasLost = true

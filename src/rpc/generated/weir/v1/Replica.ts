@@ -6,6 +6,8 @@ import type { JoinTransactionRequest as _weir_v1_JoinTransactionRequest, JoinTra
 import type { JoinTransactionResponse as _weir_v1_JoinTransactionResponse, JoinTransactionResponse__Output as _weir_v1_JoinTransactionResponse__Output } from '../../weir/v1/JoinTransactionResponse.ts';
 import type { KnownEpochRequest as _weir_v1_KnownEpochRequest, KnownEpochRequest__Output as _weir_v1_KnownEpochRequest__Output } from '../../weir/v1/KnownEpochRequest.ts';
 import type { KnownEpochResponse as _weir_v1_KnownEpochResponse, KnownEpochResponse__Output as _weir_v1_KnownEpochResponse__Output } from '../../weir/v1/KnownEpochResponse.ts';
+import type { PingRequest as _weir_v1_PingRequest, PingRequest__Output as _weir_v1_PingRequest__Output } from '../../weir/v1/PingRequest.ts';
+import type { PingResponse as _weir_v1_PingResponse, PingResponse__Output as _weir_v1_PingResponse__Output } from '../../weir/v1/PingResponse.ts';
 import type { ReadCopyRequest as _weir_v1_ReadCopyRequest, ReadCopyRequest__Output as _weir_v1_ReadCopyRequest__Output } from '../../weir/v1/ReadCopyRequest.ts';
 import type { ReadCopyResponse as _weir_v1_ReadCopyResponse, ReadCopyResponse__Output as _weir_v1_ReadCopyResponse__Output } from '../../weir/v1/ReadCopyResponse.ts';
 import type { ReplicaRequest as _weir_v1_ReplicaRequest, ReplicaRequest__Output as _weir_v1_ReplicaRequest__Output } from '../../weir/v1/ReplicaRequest.ts';
@@ -37,6 +39,11 @@ export interface ReplicaClient extends grpc.Client {
   knownEpoch(argument: _weir_v1_KnownEpochRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_KnownEpochResponse__Output>): grpc.ClientUnaryCall;
   knownEpoch(argument: _weir_v1_KnownEpochRequest, callback: grpc.requestCallback<_weir_v1_KnownEpochResponse__Output>): grpc.ClientUnaryCall;
   
+  Ping(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_PingRequest, _weir_v1_PingResponse__Output>;
+  Ping(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_PingRequest, _weir_v1_PingResponse__Output>;
+  ping(metadata: grpc.Metadata, options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_PingRequest, _weir_v1_PingResponse__Output>;
+  ping(options?: grpc.CallOptions): grpc.ClientDuplexStream<_weir_v1_PingRequest, _weir_v1_PingResponse__Output>;
+  
   ReadCopy(argument: _weir_v1_ReadCopyRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
   ReadCopy(argument: _weir_v1_ReadCopyRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
   ReadCopy(argument: _weir_v1_ReadCopyRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_ReadCopyResponse__Output>): grpc.ClientUnaryCall;
@@ -64,6 +71,8 @@ export interface ReplicaHandlers extends grpc.UntypedServiceImplementation {
   
   KnownEpoch: grpc.handleUnaryCall<_weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse>;
   
+  Ping: grpc.handleBidiStreamingCall<_weir_v1_PingRequest__Output, _weir_v1_PingResponse>;
+  
   ReadCopy: grpc.handleUnaryCall<_weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse>;
   
   WriteMarkers: grpc.handleUnaryCall<_weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse>;
@@ -74,6 +83,7 @@ export interface ReplicaDefinition extends grpc.ServiceDefinition {
   FetchStream: MethodDefinition<_weir_v1_ReplicaRequest, _weir_v1_ReplicaResponse, _weir_v1_ReplicaRequest__Output, _weir_v1_ReplicaResponse__Output>
   JoinTransaction: MethodDefinition<_weir_v1_JoinTransactionRequest, _weir_v1_JoinTransactionResponse, _weir_v1_JoinTransactionRequest__Output, _weir_v1_JoinTransactionResponse__Output>
   KnownEpoch: MethodDefinition<_weir_v1_KnownEpochRequest, _weir_v1_KnownEpochResponse, _weir_v1_KnownEpochRequest__Output, _weir_v1_KnownEpochResponse__Output>
+  Ping: MethodDefinition<_weir_v1_PingRequest, _weir_v1_PingResponse, _weir_v1_PingRequest__Output, _weir_v1_PingResponse__Output>
   ReadCopy: MethodDefinition<_weir_v1_ReadCopyRequest, _weir_v1_ReadCopyResponse, _weir_v1_ReadCopyRequest__Output, _weir_v1_ReadCopyResponse__Output>
   WriteMarkers: MethodDefinition<_weir_v1_WriteMarkersRequest, _weir_v1_WriteMarkersResponse, _weir_v1_WriteMarkersRequest__Output, _weir_v1_WriteMarkersResponse__Output>
 }

@@ -13,6 +13,7 @@ export interface WatchRequest {
   'full'?: (boolean);
   'replicasMax'?: (number);
   'failedReplicas'?: (number);
+  'disconnected'?: (number)[];
   'damaged'?: (_weir_v1_DamagedRange)[];
 }
 
@@ -26,5 +27,6 @@ export interface WatchRequest__Output {
   'full': (boolean);
   'replicasMax': (number);
   'failedReplicas': (number);
+  'disconnected': (number)[];
   'damaged': (_weir_v1_DamagedRange__Output)[];
 }

@@ -1,0 +1,155 @@
+// Finds the other brokers that this broker is disconnected from. Replication streams cannot tell: they are silent while
+// there are no writes, and a network that drops packets resets no connection.
+//
+// Every broker pings every other over a connection of its own. A peer is disconnected when it has not responded, or has
+// sent no ping itself, for several rounds. So both ends notice a fault, even one that blocks only one direction or only
+// the connections that one of them opens. Rounds are counted instead of time: a broker whose event loop was blocked
+// does not blame its peers.
+
+import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
+import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
+import {
+  stream, type Handler, type Logger, type MessageStream, type Metrics, type Network, type Peer, type Timer, type Timers
+} from '../../src/ports.ts'
+import type { PingRequest, PingResponse } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
+
+const ROUND_MS = 250
+/** A peer is disconnected after more rounds than this without a response, or without a ping. */
+const SILENT_ROUNDS_MAX = 4
+/** A fenced broker is probably down, so it is dialled in every so many rounds only. */
+const FENCED_DIAL_ROUNDS = 4
+
+export interface PeerMonitorNeeds {
+  readonly brokerId: number
+  readonly timers: Timers
+  readonly network: Network
+  readonly logger: Logger
+  readonly metrics: Metrics
+  image(): MetadataImage
+  /** Called when `disconnected` has changed. */
+  onChange(): void
+}
+
+/** The state of one registration of another broker. */
+interface MonitoredPeer {
+  readonly brokerEpoch: number
+  readonly connection: Peer
+  pings: MessageStream<PingRequest, PingResponse> | undefined
+  roundsWithoutResponse: number
+  roundsWithoutPing: number
+  /** False for a broker of a release without pings. It never counts as disconnected. */
+  supportsPing: boolean
+}
+
+export class PeerMonitor {
+  readonly #needs: PeerMonitorNeeds
+  /** By broker id. */
+  readonly #peers = new Map<number, MonitoredPeer>()
+  readonly #disconnected = new Set<number>()
+  #timer: Timer | undefined
+
+  constructor(needs: PeerMonitorNeeds) {
+    this.#needs = needs
+  }
+
+  /** Broker ids. */
+  get disconnected(): ReadonlySet<number> { return this.#disconnected }
+
+  /** Responds to the pings of other brokers. */
+  get handler(): Handler {
+    return stream(methods.replica.ping, (incoming) => {
+      incoming.handle({
+        message: ({ brokerId }) => {
+          if (!incoming.send({})) incoming.destroy('the responses to pings are not read')
+          const peer = this.#peers.get(brokerId)
+          if (peer === undefined) return
+          peer.roundsWithoutPing = 0
+          this.#update(brokerId)
+        },
+        end: () => { incoming.end() },
+        close: () => { /* the other broker dials again */ }
+      })
+    })
+  }
+
+  start(): void {
+    this.#needs.metrics.gauge('weir_disconnected_brokers', 0)
+    this.#scheduleRound()
+  }
+
+  close(): void {
+    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    for (const { connection } of this.#peers.values()) connection.close()
+    this.#peers.clear()
+  }
+
+  /** Forgets what is known about brokers that have registered again or were removed. Call it with each new image. */
+  forgetFormerRegistrations(): void {
+    const { brokers } = this.#needs.image()
+    for (const [id, { brokerEpoch, connection }] of this.#peers) {
+      if (brokers.get(id)?.epoch === brokerEpoch) continue
+      this.#peers.delete(id)
+      connection.close()
+      this.#update(id)
+    }
+  }
+
+  #scheduleRound(): void {
+    this.#timer = this.#needs.timers.after(ROUND_MS, () => {
+      this.#scheduleRound()
+      for (const broker of this.#needs.image().brokers.values()) {
+        if (broker.id !== this.#needs.brokerId) this.#ping(broker)
+      }
+    })
+  }
+
+  #ping({ address, epoch, fenced, id }: BrokerImage): void {
+    const peer = this.#peers.get(id) ?? {
+      brokerEpoch: epoch, connection: this.#needs.network.dial(address), pings: undefined, roundsWithoutResponse: 0,
+      roundsWithoutPing: 0, supportsPing: true }
+    this.#peers.set(id, peer)
+    if (!peer.supportsPing) return
+    if (!fenced || peer.roundsWithoutResponse % FENCED_DIAL_ROUNDS === 0) peer.pings ??= this.#open(id, peer)
+    // The keepalive of the connection closes a silent stream long before its buffer is full.
+    peer.pings?.send({ brokerId: this.#needs.brokerId })
+    peer.roundsWithoutResponse++
+    peer.roundsWithoutPing++
+    this.#update(id)
+  }
+
+  #open(id: number, peer: MonitoredPeer): MessageStream<PingRequest, PingResponse> {
+    const pings = peer.connection.open(methods.replica.ping)
+    pings.handle({
+      message: () => {
+        peer.roundsWithoutResponse = 0
+        this.#update(id)
+      },
+      end: () => { pings.end() },
+      close: (error) => {
+        peer.pings = undefined
+        if (!(error?.cause instanceof WeirError) || error.cause.code !== ErrorCode.UNSUPPORTED_VERSION) return
+        peer.supportsPing = false
+        this.#update(id)
+      }
+    })
+    return pings
+  }
+
+  #update(id: number): void {
+    const peer = this.#peers.get(id)
+    const isDisconnected = peer?.supportsPing === true
+      && Math.max(peer.roundsWithoutResponse, peer.roundsWithoutPing) > SILENT_ROUNDS_MAX
+    if (isDisconnected === this.#disconnected.has(id)) return
+    const { logger, metrics } = this.#needs
+    if (isDisconnected) {
+      this.#disconnected.add(id)
+      logger.warn('disconnected from another broker', { peer: id, address: peer.connection.address })
+    } else {
+      this.#disconnected.delete(id)
+      logger.info('no longer disconnected from another broker', { peer: id })
+    }
+    metrics.gauge('weir_disconnected_brokers', this.#disconnected.size)
+    this.#needs.onChange()
+  }
+}

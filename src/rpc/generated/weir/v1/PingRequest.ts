@@ -1,0 +1,10 @@
+// Original file: proto/replica.proto
+
+
+export interface PingRequest {
+  'brokerId'?: (number);
+}
+
+export interface PingRequest__Output {
+  'brokerId': (number);
+}

@@ -1,0 +1,82 @@
+// Which other brokers a broker counts as disconnected.
+
+import { expect } from 'chai'
+
+import { PeerMonitor } from '../../broker/cluster/peer-monitor.ts'
+import { StateCluster } from '../controller/state/cluster.ts'
+import { FakeNetwork } from '../support/fake-network.ts'
+import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+
+/** Two brokers. Neither listens or pings yet. */
+function twoBrokers() {
+  const time = new FakeTime()
+  const network = new FakeNetwork(time)
+  const cluster = new StateCluster().brokers(1, 2)
+  const broker = (brokerId: number) => {
+    const node = network.node(`h${brokerId}:1`)
+    const changes: number[][] = []
+    const monitor: PeerMonitor = new PeerMonitor({
+      brokerId, timers: time, network: node, logger: new FakeLogger(), metrics: new FakeMetrics(),
+      image: () => cluster.image, onChange: () => { changes.push([...monitor.disconnected]) } })
+    return { monitor, changes, listen: (handlers = [monitor.handler]) => node.listen(`h${brokerId}:1`, handlers) }
+  }
+  return { time, network, cluster, first: broker(1), second: broker(2) }
+}
+
+async function connectedBrokers() {
+  const fixture = twoBrokers()
+  for (const { listen, monitor } of [fixture.first, fixture.second]) {
+    await listen()
+    monitor.start()
+  }
+  await fixture.time.advance(5_000)
+  return fixture
+}
+
+describe('peer monitor', () => {
+  it('reports a cut at both ends after about a second, and its end', async () => {
+    const { first, network, second, time } = await connectedBrokers()
+    network.cut('h1:1', 'h2:1')
+    await time.advance(900)
+    expect(first.changes).to.deep.equal([])
+    await time.advance(400)
+    expect([first.changes, second.changes]).to.deep.equal([[[2]], [[1]]])
+    network.heal('h1:1', 'h2:1')
+    await time.advance(600)
+    expect([first.changes, second.changes]).to.deep.equal([[[2], []], [[1], []]])
+  })
+
+  it('reports at both ends when only one broker accepts no connections', async () => {
+    const { first, second, time } = twoBrokers()
+    await second.listen()
+    first.monitor.start()
+    second.monitor.start()
+    await time.advance(1_300)
+    expect([first.changes, second.changes]).to.deep.equal([[[2]], [[1]]])
+  })
+
+  it('does not count the time in which its own event loop was blocked', async () => {
+    const { first, time } = await connectedBrokers()
+    time.standStill(10_000)
+    await time.advance(2_000)
+    expect(first.changes).to.deep.equal([])
+  })
+
+  it('never reports a broker of a release without pings', async () => {
+    const { first, second, time } = twoBrokers()
+    await second.listen([])
+    first.monitor.start()
+    await time.advance(10_000)
+    expect(first.changes).to.deep.equal([])
+  })
+
+  it('starts afresh with a broker that has registered again', async () => {
+    const { cluster, first, time } = twoBrokers()
+    first.monitor.start()
+    await time.advance(2_000)
+    cluster.brokers(2)
+    first.monitor.forgetFormerRegistrations()
+    expect(first.changes).to.deep.equal([[2], []])
+  })
+})
