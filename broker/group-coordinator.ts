@@ -41,12 +41,14 @@ export function offsetsTopic(config: BrokerConfig): MissingTopic {
 }
 
 function groupSettings(config: BrokerConfig): GroupSettings {
+  const graceMs = config['group.connection.loss.grace.ms']
   return {
     sessionTimeoutMinMs: config['group.min.session.timeout.ms'],
     sessionTimeoutMaxMs: config['group.max.session.timeout.ms'],
     initialRebalanceDelayMs: config['group.initial.rebalance.delay.ms'],
     membersMax: config['group.max.size'],
-    connectionLossGraceMs: config['group.connection.loss.grace.ms'],
+    connectionLossGraceMs: {
+      kafka: graceMs, grpc: graceMs < 0 ? config['group.grpc.connection.loss.grace.ms'] : graceMs },
     offsetsRetentionMs: config['offsets.retention.minutes'] * MINUTE_MS,
     offsetsCheckIntervalMs: config['offsets.retention.check.interval.ms'],
     metadataBytesMax: config['offset.metadata.max.bytes'],

@@ -1,7 +1,9 @@
 // Notices when members of a group are gone: no request within the session time-out, or a lost connection.
 
+import { AUTHENTICATION_ENDED } from '../../src/base/principal.ts'
 import type { Timer, Timers } from '../../src/ports.ts'
 import type { GroupClient, RebalanceCause } from './requests.ts'
+import type { GroupSettings } from './settings.ts'
 
 /** A new member that waits in its first JoinGroup cannot send heartbeats. It is given up after this long, ms. */
 const FIRST_JOIN_MAX_MS = 300_000
@@ -17,8 +19,7 @@ export interface SessionMember {
 
 export interface MemberSessionsNeeds<M extends SessionMember> {
   readonly timers: Timers
-  /** How long a client may take to connect again; 0 = a lost connection says nothing. */
-  readonly connectionLossGraceMs: number
+  readonly connectionLossGraceMs: GroupSettings['connectionLossGraceMs']
   /** Whether a request of the member waits for its answer: then it is alive. */
   isWaiting?(member: M): boolean
   onGone(member: M, cause: RebalanceCause): void
@@ -62,18 +63,19 @@ export class MemberSessions<M extends SessionMember> {
   }
 
   /**
-   * A client that was killed loses its connections at once. One that lives connects again soon, and stays a member.
-   * Static members may take until the end of their session to restart.
+   * A client that was killed loses its connections at once. The SDK reconnects at once if it is alive, but a Kafka
+   * client may not do so before its next heartbeat, so by default only gRPC members have a grace period. Static members
+   * may take their whole session to restart, and so may a member that the broker disconnected itself.
    */
   #watchConnection(member: M, client: GroupClient): void {
-    const { connectionLossGraceMs: graceMs, timers } = this.#needs
-    const { signal } = client
-    if (member.connection === signal || graceMs === 0) return
-    member.connection = signal
-    if (member.instanceId !== null) return
+    const { protocol, signal } = client
+    const graceMs = this.#needs.connectionLossGraceMs[protocol]
+    if (member.connection === signal) return
+    member.connection = graceMs === 0 ? undefined : signal
+    if (graceMs <= 0 || member.instanceId !== null) return
     signal.addEventListener('abort', () => {
-      if (member.connection !== signal) return
-      timers.after(graceMs, () => {
+      if (member.connection !== signal || signal.reason === AUTHENTICATION_ENDED) return
+      this.#needs.timers.after(graceMs, () => {
         if (member.connection === signal && !client.hasReturned()) this.#needs.onGone(member, 'disconnected')
       })
     }, { once: true })

@@ -7,11 +7,12 @@ import type { TopicPartitions } from './records.ts'
 
 /** Who asks, as far as a group keeps it. */
 export interface GroupClient {
+  readonly protocol: 'kafka' | 'grpc'
   readonly principal: Principal
   readonly clientId: string
   /** Address without port. */
   readonly host: string
-  /** Aborted when the client's connection or stream is closed. */
+  /** Aborted when the client's connection or stream is closed: with AUTHENTICATION_ENDED if that was the cause. */
   readonly signal: AbortSignal
   /** Whether the client has connected again after `signal` was aborted. */
   hasReturned(): boolean

@@ -11,8 +11,11 @@ export interface GroupSettings {
   readonly initialRebalanceDelayMs: number
   /** group.max.size */
   readonly membersMax: number
-  /** group.connection.loss.grace.ms; 0 = a lost connection says nothing. */
-  readonly connectionLossGraceMs: number
+  /**
+   * How long a member may take to reconnect, by the protocol of its client. With 0 lost connections are ignored. With
+   * -1 they remove no member, but a static member without a connection can be replaced by its next incarnation.
+   */
+  readonly connectionLossGraceMs: { readonly kafka: number; readonly grpc: number }
   /** offsets.retention.minutes, in ms */
   readonly offsetsRetentionMs: number
   /** offsets.retention.check.interval.ms */

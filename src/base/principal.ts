@@ -13,6 +13,9 @@ export const ANONYMOUS: Principal = { type: 'User', name: 'ANONYMOUS' }
 /** A node that acts for no client. No certificate or password makes a client one. */
 export const NODE: Principal = { type: 'Node', name: 'weir' }
 
+/** The reason in a connection's abort signal when the server closed it to make the client authenticate again. */
+export const AUTHENTICATION_ENDED = new Error('authentication expired or revoked')
+
 /** `peer`: an address with or without port. */
 export function userPrincipal(name: string, peer: string): Principal {
   return { type: 'User', name, host: hostOf(peer) }

@@ -215,9 +215,12 @@ export const BROKER_KEYS = {
     doc: 'Longest session time-out that a member of a classic group may choose' },
   'group.max.size': { type: 'int', unit: 'members', min: 1, max: 1_000_000, default: 10_000,
     doc: 'Most members of a consumer group' },
-  'group.connection.loss.grace.ms': { type: 'int', unit: 'ms', min: 0, max: 60_000, default: 200,
-    doc: 'How long a member whose connection is lost may take to connect again; 0 = only its session time-out counts; '
-      + '100 in `weir up` and in tests' },
+  'group.connection.loss.grace.ms': { type: 'int', unit: 'ms', min: -1, max: 60_000, default: -1,
+    doc: 'How long any group member may take to reconnect; 0 = its whole session timeout; -1 = the session timeout '
+      + 'for Kafka clients, and group.grpc.connection.loss.grace.ms for gRPC clients' },
+  'group.grpc.connection.loss.grace.ms': { type: 'int', unit: 'ms', min: 0, max: 60_000, default: 200,
+    doc: 'How long a gRPC member may take to reconnect, unless group.connection.loss.grace.ms is set; 0 = its whole '
+      + 'session timeout; 100 in `weir up` and in tests' },
   'group.consumer.session.timeout.ms': { type: 'int', unit: 'ms', min: 1_000, max: 86_400_000, default: 45_000,
     doc: 'Silence after which a member of the new group protocol is removed' },
   'group.consumer.heartbeat.interval.ms': { type: 'int', unit: 'ms', min: 100, max: 86_400_000, default: 5_000,

@@ -2,8 +2,8 @@
 
 export const LOCAL_GROUPS = {
   'group.initial.rebalance.delay.ms': '0',
-  // Time for a client on this machine to connect again: Java waits 50 ms before it does.
-  'group.connection.loss.grace.ms': '100',
+  // Enough for an SDK client on this machine to reconnect.
+  'group.grpc.connection.loss.grace.ms': '100',
   // Each is a log on every broker, made while the first group waits.
   'offsets.topic.num.partitions': '6',
   'transaction.state.log.num.partitions': '6'

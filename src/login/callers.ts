@@ -1,7 +1,7 @@
 // Says of each call over gRPC who makes it, and lets nobody call without a certificate or a password.
 
 import { noop } from '../base/async.ts'
-import { NODE, userPrincipal, type Principal } from '../base/principal.ts'
+import { AUTHENTICATION_ENDED, NODE, userPrincipal, type Principal } from '../base/principal.ts'
 import type { Caller, ForwardedCaller, Handler, MessageStream, StreamHandlers } from '../ports.ts'
 import { noLogin, type Login, type Logins } from './logins.ts'
 
@@ -15,11 +15,13 @@ export function forKnownCallers(logins: Logins | undefined, handlers: readonly H
       return { ...handler, run: (stream: MessageStream<never, never>, caller: Caller) => {
         const known = KnownCaller.of(caller)
         if (known !== undefined) return handler.run(stream, known)
-        const user = new KnownCaller(caller, caller.principal)
+        const closed = new AbortController()
+        caller.signal.addEventListener('abort', () => { closed.abort(caller.signal.reason) }, { once: true })
+        const user = new KnownCaller(caller, caller.principal, closed.signal)
         handler.run(ofUser(logins, admit(logins, caller).then((login) => {
           user.principal = userPrincipal(login.user, caller.peer)
           return login
-        }), stream), user)
+        }), stream, closed), user)
       } }
     }
     return { ...handler, run: async (request: never, caller: Caller) => {
@@ -35,9 +37,11 @@ class KnownCaller implements Caller {
   /** Of a stream it is set once the password is checked, before the first message. */
   principal: Principal
   readonly #caller: Caller
+  readonly #signal: AbortSignal | undefined
 
-  constructor(caller: Caller, principal: Principal) {
+  constructor(caller: Caller, principal: Principal, signal?: AbortSignal) {
     this.#caller = caller
+    this.#signal = signal
     this.principal = principal
   }
 
@@ -56,7 +60,7 @@ class KnownCaller implements Caller {
   get peer(): string { return this.#caller.peer }
   get dialled(): string { return this.#caller.dialled }
   get timeoutMs(): number { return this.#caller.timeoutMs }
-  get signal(): AbortSignal { return this.#caller.signal }
+  get signal(): AbortSignal { return this.#signal ?? this.#caller.signal }
 }
 
 /** Controllers pass on what brokers have forwarded to them. */
@@ -69,9 +73,13 @@ function admit(logins: Logins | undefined, { authorization = '', peer }: Caller)
   return logins === undefined ? Promise.reject(noLogin()) : logins.withHeader(authorization, peer)
 }
 
-/** The same stream. Nothing is read from it before the user is `admitted`, and it ends when the user is removed. */
+/**
+ * The same stream. Nothing is read from it before the user is `admitted`. When the login expires or is revoked,
+ * `closed` is aborted with that reason and the stream is destroyed.
+ */
 function ofUser<Out, In>(
-  logins: Logins | undefined, admitted: Promise<Login>, stream: MessageStream<Out, In>): MessageStream<Out, In> {
+  logins: Logins | undefined, admitted: Promise<Login>, stream: MessageStream<Out, In>, closed: AbortController
+): MessageStream<Out, In> {
   let isHeld = true
   let isPaused = false
   let isClosed = false
@@ -79,6 +87,7 @@ function ofUser<Out, In>(
   const release = (login: Login) => {
     if (isClosed) return
     forget = logins?.whileValid(login, () => {
+      closed.abort(AUTHENTICATION_ENDED)
       stream.destroy(`the login of user ${login.user} is over: the user was changed or removed, or its time has passed`)
     }) ?? noop
     isHeld = false

@@ -154,9 +154,10 @@ export class Logins {
   }
 
   /** False once the time is over, the user is removed, or has another password. */
-  isValid({ expiresMs, password }: Login): boolean {
-    return expiresMs > this.#needs.clock.wallMs() && (password === undefined || this.#isCurrent(password))
-  }
+  isValid(login: Login): boolean { return login.expiresMs > this.#needs.clock.wallMs() && !this.isRevoked(login) }
+
+  /** Whether the user was removed, or the password was set again. A new salt hides whether it is the same password. */
+  isRevoked({ password }: Login): boolean { return password !== undefined && !this.#isCurrent(password) }
 
   /** Calls `end` once `login` is no longer valid, unless the function returned was called before. */
   whileValid(login: Login, end: () => void): () => void {

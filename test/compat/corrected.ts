@@ -7,7 +7,11 @@ export interface Correction {
   readonly reason: string
 }
 
-const CORRECTIONS: readonly Correction[] = []
+const CORRECTIONS: readonly Correction[] = [
+  { was: 'broker group.connection.loss.grace.ms = int; in ms; default "200"; range 0 to 60000',
+    is: 'broker group.connection.loss.grace.ms = int; in ms; default "-1"; range -1 to 60000',
+    reason: 'The default evicted live Kafka clients, which then processed records again or made no progress.' }
+]
 
 /** The lines of a sample as today's build must have them. */
 export function corrected(lines: readonly string[]): readonly string[] {

@@ -4,12 +4,14 @@
 import { expect } from 'chai'
 
 import { ErrorCode, type Fault, type Result } from '../../src/base/error-code.ts'
+import { writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
 import type { JoinAnswer } from '../../broker/group/requests.ts'
 import type { GroupSettings } from '../../broker/group/settings.ts'
 import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
 import { ClassicTestMember, gather } from './classic-bench.ts'
 
 const DAY_MS = 86_400_000
+const GRACE = { connectionLossGraceMs: { kafka: 200, grpc: 200 } }
 
 function codeOf(answer: Result<unknown> | JoinAnswer | Fault | undefined): number {
   if (answer === undefined) return 0
@@ -117,8 +119,19 @@ describe('a group of the classic protocol', () => {
       expect(codeOf(await joining)).to.equal(0)
     })
 
-    it('drops it soon after its connection was lost, unless it comes back', async () => {
+    it('keeps it for its whole session after its connection was lost', async () => {
       await start()
+      const a = member('a')
+      await joined(a)
+      a.client.disconnect()
+      await bench.time.advance(9_999)
+      expect(described().members).to.have.length(1)
+      await bench.time.advance(1)
+      expect(described().rebalances.at(-1)?.cause).to.equal('timed out')
+    })
+
+    it('drops it after the grace period, if one is set, unless it reconnects', async () => {
+      await start(GRACE)
       const [a, b, c, d] = [member('a'), member('b'), member('c'), member('d', 'static')]
       await joined(a, b, c, d)
       for (const one of [b, c, d]) one.client.disconnect()
@@ -133,7 +146,7 @@ describe('a group of the classic protocol', () => {
     })
 
     it('keeps it when it was heard on another connection', async () => {
-      await start()
+      await start(GRACE)
       const a = member('a')
       await joined(a)
       const before = a.client
@@ -159,6 +172,29 @@ describe('a group of the classic protocol', () => {
       const syncing = a.sync([a])
       expect(codeOf(await syncing)).to.equal(0)
     })
+  })
+
+  describe('whose static member restarts', () => {
+    async function restartWith(topics: readonly string[]): Promise<{ readonly other: number; readonly join: number }> {
+      await start()
+      const [a, b] = [member('a'), member('b', 'static')]
+      await joined(a, b)
+      const metadata = writeConsumerSubscription({ topics, userData: Buffer.from('differs after each start') })
+      const joining = member('b', 'static').join({ protocols: [{ name: 'range', metadata }] })
+      const other = codeOf(a.heartbeat())
+      if (other !== 0) await a.send()
+      return { other, join: (await joining).generationId - b.generationId }
+    }
+
+    it('does not rebalance when its topics are the same', async () => {
+      expect(await restartWith(['t'])).to.deep.equal({ other: 0, join: 0 })
+    })
+
+    for (const topics of [['t', 'other'], ['other'], []]) {
+      it(`rebalances when its topics change from [t] to [${topics.join()}]`, async () => {
+        expect(await restartWith(topics)).to.deep.equal({ other: ErrorCode.REBALANCE_IN_PROGRESS, join: 1 })
+      })
+    }
   })
 
   describe('whose members revoke partitions step by step', () => {

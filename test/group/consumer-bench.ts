@@ -15,7 +15,7 @@ export function heartbeatOf(fields: Partial<ConsumerHeartbeat>): ConsumerHeartbe
 export class TestMember {
   readonly #bench: CoordinatorBench
   readonly id: string
-  readonly client: TestClient
+  client: TestClient
   readonly #subscription: Partial<ConsumerHeartbeat>
   epoch = 0
   /** By topic id. */

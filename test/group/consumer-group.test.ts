@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import { ErrorCode, type Result } from '../../src/base/error-code.ts'
+import { AUTHENTICATION_ENDED } from '../../src/base/principal.ts'
 import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
 import { settleMembers, TestMember } from './consumer-bench.ts'
 
@@ -23,6 +24,13 @@ describe('a consumer group of the new protocol', () => {
   async function joined(...ids: readonly string[]): Promise<readonly TestMember[]> {
     const members = ids.map((id) => new TestMember(bench, id))
     for (const member of members) expect(codeOf(await member.join())).to.equal(0)
+    await settleMembers(members)
+    return members
+  }
+
+  async function joinedOverGrpc(...ids: readonly string[]): Promise<readonly TestMember[]> {
+    const members = await joined(...ids)
+    for (const member of members) member.client = new TestClient(member.id, 'grpc')
     await settleMembers(members)
     return members
   }
@@ -140,8 +148,22 @@ describe('a consumer group of the new protocol', () => {
       expect(codeOf(await b!.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
     })
 
-    it('ends soon after the connection was lost, unless the client returns', async () => {
-      const [a, b, c] = await joined('a', 'b', 'c')
+    it('of a Kafka client outlasts a lost connection', async () => {
+      const [a] = await joined('a')
+      a!.client.disconnect()
+      await bench.time.advance(44_999)
+      expect(codeOf(await a!.heartbeat())).to.equal(0)
+    })
+
+    it('outlasts a stream that the broker closed to have the client authenticate again', async () => {
+      const [a] = await joinedOverGrpc('a')
+      a!.client.disconnect(AUTHENTICATION_ENDED)
+      await bench.time.advance(44_999)
+      expect(codeOf(await a!.heartbeat())).to.equal(0)
+    })
+
+    it('of a gRPC client ends soon after its stream was lost, unless it reconnects', async () => {
+      const [a, b, c] = await joinedOverGrpc('a', 'b', 'c')
       b!.client.disconnect()
       c!.client.disconnect()
       c!.client.reconnect()
@@ -437,7 +459,7 @@ describe('a consumer group of the new protocol', () => {
   })
 
   it('tells its last rebalances', async () => {
-    const [a, b] = await joined('a', 'b')
+    const [a, b] = await joinedOverGrpc('a', 'b')
     b!.client.disconnect()
     await bench.time.advance(300)
     await a!.heartbeat()

@@ -30,8 +30,8 @@ const READ_BATCHES = 1_000
 
 export const SETTINGS: GroupSettings = {
   sessionTimeoutMinMs: 1_000, sessionTimeoutMaxMs: 600_000, initialRebalanceDelayMs: 0, membersMax: 1_000,
-  connectionLossGraceMs: 200, offsetsRetentionMs: 86_400_000, offsetsCheckIntervalMs: 600_000, metadataBytesMax: 4_096,
-  consumerSessionTimeoutMs: 45_000, consumerHeartbeatIntervalMs: 5_000,
+  connectionLossGraceMs: { kafka: -1, grpc: 200 }, offsetsRetentionMs: 86_400_000, offsetsCheckIntervalMs: 600_000,
+  metadataBytesMax: 4_096, consumerSessionTimeoutMs: 45_000, consumerHeartbeatIntervalMs: 5_000,
   migrationPolicy: 'bidirectional'
 }
 
@@ -39,17 +39,19 @@ export const SETTINGS: GroupSettings = {
 export class TestClient implements GroupClient {
   readonly principal = { name: 'anonymous' } as unknown as GroupClient['principal']
   readonly clientId: string
+  readonly protocol: GroupClient['protocol']
   readonly host = '127.0.0.1'
   readonly #connection = new AbortController()
   #isBack = false
 
-  constructor(clientId = 'client') {
+  constructor(clientId = 'client', protocol: GroupClient['protocol'] = 'kafka') {
     this.clientId = clientId
+    this.protocol = protocol
   }
 
   get signal(): AbortSignal { return this.#connection.signal }
   hasReturned(): boolean { return this.#isBack }
-  disconnect(): void { this.#connection.abort() }
+  disconnect(reason?: Error): void { this.#connection.abort(reason) }
   reconnect(): void { this.#isBack = true }
 }
 

@@ -115,7 +115,7 @@ describe('interop: Kafka Connect', function () {
       [`${kind}.storage.topic`, `connect-${kind}`], [`${kind}.storage.replication.factor`, '3']]))
     const settings = fileWith(directory, 'worker', { ...worker(cluster, listener), ...topics, 'group.id': 'connect',
       // By default tasks of a lost worker wait 5 minutes for it.
-      'scheduled.rebalance.max.delay.ms': '0' })
+      'scheduled.rebalance.max.delay.ms': '0', 'consumer.session.timeout.ms': '10000' })
     const start = () => Application.java(classpath, `${CLI}.ConnectDistributed`, [settings])
     let app = start()
     try {

@@ -97,7 +97,7 @@ async function bench(
   const quotas = new Quotas(time, () => quotaValues)
   const server = new KafkaListener({
     tcp, clock: time, timers: time, logger, metrics: noMetrics, limits: { ...LIMITS, ...limits },
-    dispatch: new Dispatch(handlers, { logger, clock: time, quotas }), quotas, isValid: () => true })
+    dispatch: new Dispatch(handlers, { logger, clock: time, quotas }), quotas, isRevoked: () => false })
   await server.listen('127.0.0.1:9092', place)
   server.serve()
   return { time, logger, server, held, connect: (peer = '10.0.0.1') => new Peer(accept!, peer) }

@@ -21,7 +21,8 @@ const client = {
   principal: ANONYMOUS, peer: '10.0.0.1', dialled: '127.0.0.1', signal: new AbortController().signal, clientId: '',
   isCertified: false, listener: '', needsLogin: false, exchange: undefined, login: undefined,
   finish: () => { /* it stays open */ },
-  throttle: () => { /* it has no quota */ }, hasReturned: () => false }
+  throttle: () => { /* it has no quota */ }, hasReturned: () => false,
+  endAuthentication: () => { /* it has no login */ } }
 
 function failing(error: unknown): Handler[] {
   return APIS.filter(({ key }) => key !== apiVersions.key).map((api) => ({ api, run: () => { throw error } }))

@@ -94,7 +94,8 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
       'offsets.topic.num.partitions': '2', 'transaction.state.log.num.partitions': '2',
       'group.initial.rebalance.delay.ms': String(300 * groups.below(2)),
       'group.min.session.timeout.ms': '1000', 'group.consumer.session.timeout.ms': '2000',
-      'group.consumer.heartbeat.interval.ms': '400' },
+      'group.consumer.heartbeat.interval.ms': '400',
+      'group.connection.loss.grace.ms': script.randomFor('connection loss').below(2) === 0 ? '-1' : '200' },
     controllerConfig: {
       'raft.heartbeat.interval.ms': String(heartbeatMs), 'raft.election.timeout.ms': String(heartbeatMs * 2.5),
       'raft.snapshot.entries': String(among(5, 30, 20_000)),

@@ -73,7 +73,7 @@ export class GroupMembership {
     const { caller, join } = options
     this.#client = {
       principal: caller.principal, clientId: join.clientId, host: hostOf(caller.peer), signal: caller.signal,
-      hasReturned: () => options.hasReturned() }
+      protocol: 'grpc', hasReturned: () => options.hasReturned() }
   }
 
   // ---- events of the stream ---------------------------------------------------------------------------------

@@ -6,7 +6,7 @@
 
 import type { Quotas } from '../../../src/access/quotas.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
-import { userPrincipal, type Principal } from '../../../src/base/principal.ts'
+import { AUTHENTICATION_ENDED, userPrincipal, type Principal } from '../../../src/base/principal.ts'
 import type { Login } from '../../../src/login/logins.ts'
 import type { SaslExchange } from '../../../src/login/sasl.ts'
 import type {
@@ -55,8 +55,8 @@ export interface KafkaListenerNeeds {
   readonly limits: KafkaLimits
   readonly dispatch: Dispatch
   readonly quotas: Quotas
-  /** False once a login is over. */
-  isValid(login: Login): boolean
+  /** Whether the credentials behind a login were changed or removed. */
+  isRevoked(login: Login): boolean
 }
 
 /** One of the addresses at which a broker listens. */
@@ -344,6 +344,8 @@ class ClientConnection implements ConnectionHandlers, Client {
     if (this.#slots.length === 0) this.#end()
   }
 
+  endAuthentication(): void { this.#gone.abort(AUTHENTICATION_ENDED) }
+
   #closeAfter({ reason }: CloseConnection): void {
     this.#end()
     this.#listener.reportClosed(reason, { peer: this.peer })
@@ -373,8 +375,10 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#idleSinceMs = nowMs
       return
     }
-    if (this.login !== undefined && !this.#listener.needs.isValid(this.login)) {
-      return this.abort('its login is over: changed, removed, or too old', { user: this.login.user })
+    // As in Kafka, an expired session may re-authenticate: only another request closes its connection.
+    if (this.login !== undefined && this.#listener.needs.isRevoked(this.login)) {
+      this.endAuthentication()
+      return this.abort('credentials changed or removed', { user: this.login.user })
     }
     if (this.#slots.length > 0) return
     if (this.needsLogin && !this.isCertified && this.login === undefined && nowMs - this.openedMs > LOGIN_MS) {

@@ -38,6 +38,8 @@ export interface Client {
   login: Login | undefined
   /** Closes the connection once the requests in progress are answered. */
   finish(): void
+  /** Aborts `signal` with AUTHENTICATION_ENDED. The connection is about to be closed for that reason. */
+  endAuthentication(): void
   /** Starts no request for so long, because the client is above a quota. */
   throttle(delayMs: number): void
   /** Whether the client has connected again after this connection was closed. */

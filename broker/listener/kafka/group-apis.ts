@@ -40,7 +40,7 @@ const MANY_COORDINATORS_FROM = 4
 /** The client as its group keeps it. */
 export function groupClient({ client }: Call): GroupClient {
   const { clientId, peer, principal, signal } = client
-  return { principal, clientId, host: peer, signal, hasReturned: () => client.hasReturned() }
+  return { protocol: 'kafka', principal, clientId, host: peer, signal, hasReturned: () => client.hasReturned() }
 }
 
 export function groupHandlers(needs: GroupNeeds): readonly Handler[] {

@@ -72,7 +72,7 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
     limits: {
       requestBytes: config['max.request.bytes'], connections: config['max.connections'],
       connectionsPerAddress: config['max.connections.per.ip'], idleMs: config['connections.max.idle.ms'] },
-    isValid: (login) => logins?.isValid(login) !== false,
+    isRevoked: (login) => logins?.isRevoked(login) === true,
     dispatch: new Dispatch([
       ...saslHandlers(logins === undefined ? undefined
         : { logins, random, mechanisms: mechanismsOf(config['sasl.enabled.mechanisms']) }),

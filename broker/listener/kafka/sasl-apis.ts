@@ -61,10 +61,14 @@ function refused(client: Client, errorCode: number, errorMessage: string) {
   return { errorCode, errorMessage, authBytes: NOTHING }
 }
 
-/** Why `client` may not send this request; undefined when it may. */
+/** Why `client` may not send this request, and has its connection closed; undefined when it may. */
 export function loginFault(logins: Logins | undefined, { key, name }: Api, client: Client): string | undefined {
-  if (logins === undefined || !client.needsLogin || client.isCertified || BEFORE_LOGIN.has(key)) return undefined
-  if (client.login === undefined) return `${name} before a login: set sasl.mechanism, and security.protocol=SASL_SSL`
-  return logins.isValid(client.login) ? undefined
-    : `the login of user ${JSON.stringify(client.login.user)} is over`
+  if (logins === undefined || BEFORE_LOGIN.has(key)) return undefined
+  if (client.login === undefined) {
+    return !client.needsLogin || client.isCertified ? undefined
+      : `${name} before a login: set sasl.mechanism, and security.protocol=SASL_SSL`
+  }
+  if (logins.isValid(client.login)) return undefined
+  client.endAuthentication()
+  return `authentication of user ${JSON.stringify(client.login.user)} expired or was revoked`
 }

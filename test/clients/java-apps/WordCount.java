@@ -16,6 +16,8 @@ public class WordCount {
         settings.put("state.dir", args[3]);
         settings.put("commit.interval.ms", 200);
         settings.put("processing.guarantee", args[4]);
+        // The next instance waits this long for one that was killed.
+        settings.put("session.timeout.ms", "10000");
         settings.put("default.key.serde", Serdes.StringSerde.class.getName());
         settings.put("default.value.serde", Serdes.StringSerde.class.getName());
 
