@@ -14,7 +14,9 @@ import {
   chosenProtocol, metadataOf, newMember, newMemberId, sameProtocols, savedMember, type ClassicMember
 } from './classic-member.ts'
 import { ClassicMembers } from './classic-members.ts'
-import { classicGroupRecord, describeClassicGroup, subscribedTopics, type ClassicGroupView } from './classic-view.ts'
+import {
+  classicGroupRecord, describeClassicGroup, hasSameTopics, subscribedTopics, type ClassicGroupView
+} from './classic-view.ts'
 import type { Group } from './group.ts'
 import { MemberSessions } from './member-sessions.ts'
 import { RebalanceHistory } from './rebalance-history.ts'
@@ -160,7 +162,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     return answer
   }
 
-  /** A static member is back under a new id. If it wants the same, it keeps its partitions, and nobody notices. */
+  /** A static member is back under a new id. With the same topics and protocol it needs no rebalance. */
   #replace(
     old: ClassicMember, memberId: string, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
     const leaderBefore = this.#leader
@@ -169,11 +171,12 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.members.add(member)
     this.#leader = leaderBefore === old.id ? memberId : leaderBefore
     this.#sessions.heard(member, client)
-    if (this.#state === 'Stable' && chosenProtocol(this.members.all) === this.#protocol) {
+    const isSameSubscription = hasSameTopics(this, old, member)
+    if (this.#state === 'Stable' && isSameSubscription && chosenProtocol(this.members.all) === this.#protocol) {
       return this.#saveReplaced(member, request.supportsSkippingAssignment ? this.#leader : leaderBefore)
     }
     const answer = joinOf(member)
-    this.#rebalance('restarted', memberId)
+    this.#rebalance(isSameSubscription ? 'restarted' : 'subscription changed', memberId)
     return answer
   }
 

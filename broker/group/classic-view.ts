@@ -43,6 +43,13 @@ export function subscribedTopics(group: ClassicGroupView): ReadonlySet<string> |
   return subscriptions.includes(undefined) ? undefined : new Set(subscriptions.flatMap((topics) => topics ?? []))
 }
 
+/** Compares only the topics: the rest of a subscription, such as the owned partitions, changes with every restart. */
+export function hasSameTopics(group: ClassicGroupView, one: ClassicMember, other: ClassicMember): boolean {
+  if (group.protocolType !== CONSUMER) return true
+  const [topics, otherTopics] = [new Set(topicsOf(group, one)), new Set(topicsOf(group, other))]
+  return topics.size === otherTopics.size && [...topics].every((topic) => otherTopics.has(topic))
+}
+
 function topicsOf({ protocol }: ClassicGroupView, member: ClassicMember): readonly string[] | undefined {
   const metadata = protocol === null ? member.protocols[0]?.metadata : metadataOf(member, protocol)
   const subscription = metadata === undefined ? undefined : readConsumerSubscription(metadata)

@@ -8,13 +8,13 @@
 import { fault, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Timer } from '../../src/ports.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
+import { deliveryAfter, mustSendAssignment } from './assignment-delivery.ts'
 import { ConsumerMembers } from './consumer-members.ts'
 import {
   ConsumerDraft, ConsumerState, memberTombstones, type ConsumerMember, type ConsumerRecord
 } from './consumer-state.ts'
 import { describeConsumerGroup, wantsSame } from './consumer-view.ts'
 import type { Group } from './group.ts'
-import type { HeartbeatPace } from './heartbeat-pace.ts'
 import { PartitionOwners } from './partition-owners.ts'
 import { includedIn, samePartitions, type Partitions } from './partitions.ts'
 import { RebalanceHistory } from './rebalance-history.ts'
@@ -38,7 +38,6 @@ const RETRY_MS = 1_000
 export interface ConsumerGroupNeeds {
   readonly context: ShardContext<GroupRecord>
   readonly settings: GroupSettings
-  readonly pace: HeartbeatPace
   /** Only members of the classic protocol are left. */
   onOnlyClassic(group: ConsumerGroup): void
 }
@@ -60,6 +59,14 @@ export interface MemberStep {
   readonly expressions: MatchingTopics
 }
 
+export interface StepResult {
+  /** Valid once `written` has resolved. */
+  readonly current: CurrentAssignment
+  /** Whether the member may not know `current.assignedPartitions`. */
+  readonly mustSend: boolean
+  readonly written: Promise<Result<undefined>>
+}
+
 export class ConsumerGroup implements Group {
   readonly id: string
   readonly type = 'consumer'
@@ -78,12 +85,12 @@ export class ConsumerGroup implements Group {
   #assignment: Timer | undefined
 
   constructor(needs: ConsumerGroupNeeds, id: string) {
-    const { context, pace, settings } = needs
+    const { context, settings } = needs
     this.id = id
     this.#needs = needs
     this.#history = new RebalanceHistory(context)
     this.#live = new ConsumerMembers({
-      timers: context.timers, settings, pace, onGone: (memberId, cause) => this.remove(memberId, cause),
+      timers: context.timers, settings, onGone: (memberId, cause) => this.remove(memberId, cause),
       hasNews: (memberId) => this.hasNews(memberId) })
   }
 
@@ -123,16 +130,16 @@ export class ConsumerGroup implements Group {
 
   // ---- members ----------------------------------------------------------------------------------------------
 
-  /**
-   * Takes up what the member says, and leads it one step on. The assignment is good once `written` has resolved.
-   * `before` are records to write in front.
-   */
-  advance(step: MemberStep, client: GroupClient, before: readonly GroupRecord[] = []): {
-    readonly current: CurrentAssignment; readonly written: Promise<Result<undefined>> } {
+  /** Applies the member's request and runs one reconciliation step. The records in `before` are written first. */
+  advance(step: MemberStep, client: GroupClient, before: readonly GroupRecord[] = []): StepResult {
     const { member, owned, replaced } = step
     const draft = this.#draftAfter(step)
     const state = draft ?? this.#state
-    const current = this.#next(state, { ...member, target: state.members.get(member.id)!.target }, owned)
+    const next = this.#next(state, { ...member, target: state.members.get(member.id)!.target }, owned)
+    const delivery = this.#live.deliveryOf(member.id)
+    // A member that never learned of a partition would not acknowledge its revocation, so that has to wait.
+    const isPostponed = delivery === 'sent' && owned === null && next.state === MemberState.unrevokedPartitions
+    const current = isPostponed ? member.current : next
     const records = [...before, ...draft?.records ?? []]
     if (current !== member.current) records.push(this.#currentRecord(member.id, current))
     const { epoch } = this.#state
@@ -142,10 +149,12 @@ export class ConsumerGroup implements Group {
     const after = this.#state.members.get(member.id)
     if (after !== undefined) {
       this.#live.heard(after, client)
+      this.#live.setDelivery(after, deliveryAfter(delivery, { before: member.current, after: after.current, owned }))
       if (current !== member.current) this.#live.hasActed(after.id)
-      if (current.state === MemberState.unrevokedPartitions) this.#live.mustAct(after)
+      if (next.state === MemberState.unrevokedPartitions) this.#live.mustAct(after)
     }
-    return { current, written }
+    const mustSend = mustSendAssignment(delivery, { before: member.current, after: current, owned })
+    return { current, mustSend, written }
   }
 
   /** The group after what the member says about itself; undefined when nothing changes. */

@@ -6,17 +6,14 @@ import { JOIN_EPOCH, STATIC_LEAVE_EPOCH, checkEpoch } from './consumer-checks.ts
 import type { ConsumerGroup, MatchingTopics, MemberStep } from './consumer-group.ts'
 import { unknownMember, type ConsumerMember } from './consumer-state.ts'
 import { metadataAfter } from './consumer-view.ts'
-import type { HeartbeatPace } from './heartbeat-pace.ts'
-import { samePartitions } from './partitions.ts'
 import { UNASSIGNED } from './reconciliation.ts'
-import type { CurrentAssignment, GroupRecord } from './records.ts'
+import type { GroupRecord } from './records.ts'
 import type { ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient } from './requests.ts'
 import type { GroupSettings } from './settings.ts'
 
 export interface HeartbeatNeeds {
   readonly random: Random
   readonly settings: GroupSettings
-  readonly pace: HeartbeatPace
   /** The topics of the expression to which the member subscribes. */
   readonly expressions: MatchingTopics
 }
@@ -30,14 +27,15 @@ export async function heartbeat(
   const found = request.memberEpoch === JOIN_EPOCH ? joining(needs, group, request) : staying(group, request)
   if (!found.ok) return found
   const { member } = found.value
-  const { current, written } = group.advance({
+  const { current, mustSend, written } = group.advance({
     ...found.value, metadata: metadataAfter(member.metadata, request, client), owned: request.topicPartitions,
     expressions: needs.expressions }, client, before)
   const replicated = await written
   return !replicated.ok ? replicated : ok({
     memberId: member.id, memberEpoch: current.memberEpoch,
-    heartbeatIntervalMs: needs.pace.intervalMs,
-    assignment: isTold(request, member, current) ? current.assignedPartitions : null })
+    // librdkafka also uses the interval as the timeout of its heartbeats, so a shorter one makes responses get lost.
+    heartbeatIntervalMs: needs.settings.consumerHeartbeatIntervalMs,
+    assignment: mustSend || isFullRequest(request) ? current.assignedPartitions : null })
 }
 
 type Found = Result<Pick<MemberStep, 'member' | 'replaced'>>
@@ -52,9 +50,11 @@ function joining({ random, settings }: HeartbeatNeeds, group: ConsumerGroup, req
     if (group.members.size < membersMax) return ok({ member: unknownMember(memberId) })
     return refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has group.max.size=${membersMax} members`)
   }
-  if (instanceId === null) return ok({ member: holder })
+  const hasLeft = holder.current.memberEpoch === STATIC_LEAVE_EPOCH
+  // A static member, too, joins again under its own id when it was fenced or has missed the response to its join.
+  if (instanceId === null || (holder.id === memberId && !hasLeft)) return ok({ member: holder })
   // A client that crashed, or has changed to the new protocol, takes over from its former self.
-  const isReleased = holder.current.memberEpoch === STATIC_LEAVE_EPOCH || group.isDisconnected(holder)
+  const isReleased = hasLeft || group.isDisconnected(holder)
   if (!isReleased && holder.metadata.classicMemberMetadata === null) {
     return refuse('UNRELEASED_INSTANCE_ID', `${instanceId} is ${holder.id}, which has not left`,
       'stop that member first')
@@ -69,12 +69,11 @@ function staying(group: ConsumerGroup, request: ConsumerHeartbeat): Found {
   return wrong === undefined ? ok({ member: found.value }) : refuseWith(wrong)
 }
 
-/** A client that says everything anew may have missed an answer. */
-function isTold(request: ConsumerHeartbeat, { current: before }: ConsumerMember, current: CurrentAssignment): boolean {
+/** A client sends all fields when it joins, and after an error. */
+function isFullRequest(request: ConsumerHeartbeat): boolean {
   const { memberEpoch, rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex, topicPartitions } = request
-  const isWhole = rebalanceTimeoutMs >= 0 && (subscribedTopicNames ?? subscribedTopicRegex) !== null
-    && topicPartitions !== null
-  return memberEpoch === JOIN_EPOCH || isWhole || !samePartitions(before.assignedPartitions, current.assignedPartitions)
+  return memberEpoch === JOIN_EPOCH
+    || (rebalanceTimeoutMs >= 0 && (subscribedTopicNames ?? subscribedTopicRegex) !== null && topicPartitions !== null)
 }
 
 async function leave(group: ConsumerGroup, request: ConsumerHeartbeat): Promise<Result<ConsumerHeartbeatAnswer>> {

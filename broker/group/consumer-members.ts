@@ -2,8 +2,8 @@
 // long they may take to give partitions up, and who wants to know when there is news for one.
 
 import type { Timer, Timers } from '../../src/ports.ts'
+import type { AssignmentDelivery } from './assignment-delivery.ts'
 import type { ConsumerMember } from './consumer-state.ts'
-import type { HeartbeatPace } from './heartbeat-pace.ts'
 import { MemberSessions, type SessionMember } from './member-sessions.ts'
 import { MemberState } from './records.ts'
 import type { GroupClient, RebalanceCause } from './requests.ts'
@@ -14,12 +14,12 @@ interface LiveMember extends SessionMember {
   sessionTimeoutMs: number
   /** Runs while the group waits for the member. */
   deadline: Timer | undefined
+  delivery: AssignmentDelivery
 }
 
 export interface ConsumerMembersNeeds {
   readonly timers: Timers
   readonly settings: GroupSettings
-  readonly pace: HeartbeatPace
   hasNews(memberId: string): boolean
   /** May leave the member in the group, when its end cannot be written now: this asks again. */
   onGone(memberId: string, cause: RebalanceCause): unknown
@@ -66,9 +66,10 @@ export class ConsumerMembers {
     const sessionTimeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? this.#needs.settings.consumerSessionTimeoutMs
     let live = this.#live.get(id)
     if (live === undefined) {
-      live = { id, instanceId, sessionTimeoutMs, session: undefined, connection: undefined, deadline: undefined }
+      live = {
+        id, instanceId, sessionTimeoutMs, session: undefined, connection: undefined, deadline: undefined,
+        delivery: 'unconfirmed' }
       this.#live.set(id, live)
-      this.#needs.pace.joined()
     }
     live.sessionTimeoutMs = sessionTimeoutMs
     return live
@@ -94,6 +95,12 @@ export class ConsumerMembers {
     live.deadline = undefined
   }
 
+  deliveryOf(memberId: string): AssignmentDelivery { return this.#live.get(memberId)?.delivery ?? 'unconfirmed' }
+
+  setDelivery(member: ConsumerMember, delivery: AssignmentDelivery): void {
+    this.#liveMember(member).delivery = delivery
+  }
+
   /** Whether the connection is closed from which the member was last heard. */
   isDisconnected(memberId: string): boolean { return this.#live.get(memberId)?.connection?.aborted === true }
 
@@ -102,7 +109,6 @@ export class ConsumerMembers {
     if (live === undefined) return
     this.hasActed(memberId)
     this.#live.delete(memberId)
-    this.#needs.pace.left()
     this.#sessions.end(live)
   }
 

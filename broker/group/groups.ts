@@ -14,7 +14,6 @@ import { ConsumerGroup, type ConsumerGroupNeeds } from './consumer-group.ts'
 import { heartbeat } from './consumer-heartbeats.ts'
 import type { ConsumerRecord } from './consumer-state.ts'
 import type { Group } from './group.ts'
-import { HeartbeatPace } from './heartbeat-pace.ts'
 import { allowsDowngrade, classicRecordOf, upgradeRecords } from './migration.ts'
 import type { ClassicGroupRecord, GroupRecord } from './records.ts'
 import type {
@@ -37,8 +36,7 @@ export class Groups {
   constructor(
     context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>) {
     this.#context = context
-    const pace = new HeartbeatPace(settings.consumerHeartbeatIntervalMs)
-    this.#needs = { context, settings, pace, onOnlyClassic: (group) => { this.#downgrade(group) } }
+    this.#needs = { context, settings, onOnlyClassic: (group) => { this.#downgrade(group) } }
     this.#expressions = new TopicExpressions(context.timers, () => context.image(), compile)
   }
 
@@ -195,8 +193,7 @@ export class Groups {
       if (!topics.ok) return topics
       expressions.set(expression, topics.value)
     }
-    const { pace, settings } = this.#needs
-    const needs = { random: this.#context.random, settings, pace, expressions }
+    const needs = { random: this.#context.random, settings: this.#needs.settings, expressions }
     const known = this.#groups.get(groupId)
     if (known instanceof ConsumerGroup) return heartbeat(needs, known, request, client)
     if (request.memberEpoch !== JOIN_EPOCH) return refuse('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, 'join')

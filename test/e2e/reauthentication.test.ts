@@ -91,7 +91,11 @@ describe('re-authentication', function () {
     const received: string[] = []
     await consumer.subscribe({ topics: [TOPIC], fromBeginning: true })
     await consumer.run({ eachMessage: ({ message }) => Promise.resolve(void received.push(String(message.value))) })
-    await expectMemberSurvivesPasswordReset('kafkajs', received).finally(() => consumer.disconnect())
+    try {
+      await expectMemberSurvivesPasswordReset('kafkajs', received)
+    } finally {
+      await consumer.disconnect()
+    }
   })
 
   it('keeps a member of the SDK in its group when its password is set to the same value', async () => {
@@ -101,10 +105,12 @@ describe('re-authentication', function () {
     const reading = (async () => {
       for await (const { value } of consumer) received.push(Buffer.from(value!).toString())
     })()
-    await expectMemberSurvivesPasswordReset('sdk', received).finally(async () => {
+    try {
+      await expectMemberSurvivesPasswordReset('sdk', received)
+    } finally {
       await consumer.close()
       await reading
       await alice.close()
-    })
+    }
   })
 })

@@ -441,21 +441,8 @@ describe('a consumer group of the new protocol', () => {
     })
   })
 
-  it('has few members send heartbeats often, and many seldom', async () => {
-    const [a] = await joined('a')
-    const intervalMs = async () => {
-      const answered = await a!.heartbeat()
-      return answered.ok ? answered.value.heartbeatIntervalMs : 0
-    }
-    expect(await intervalMs()).to.equal(300)
-    const others = Array.from({ length: 299 }, (_, index) => new TestMember(bench, `m${index}`))
-    for (const [index, member] of others.entries()) {
-      await member.join()
-      if (index === 98) expect(await intervalMs()).to.equal(2_000)
-    }
-    expect(await intervalMs()).to.equal(5_000)
-    for (const member of others) await member.leave()
-    expect(await intervalMs()).to.equal(300)
+  it('gives even a single member the configured heartbeat interval', async () => {
+    expect(await new TestMember(bench, 'a').join()).to.have.nested.property('value.heartbeatIntervalMs', 5_000)
   })
 
   it('tells its last rebalances', async () => {

@@ -142,7 +142,8 @@ describe('interop: group members on an unreliable network', function () {
           await within(SETTLE_MS, async () => ((await memberIds(names[index]!)).length === 2 ? undefined : 'no join'))
         }))
         broker.kill('SIGSTOP')
-        await Promise.all(groups.flat().map((member) => member.poll(1, 1_200))).finally(() => { broker.kill('SIGCONT') })
+        await Promise.all(groups.flat().map((member) => member.poll(1, 1_200)))
+          .finally(() => { broker.kill('SIGCONT') })
       }
       await Promise.all(groups.map((members) => settled(members)))
     })
