@@ -5,22 +5,22 @@ import { codecByName, type Codec } from '../src/records/compression.ts'
 import { recompressBatch } from '../src/records/recompress.ts'
 import type { RecompressBatch } from './replica/batch-recompression.ts'
 
-interface Request { readonly batch: Uint8Array; readonly codec: Codec['name'] }
+interface Request { readonly batch: Uint8Array; readonly codec: Codec['name']; readonly level: number | undefined }
 
 export function compressionThread(): RecompressBatch {
   let thread: CalledThread | undefined
-  return async (batch, codec) => {
+  return async (batch, codec, level) => {
     if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
     // A view would take the whole request that it is part of to the thread.
     const copy = new Uint8Array(batch)
-    return await thread.call('recompress', { batch: copy, codec } satisfies Request) as Uint8Array
+    return await thread.call('recompress', { batch: copy, codec, level } satisfies Request) as Uint8Array
   }
 }
 
 /** The same on the event loop of the caller. */
-export const recompressHere: RecompressBatch = (batch, codec) =>
-  Promise.resolve(recompressBatch(batch, codecByName(codec)!))
+export const recompressHere: RecompressBatch = (batch, codec, level) =>
+  Promise.resolve(recompressBatch(batch, codecByName(codec)!, level))
 
 serveThread(import.meta.url, () => ({
-  recompress: ({ batch, codec }: Request) => recompressHere(batch, codec)
+  recompress: ({ batch, codec, level }: Request) => recompressHere(batch, codec, level)
 }))

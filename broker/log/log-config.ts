@@ -10,6 +10,7 @@ export interface CompactionConfig extends CompactionRules {
 export interface LogConfig {
   readonly segmentBytes: number
   readonly segmentMs: number
+  readonly segmentJitterMs: number
   readonly indexIntervalBytes: number
   readonly segmentIndexBytes: number
   readonly retentionMs: number
@@ -17,8 +18,11 @@ export interface LogConfig {
   /** Undefined when the log is not compacted. */
   readonly compaction: CompactionConfig | undefined
   readonly messageTimestampType: 'CreateTime' | 'LogAppendTime'
-  /** sync: every append requests a flush. replicated: only rolls and the closing do; the rest is up to the OS. */
+  /** sync: every append requests a flush. replicated: only rolls, closing and the next two limits do. */
   readonly flushMode: 'sync' | 'replicated'
+  /** For these two, 2^53−1 means no limit. */
+  readonly flushMessages: number
+  readonly flushMs: number
   readonly fileDeleteDelayMs: number
   readonly producerIdExpirationMs: number
 }

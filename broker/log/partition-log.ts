@@ -18,6 +18,7 @@ import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import type { Damage } from './damage.ts'
 import { Durability, type DurabilityNeeds } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
+import { FlushSchedule } from './flush-schedule.ts'
 import type { Flusher } from './flusher.ts'
 import type { FreeSpace } from './free-space.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
@@ -63,6 +64,7 @@ export class PartitionLog {
   readonly #state: LogState
   readonly #segments: SegmentList
   readonly #durability: Durability
+  readonly #flushSchedule: FlushSchedule
   readonly #reader: LogReader
   readonly #epochs: LeaderEpochs
   readonly #epochFile: EpochFile
@@ -100,6 +102,7 @@ export class PartitionLog {
     this.#epochFile = new EpochFile(needs, loaded.epochs)
     this.#producers = loaded.producers
     this.#durability = new Durability(needs, this.#state, this.#segments, loaded)
+    this.#flushSchedule = new FlushSchedule(needs.timers, this, config, () => { needs.flusher.request(this) })
     this.#reader = new LogReader(needs, this, this.#state, this.#segments, this.#tail)
     this.compaction = new LogCompaction(needs, {
       config: () => this.#config, stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
@@ -115,6 +118,7 @@ export class PartitionLog {
   get logEndOffset(): number { return this.#logEndOffset }
   /** Everything before it is on disk. */
   get flushedOffset(): number { return this.#durability.flushedOffset }
+  get flushSchedule(): Pick<FlushSchedule, 'ackableEnd' | 'isOverMessageLimit'> { return this.#flushSchedule }
   /** Everything before it is on disk with its leader epochs: recovery need not read it. */
   get recoveryPoint(): number { return Math.min(this.flushedOffset, this.#epochFile.savedEnd) }
   get highWatermark(): number { return this.#highWatermark }
@@ -145,7 +149,7 @@ export class PartitionLog {
     this.#config = config
     this.compaction.configChanged()
     this.#needs.onChange()
-    if (config.flushMode === 'sync' && this.flushedOffset < this.#logEndOffset) this.#needs.flusher.request(this)
+    if (this.#state.isOpen) this.#flushSchedule.setConfig(config)
   }
 
   setHighWatermark(offset: number): void {
@@ -199,7 +203,7 @@ export class PartitionLog {
       return this.#state.refusal()
     }
     this.#tail.append(batch, first, this.#logEndOffset)
-    this.#appended()
+    this.#flushSchedule.appended()
     return ok({ baseOffset: first, lastOffset: first + lastOffsetDelta(batch, 0), logAppendTimeMs })
   }
 
@@ -222,7 +226,7 @@ export class PartitionLog {
       this.#state.fail(error)
       return this.#state.refusal()
     }
-    if (bytes.length > 0) this.#appended()
+    if (bytes.length > 0) this.#flushSchedule.appended()
     return ok(undefined)
   }
 
@@ -230,7 +234,7 @@ export class PartitionLog {
     const first = offsetWithin(bytes, at, this.#logEndOffset)
     const next = lastOffset(bytes, at) + 1
     const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1 }
-    if (mustRoll(this.#segments.active, batch, this.#config)) this.#roll()
+    if (mustRoll(this.#segments.active, batch, this.#config, this.#needs)) this.#roll()
     const beginsEpoch = this.#epochs.assign(partitionLeaderEpoch(bytes, at), first)
       || this.#epochs.latest?.startOffset === this.#logEndOffset
     if (beginsEpoch) this.#epochFile.changed(this.#logEndOffset)
@@ -241,10 +245,6 @@ export class PartitionLog {
     this.#producers.update(bytes, at, this.#needs.clock.wallMs())
     this.#logEndOffset = next
     this.#bytesSinceSnapshot += length
-  }
-
-  #appended(): void {
-    if (this.#config.flushMode === 'sync') this.#needs.flusher.request(this)
   }
 
   /**
@@ -270,7 +270,16 @@ export class PartitionLog {
     await this.#exclusive.run(() => this.#durability.flush(this.#logEndOffset, () => { this.#flushed() }))
   }
 
+  /** Resolves with true once the records before `offset` are durable, or false when the log was closed or truncated. */
+  async flushTo(offset: number): Promise<boolean> {
+    await this.#runExclusive(async () => {
+      if (this.flushedOffset < offset) await this.#durability.flush(this.#logEndOffset, () => { this.#flushed() })
+    })
+    return this.flushedOffset >= offset
+  }
+
   #flushed(): void {
+    this.#flushSchedule.offsetsChanged()
     this.#needs.onChange()
     this.onFlushed?.()
   }
@@ -337,6 +346,7 @@ export class PartitionLog {
     const end = this.#segments.endBefore(offset)
     this.#tail.truncateTo(end)
     this.#logEndOffset = end
+    this.#flushSchedule.offsetsChanged()
     // A removed batch may have begun before the log start.
     this.#logStartOffset = Math.min(this.#logStartOffset, end)
     this.#highWatermark = Math.min(this.#highWatermark, end)
@@ -536,6 +546,7 @@ export class PartitionLog {
 
   #close(finish: () => Promise<boolean>): Promise<boolean> {
     this.#state.close()
+    this.#flushSchedule.cancelTimer()
     this.compaction.abort()
     this.#closing ??= this.#exclusive.run(async () => {
       const isClean = await finish()

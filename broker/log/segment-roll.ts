@@ -1,5 +1,6 @@
 // Decides when a partition log seals its active segment and begins another one.
 
+import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { LogConfig } from './log-config.ts'
 import type { Segment } from './segment.ts'
 
@@ -8,11 +9,22 @@ const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 /** The batch to append next. */
 interface NextBatch { readonly sizeBytes: number; readonly maxTimestamp: number; readonly lastOffset: number }
 
-export function mustRoll(active: Segment, next: NextBatch, config: LogConfig): boolean {
+interface LogName { readonly topic: string; readonly partition: number }
+
+export function mustRoll(active: Segment, next: NextBatch, config: LogConfig, log: LogName): boolean {
   if (active.sizeBytes === 0) return false
   const { firstTimestamp } = active
   return active.sizeBytes + next.sizeBytes > config.segmentBytes
     || next.lastOffset - active.baseOffset > RELATIVE_OFFSET_MAX
-    || (firstTimestamp !== undefined && next.maxTimestamp - firstTimestamp > config.segmentMs)
+    || (firstTimestamp !== undefined && isTooOld(active, next.maxTimestamp - firstTimestamp, config, log))
     || active.isIndexFull(config.segmentIndexBytes)
+}
+
+/** The jitter is derived from the name of the segment, so it is the same on every replica and after a restart. */
+function isTooOld({ baseOffset }: Segment, ageMs: number, config: LogConfig, { partition, topic }: LogName): boolean {
+  const { segmentJitterMs, segmentMs } = config
+  const jitterMsMax = Math.min(segmentJitterMs, segmentMs)
+  if (ageMs <= segmentMs - jitterMsMax) return false
+  const fraction = seededRandom(partition).fork(`${topic}/${baseOffset}`).uint32() / 2 ** 32
+  return ageMs > segmentMs - Math.floor(fraction * jitterMsMax)
 }

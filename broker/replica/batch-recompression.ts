@@ -11,7 +11,7 @@ import { codecByName, type Codec } from '../../src/records/compression.ts'
 const WAITING_MAX = 100
 
 /** Resolves with the same batch, compressed by `codec`. */
-export type RecompressBatch = (batch: Uint8Array, codec: Codec['name']) => Promise<Uint8Array>
+export type RecompressBatch = (batch: Uint8Array, codec: Codec['name'], level?: number) => Promise<Uint8Array>
 
 export class BatchRecompression {
   readonly #recompress: RecompressBatch
@@ -30,26 +30,32 @@ export class BatchRecompression {
   }
 
   /** Calls `done` with what is to be stored in place of `batch`. */
-  async run(batch: Uint8Array, type: TopicConfig['compression.type'], done: (stored: Uint8Array | Fault) => void):
-    Promise<void> {
+  async run(batch: Uint8Array, type: TopicConfig['compression.type'], done: (stored: Uint8Array | Fault) => void,
+    level?: number): Promise<void> {
     this.#waiting++
     await this.#order.run(async () => {
-      const stored = await this.#stored(batch, type)
+      const stored = await this.#stored(batch, type, level)
       this.#waiting--
       done(stored)
     })
   }
 
-  async #stored(batch: Uint8Array, type: TopicConfig['compression.type']): Promise<Uint8Array | Fault> {
+  async #stored(batch: Uint8Array, type: TopicConfig['compression.type'], level?: number): Promise<Uint8Array | Fault> {
     const codec = codecFor(batch, type)
     if (codec === undefined) return batch
     try {
-      return await this.#recompress(batch, codec)
+      return await this.#recompress(batch, codec, level)
     } catch (error) {
       // The batch is valid: its thread has ended, for want of memory for instance. The next batch gets another one.
       return fault('KAFKA_STORAGE_ERROR', `the batch could not be compressed: ${String(error)}`, 'send it again')
     }
   }
+}
+
+/** The level for the topic's compression.type; undefined when that codec has none. */
+export function compressionLevel(config: TopicConfig): number | undefined {
+  const type = config['compression.type']
+  return type === 'gzip' || type === 'zstd' ? config[`compression.${type}.level`] : undefined
 }
 
 /** Undefined when the batch stays as it is. */

@@ -86,7 +86,7 @@ export class Partition {
 
   /** Exclusive end of what this replica may acknowledge: durable, or with flush.mode=replicated only appended. */
   get ackableEnd(): number {
-    return this.#config['flush.mode'] === 'sync' ? this.log.flushedOffset : this.log.logEndOffset
+    return this.#config['flush.mode'] === 'sync' ? this.log.flushedOffset : this.log.flushSchedule.ackableEnd
   }
 
   get minIsr(): number {

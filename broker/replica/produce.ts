@@ -11,6 +11,7 @@ import type { Clock, Metrics, Timer, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
 import { validateProduceBatch } from '../../src/records/validate.ts'
+import { compressionLevel } from './batch-recompression.ts'
 import { findLeader, leadershipFault, type LookupNeeds } from './lookup.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
@@ -90,6 +91,7 @@ function append(
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
   const invalid = validateProduceBatch(batch, {
     maxMessageBytes: config['max.message.bytes'],
+    maxDecompressedRecordBytes: config['max.decompressed.message.bytes'],
     nowMs: needs.clock.wallMs(),
     timestampBeforeMaxMs: config['message.timestamp.before.max.ms'],
     timestampAfterMaxMs: config['message.timestamp.after.max.ms'],
@@ -139,7 +141,7 @@ function store(needs: ProduceNeeds, request: ProduceRequest, { batch, partition,
     const now = findLeader(needs, request.principal, 'produce', wanted)
     if (!now.ok) return pending.settle(index, now.fault)
     write(needs, request, { wanted, partition: now.value, batch: stored }, pending, index)
-  })
+  }, compressionLevel(config))
 }
 
 /** Appends a valid batch, compressed as it is to be stored. */
@@ -169,6 +171,9 @@ function tooLarge(batch: Uint8Array, maxMessageBytes: number): Fault | undefined
 
 const TOO_MANY_COMPRESS = fault('THROTTLING_QUOTA_EXCEEDED',
   'too many batches of this partition wait to be compressed (compression.type): nothing was written', 'retry later')
+
+const NOT_FLUSHED = fault('KAFKA_STORAGE_ERROR',
+  'the records were appended, but could not be flushed as flush.messages requires', 'retry with an idempotent producer')
 
 const TOO_MANY_WAIT = fault('THROTTLING_QUOTA_EXCEEDED',
   'too many requests wait for replicas (max.parked.requests): nothing was written', 'retry later')
@@ -216,6 +221,12 @@ class PendingProduce {
     const outcome: ProduceOutcome = {
       fault: undefined, baseOffset: result.baseOffset, logAppendTimeMs: result.logAppendTimeMs,
       logStartOffset: partition.log.logStartOffset }
+    if (this.#request.acks === 1 && partition.log.flushSchedule.isOverMessageLimit) {
+      void partition.log.flushTo(result.lastOffset + 1).then((isFlushed) => {
+        this.#settle(index, isFlushed ? outcome : refusedOutcome(NOT_FLUSHED))
+      })
+      return
+    }
     if (this.#request.acks !== -1) return this.#settle(index, outcome)
     const cancel = leader.awaitHighWatermark(result.lastOffset + 1, (code) => {
       if (code !== 0) {

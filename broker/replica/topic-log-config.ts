@@ -3,24 +3,30 @@
 import type { BrokerConfig, TopicConfig } from '../../src/config/keys.ts'
 import type { LogConfig } from '../log/log-config.ts'
 
+/** 142,000 years. The delete horizon, which is this much later than now, must remain a safe integer. */
+const DELETE_RETENTION_MS_MAX = 2 ** 52
+
 export function logConfigOf(topic: TopicConfig, broker: BrokerConfig): LogConfig {
   const policies = topic['cleanup.policy'].split(',')
   const isDeleted = policies.includes('delete')
   const isCompacted = policies.includes('compact')
   const maxLagMs = topic['max.compaction.lag.ms']
   return {
-    segmentBytes: topic['segment.bytes'],
+    segmentBytes: topic['internal.segment.bytes'] > 0 ? topic['internal.segment.bytes'] : topic['segment.bytes'],
     // Only sealed segments are compacted.
     segmentMs: isCompacted ? Math.min(topic['segment.ms'], maxLagMs) : topic['segment.ms'],
+    segmentJitterMs: topic['segment.jitter.ms'],
     indexIntervalBytes: topic['index.interval.bytes'],
     segmentIndexBytes: topic['segment.index.bytes'],
     retentionMs: isDeleted ? topic['retention.ms'] : -1,
     retentionBytes: isDeleted ? topic['retention.bytes'] : -1,
     compaction: isCompacted ? {
       minDirtyRatio: topic['min.cleanable.dirty.ratio'], minLagMs: topic['min.compaction.lag.ms'], maxLagMs,
-      deleteRetentionMs: topic['delete.retention.ms'] } : undefined,
+      deleteRetentionMs: Math.min(topic['delete.retention.ms'], DELETE_RETENTION_MS_MAX) } : undefined,
     messageTimestampType: topic['message.timestamp.type'],
     flushMode: topic['flush.mode'],
+    flushMessages: topic['flush.messages'],
+    flushMs: topic['flush.ms'],
     fileDeleteDelayMs: topic['file.delete.delay.ms'],
     producerIdExpirationMs: broker['producer.id.expiration.ms']
   }

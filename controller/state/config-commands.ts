@@ -4,6 +4,7 @@
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs } from '../../src/config/admin-keys.ts'
 import { lookup, parseValue, topicSetting, unknownKey } from '../../src/config/keys.ts'
+import { plainTopicValue } from '../../src/config/topic-values.ts'
 import {
   NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage
 } from '../../src/metadata/image.ts'
@@ -55,7 +56,8 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
   const topic = topicByName(image, resource.name)
   if (topic === undefined) return refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${resource.name}`)
   const before = image.configs.topics.get(topic.id) ?? NO_CONFIGS
-  const after = altered(before, resource)
+  const set = resource.set.map(({ key, value }) => ({ key, value: plainTopicValue(key, value) }))
+  const after = altered(before, { ...resource, set })
   const isCoordinators = coordinatorTopic(image, topic.name) !== undefined
   const bad = checkTopicConfigs(after) ?? checkUnset(resource, checkTopicKey)
     ?? (isCoordinators ? compactionFault(topic.name, after) : undefined)

@@ -2,6 +2,7 @@
 // needs that coordinator, and again when the topic could have more replicas.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
+import { plainTopicValue } from '../../src/config/topic-values.ts'
 import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
@@ -20,7 +21,7 @@ export function replacedTopic(image: MetadataImage, name: string): TopicImage | 
 /** The configuration for a new topic: internal ones are compacted, whoever makes them. */
 export function newTopicConfigs(
   name: string, configs: readonly { readonly key: string; readonly value: string }[]): ConfigEntries {
-  const entries = new Map(configs.map(({ key, value }) => [key, value]))
+  const entries = new Map(configs.map(({ key, value }) => [key, plainTopicValue(key, value)]))
   const { key, value } = COORDINATOR_POLICY
   return isInternalTopic(name) && !entries.has(key) ? new Map([[key, value], ...entries]) : entries
 }

@@ -1,8 +1,8 @@
 // The configuration keys that admin requests can read and set: those of keys.ts, and those that only Kafka's tools
-// know. The latter have a single value, which may be set, so that scripts for Kafka keep working.
+// know. The latter may be set to any value that does not mislead, so that scripts and mirrors for Kafka keep working.
 
 import { fault, type Fault } from '../base/error-code.ts'
-import { fixed, KAFKA_BROKER_KEYS, NO_LIMIT, shapeOf } from './kafka-broker-keys.ts'
+import { fixed, KAFKA_BROKER_KEYS, shapeOf } from './kafka-broker-keys.ts'
 import {
   BROKER_KEYS, CONTROLLER_KEYS, formatValue, lookup, parseValue, TOPIC_KEYS, topicConfig, unknownKey,
   type BrokerConfig, type ControllerConfig, type Key, type KeyTable
@@ -10,26 +10,36 @@ import {
 
 export { kafkaBrokerValues } from './kafka-broker-keys.ts'
 
-const NO_TIERS = 'Everything stays on the disks of the brokers'
-const NO_THROTTLE = 'Replication is not throttled'
-const ONE_LEVEL = 'Brokers have one level for each codec'
-const BY_MODE = 'flush.mode says when records are flushed: sync does it before each is acknowledged'
+/** Longest value that the older versions of Kafka's DescribeConfigs can carry. */
+const VALUE_CHARS_MAX = 32_767
+const NO_TIERS = 'No effect, as in Kafka without tiered storage'
 
+const THROTTLED_REPLICAS: Key = {
+  type: 'text', list: true, default: '', dynamic: true, like: 'partition:broker pairs with commas, or `*`',
+  form: /^\*$|^[\s,]*(\d+:\d+\s*(,[\s,]*|$))*$/,
+  doc: 'No effect, as in Kafka without a throttle rate. Setting a rate is rejected: replication is not throttled' }
+
+function flag(doc: string): Key { return { type: 'bool', default: false, dynamic: true, doc } }
+
+function tieringLimit(unit: string, min: number, byDefault: number): Key {
+  return { type: 'int', unit, min, max: Number.MAX_SAFE_INTEGER, default: byDefault, dynamic: true, doc: NO_TIERS }
+}
+
+/** Topic settings of Kafka that are validated and stored, but do not change what a broker does. */
 const KAFKA_TOPIC_KEYS: KeyTable = {
-  'compression.gzip.level': fixed('int', '-1', ONE_LEVEL),
-  'compression.lz4.level': fixed('int', '9', ONE_LEVEL),
-  'compression.zstd.level': fixed('int', '3', ONE_LEVEL),
-  'flush.messages': fixed('long', NO_LIMIT, BY_MODE),
-  'flush.ms': fixed('long', NO_LIMIT, BY_MODE),
-  'follower.replication.throttled.replicas': fixed('list', '', NO_THROTTLE),
-  'leader.replication.throttled.replicas': fixed('list', '', NO_THROTTLE),
-  'local.retention.bytes': fixed('long', '-2', NO_TIERS),
-  'local.retention.ms': fixed('long', '-2', NO_TIERS),
-  'preallocate': fixed('bool', 'false', 'Segments grow as they are written'),
-  'remote.log.copy.disable': fixed('bool', 'false', NO_TIERS),
-  'remote.log.delete.on.disable': fixed('bool', 'false', NO_TIERS),
-  'remote.storage.enable': fixed('bool', 'false', NO_TIERS),
-  'segment.jitter.ms': fixed('long', '0', 'Segments end at the age that segment.ms names')
+  'compression.lz4.level': { type: 'int', unit: '', min: 1, max: 17, default: 9, dynamic: true,
+    doc: 'No effect: the leader recompresses with the fast mode of LZ4, as Kafka does at level 9' },
+  'errors.deadletterqueue.group.enable': flag('No effect: there are no share groups'),
+  'follower.replication.throttled.replicas': THROTTLED_REPLICAS,
+  'leader.replication.throttled.replicas': THROTTLED_REPLICAS,
+  'local.retention.bytes': tieringLimit('bytes', -2, -2),
+  'local.retention.ms': tieringLimit('ms', -2, -2),
+  'preallocate': flag('No effect: with flush.mode=sync files always grow up to 64 KiB ahead of their records'),
+  'remote.copy.lag.bytes': tieringLimit('bytes', -1, -1),
+  'remote.copy.lag.ms': tieringLimit('ms', -1, 0),
+  'remote.log.copy.disable': flag(NO_TIERS),
+  'remote.log.delete.on.disable': flag(NO_TIERS),
+  'remote.storage.enable': fixed('bool', 'false', 'There is no tiered storage: all records stay on the brokers')
 }
 
 /** Keys of controllers that Kafka's tools expect from brokers. */
@@ -51,14 +61,15 @@ export function checkTopicConfigs(entries: ReadonlyMap<string, string>): Fault |
   for (const [name, text] of entries) {
     const key = lookup(ADMIN_KEYS.topic, name)
     if (key === undefined) return unknownKey(ADMIN_KEYS.topic, 'topic', name)
+    if (text.length > VALUE_CHARS_MAX) {
+      return fault('INVALID_CONFIG', `${name} has ${text.length} characters: at most ${VALUE_CHARS_MAX} are allowed`)
+    }
     const parsed = parseValue(name, key, text)
     if (!parsed.ok) return parsed.fault
   }
   const config = topicConfig(entries)
-  // When only segment.bytes is set too small, batches are refused on arrival, as in Kafka.
-  if (entries.has('max.message.bytes') && config['max.message.bytes'] > config['segment.bytes']) {
-    return fault('INVALID_CONFIG', `max.message.bytes=${config['max.message.bytes']} is above ` +
-      `segment.bytes=${config['segment.bytes']}: a batch must fit in a segment`, 'raise one or lower the other')
+  if (config['compression.gzip.level'] === 0) {
+    return fault('INVALID_CONFIG', 'compression.gzip.level=0: expected 1 to 9, or -1 for the default')
   }
   if (config['min.compaction.lag.ms'] > config['max.compaction.lag.ms']) {
     return fault('INVALID_CONFIG', `min.compaction.lag.ms=${config['min.compaction.lag.ms']} is above ` +
@@ -85,8 +96,9 @@ export interface DescribedValue {
 /** Every key with its effective value and source: the first layer that sets it, otherwise the default. */
 export function describeValues(
   table: KeyTable, layers: readonly (readonly [string, ReadonlyMap<string, string>])[]): DescribedValue[] {
-  return Object.entries(table).map(([key, row]) => {
+  return Object.entries(table).flatMap(([key, row]) => {
     const layer = layers.find(([, entries]) => entries.has(key))
+    if (layer === undefined && row.internal === true) return []
     const defaultValue = formatValue(row.default)
     return {
       key, value: layer?.[1].get(key) ?? defaultValue, source: layer?.[0] ?? 'default', type: shapeOf(row),

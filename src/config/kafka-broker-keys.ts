@@ -7,12 +7,11 @@ import {
 } from './keys.ts'
 
 /** The value that means "no limit" in Kafka's tools. */
-export const NO_LIMIT = formatValue(Number.MAX_SAFE_INTEGER)
+const NO_LIMIT = formatValue(Number.MAX_SAFE_INTEGER)
 const HOUR_MS = 3_600_000
 const REQUEST_BYTES = formatValue(BROKER_KEYS['max.request.bytes'].default)
 const NO_THROTTLE = 'Replication is not throttled'
 const ONE_LOOP = 'A broker is one event loop'
-const BY_MODE = 'flush.mode of a topic says when its records are flushed'
 
 /** A key with a single value, which may be set, so that scripts for Kafka keep working. */
 export function fixed(shape: FixedKey['shape'], value: string, doc: string): FixedKey {
@@ -27,7 +26,7 @@ function derived(shape: FixedKey['shape'], value: string, doc: string): FixedKey
 /** Type of the value as Kafka names it; `long` when 32 bits are not enough. */
 export function shapeOf(key: Key): FixedKey['shape'] {
   if (key.type === 'fixed') return key.shape
-  if (key.type === 'enum' && key.list === true) return 'list'
+  if ('list' in key) return 'list'
   return key.type === 'int' && key.max > 2 ** 31 - 1 ? 'long' : key.type
 }
 
@@ -39,6 +38,8 @@ const TOPIC_DEFAULTS = {
   'log.cleaner.min.cleanable.ratio': 'min.cleanable.dirty.ratio',
   'log.cleaner.min.compaction.lag.ms': 'min.compaction.lag.ms',
   'log.cleanup.policy': 'cleanup.policy',
+  'log.flush.interval.messages': 'flush.messages',
+  'log.flush.interval.ms': 'flush.ms',
   'log.index.interval.bytes': 'index.interval.bytes',
   'log.index.size.max.bytes': 'segment.index.bytes',
   'log.message.timestamp.after.max.ms': 'message.timestamp.after.max.ms',
@@ -75,8 +76,6 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   'log.cleaner.threads': fixed('int', '1', 'One log is compacted at a time'),
   'log.dir': derived('text', '', 'As data.dir'),
   'log.dirs': derived('text', '', 'As data.dir'),
-  'log.flush.interval.messages': fixed('long', NO_LIMIT, BY_MODE),
-  'log.flush.interval.ms': fixed('long', NO_LIMIT, BY_MODE),
   'log.preallocate': fixed('bool', 'false', 'Segments grow as they are written'),
   'log.retention.hours': fixed('int', String(TOPIC_KEYS['retention.ms'].default / HOUR_MS), 'As log.retention.ms'),
   'log.roll.hours': fixed('int', String(TOPIC_KEYS['segment.ms'].default / HOUR_MS), 'As log.roll.ms'),

@@ -8,14 +8,18 @@ import { nearest } from '../base/spelling.ts'
 
 export interface NodeAddress { readonly id: number; readonly address: string }
 
-interface Common { readonly doc: string; readonly dynamic?: true }
+interface Common {
+  readonly doc: string; readonly dynamic?: true
+  /** Described only where it is set. */
+  readonly internal?: true }
 interface IntKey extends Common {
   readonly type: 'int'; readonly unit: string; readonly min: number; readonly max: number; readonly default: number }
 interface DoubleKey extends Common {
   readonly type: 'double'; readonly min: number; readonly max: number; readonly default: number }
 interface BoolKey extends Common { readonly type: 'bool'; readonly default: boolean }
 interface TextKey extends Common {
-  readonly type: 'text'; readonly default: string; readonly form?: RegExp; readonly like?: string }
+  readonly type: 'text'; readonly default: string; readonly form?: RegExp; readonly like?: string
+  readonly list?: true }
 interface EnumKey extends Common { readonly type: 'enum'; readonly values: readonly string[]; readonly default: string
   /** True when Kafka's tools treat the value as a list. */
   readonly list?: true }
@@ -55,22 +59,36 @@ const KAFKA_SECURITY = new RegExp('^$|^P( *, *P)*$'.replaceAll('P', '[A-Za-z0-9_
 
 export const TOPIC_KEYS = {
   'cleanup.policy': { type: 'enum', list: true, values: ['delete', 'compact'], default: 'delete', dynamic: true,
-    doc: 'What happens to old data: delete by age and size, compact to the newest record of each key, or both' },
+    doc: 'What happens to old data: delete by age and size, compact to the newest record of each key, or both; empty '
+      + '= it is kept' },
+  'compression.gzip.level': { type: 'int', unit: '', min: -1, max: 9, default: -1, dynamic: true,
+    doc: 'Level at which the leader recompresses batches with compression.type=gzip: 1 to 9, or -1 for the default' },
   'compression.type': { type: 'enum', values: ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'],
     default: 'producer', dynamic: true,
     doc: 'How batches are stored. producer: as they were sent; otherwise the leader compresses them anew' },
+  'compression.zstd.level': { type: 'int', unit: '', min: -131_072, max: 22, default: 3, dynamic: true,
+    doc: 'Level at which the leader recompresses batches with compression.type=zstd' },
   'delete.retention.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: DAY_MS, dynamic: true,
     doc: 'How long compaction keeps records without a value, so that readers see the deletion of their key' },
   'file.delete.delay.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: 60_000, dynamic: true,
     doc: 'How long a deleted segment stays readable for requests under way' },
+  'flush.messages': { type: 'int', unit: 'records', min: 1, max: FOREVER, default: FOREVER, dynamic: true,
+    doc: 'Number of unflushed records at which an acknowledgement waits for a flush, even with acks=1 or '
+      + 'flush.mode=replicated' },
   'flush.mode': { type: 'enum', values: ['sync', 'replicated'], default: 'sync', dynamic: true,
     doc: 'sync: an offset counts only once fdatasync covers it; replicated: page cache and replicas, as Kafka' },
+  'flush.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: FOREVER, dynamic: true,
+    doc: 'Longest time from an append to the start of a flush with flush.mode=replicated; sync flushes at once' },
   'index.interval.bytes': { type: 'int', unit: 'bytes', min: 0, max: 2 ** 31 - 1, default: 4096, dynamic: true,
     doc: 'Log bytes between two index entries' },
+  'internal.segment.bytes': { type: 'int', unit: 'bytes', min: 0, max: 2 ** 31 - 1, default: 0, dynamic: true,
+    internal: true, doc: 'Overrides segment.bytes unless it is 0. Tests written for Kafka use it for tiny segments' },
   'max.compaction.lag.ms': { type: 'int', unit: 'ms', min: 1, max: FOREVER, default: FOREVER, dynamic: true,
     doc: 'Age at which a record is compacted even where little can be gained' },
-  'max.message.bytes': { type: 'int', unit: 'bytes', min: 61, max: 8 * MIB, default: MIB + 12, dynamic: true,
-    doc: 'Largest record batch, compressed, header included' },
+  'max.decompressed.message.bytes': { type: 'int', unit: 'bytes', min: 1, max: 2 ** 31 - 9, default: 2 ** 31 - 9,
+    dynamic: true, doc: 'Largest single record in a compressed batch from a producer, after decompression' },
+  'max.message.bytes': { type: 'int', unit: 'bytes', min: 0, max: 2 ** 31 - 1, default: MIB + 12, dynamic: true,
+    doc: 'Largest record batch, compressed, header included. It must also fit in max.request.bytes of the broker' },
   'message.timestamp.after.max.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: 3_600_000, dynamic: true,
     doc: 'How far a record timestamp may lie in the future' },
   'message.timestamp.before.max.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: FOREVER, dynamic: true,
@@ -81,16 +99,18 @@ export const TOPIC_KEYS = {
     doc: 'Part of a log that is not compacted yet, above which it is compacted' },
   'min.compaction.lag.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: 0, dynamic: true,
     doc: 'Age below which records are not compacted' },
-  'min.insync.replicas': { type: 'int', unit: 'replicas', min: 1, max: 32_767, default: 1, dynamic: true,
+  'min.insync.replicas': { type: 'int', unit: 'replicas', min: 1, max: 2 ** 31 - 1, default: 1, dynamic: true,
     doc: 'Smallest ISR with which acks=all is accepted and the high watermark moves' },
-  'retention.bytes': { type: 'int', unit: 'bytes', min: -1, max: FOREVER, default: -1, dynamic: true,
-    doc: 'Size of a partition above which old segments go; -1 = no limit' },
+  'retention.bytes': { type: 'int', unit: 'bytes', min: -FOREVER, max: FOREVER, default: -1, dynamic: true,
+    doc: 'Size of a partition above which old segments go; negative = no limit' },
   'retention.ms': { type: 'int', unit: 'ms', min: -1, max: FOREVER, default: 7 * DAY_MS, dynamic: true,
     doc: 'Age after which a segment goes; -1 = never' },
   'segment.bytes': { type: 'int', unit: 'bytes', min: 1024, max: 2 ** 31 - 1, default: 1024 * MIB, dynamic: true,
     doc: 'Size at which a new segment is started' },
-  'segment.index.bytes': { type: 'int', unit: 'bytes', min: 24, max: 2 ** 31 - 1, default: 10 * MIB, dynamic: true,
+  'segment.index.bytes': { type: 'int', unit: 'bytes', min: 4, max: 2 ** 31 - 1, default: 10 * MIB, dynamic: true,
     doc: 'Size at which an index is full and a new segment is started' },
+  'segment.jitter.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: 0, dynamic: true,
+    doc: 'Each segment rolls up to this much before segment.ms, so that partitions do not all roll at once' },
   'segment.ms': { type: 'int', unit: 'ms', min: 1, max: FOREVER, default: 7 * DAY_MS, dynamic: true,
     doc: 'Age at which a new segment is started' },
   'unclean.leader.election.enable': { type: 'bool', default: false, dynamic: true,
@@ -302,7 +322,8 @@ export function parseValue(name: string, key: Key, text: string): Result<ValueOf
     case 'int': {
       const value = text === KAFKA_FOREVER ? FOREVER : Number(text)
       const within = /^-?\d{1,19}$/.test(text) && Number.isSafeInteger(value) && value >= key.min && value <= key.max
-      return within ? ok(value) : bad(`an integer from ${key.min} to ${key.max} (${key.unit})`)
+      const unit = key.unit === '' ? '' : ` (${key.unit})`
+      return within ? ok(value) : bad(`an integer from ${key.min} to ${key.max}${unit}`)
     }
     case 'double': {
       const value = Number(text)
@@ -312,6 +333,7 @@ export function parseValue(name: string, key: Key, text: string): Result<ValueOf
     case 'bool':
       return text === 'true' || text === 'false' ? ok(text === 'true') : bad('true or false')
     case 'enum': {
+      if (key.list === true && text === '') return ok(text)
       const parts = key.list === true ? text.split(',').map((part) => part.trim()) : [text]
       const isValid = parts.every((part, index) => key.values.includes(part) && parts.indexOf(part) === index)
       const many = key.list === true ? 'or more ' : ''

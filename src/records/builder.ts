@@ -102,9 +102,9 @@ export class BatchBuilder {
 }
 
 /** Compresses the records in `plain`, which has space for the batch header before them, as the result does. */
-export function compressRecords(plain: Uint8Array, codec: Codec): Uint8Array {
+export function compressRecords(plain: Uint8Array, codec: Codec, level?: number): Uint8Array {
   if (codec.id === 0) return plain
-  const records = codec.compress(plain.subarray(BATCH_HEADER_BYTES))
+  const records = codec.compress(plain.subarray(BATCH_HEADER_BYTES), level)
   const bytes = new Uint8Array(BATCH_HEADER_BYTES + records.length)
   bytes.set(records, BATCH_HEADER_BYTES)
   return bytes

@@ -1,6 +1,6 @@
 // The codecs of record batches. All are synchronous, and none allocates beyond the cap it is given.
 
-import { gunzipSync, gzipSync } from 'node:zlib'
+import { constants, gunzipSync, gzipSync } from 'node:zlib'
 
 import { lz4Library, snappyLibrary, zstdLibrary } from './codec-libraries.ts'
 import { tooLarge } from './decompression-limit.ts'
@@ -14,8 +14,8 @@ export interface Codec {
   readonly name: CodecName
   /** As in the attributes of a batch. */
   readonly id: number
-  /** The caller owns the result; `none` returns `bytes` itself. */
-  compress(bytes: Uint8Array): Uint8Array
+  /** The caller owns the result; `none` returns `bytes` itself. Only gzip and zstd have a `level`. */
+  compress(bytes: Uint8Array, level?: number): Uint8Array
   /**
    * The caller owns the result; `none` returns `bytes` itself. Throws RangeError, before it allocates more, when the
    * result exceeds `maxBytes`. Throws Error when `bytes` is corrupt, and with `forJava` also when Kafka's Java clients
@@ -41,7 +41,7 @@ const none: Codec = {
 const gzip: Codec = {
   name: 'gzip',
   id: 1,
-  compress: (bytes) => plain(gzipSync(bytes)),
+  compress: (bytes, level = constants.Z_DEFAULT_COMPRESSION) => plain(gzipSync(bytes, { level })),
   decompress(bytes, maxBytes) {
     try {
       // zlib takes no limit of 0.
@@ -82,7 +82,7 @@ const lz4: Codec = {
 const zstd: Codec = {
   name: 'zstd',
   id: 4,
-  compress: (bytes) => zstdLibrary().compress(buffer(bytes), ZSTD_LEVEL),
+  compress: (bytes, level = ZSTD_LEVEL) => zstdLibrary().compress(buffer(bytes), level),
   decompress(bytes, maxBytes, forJava) {
     const parts: Uint8Array[] = []
     let remaining = maxBytes

@@ -6,12 +6,12 @@ import type { Codec } from './compression.ts'
 import { cursorOver } from './record.ts'
 
 /** Returns the batch in `bytes` with its records compressed by `codec`. Throws WeirError when it cannot be read. */
-export function recompressBatch(bytes: Uint8Array, codec: Codec): Uint8Array {
+export function recompressBatch(bytes: Uint8Array, codec: Codec, level?: number): Uint8Array {
   const cursor = cursorOver(bytes, 0)
   const records = cursor.bytes.subarray(cursor.at, cursor.end)
   const plain = Buffer.allocUnsafe(BATCH_HEADER_BYTES + records.length)
   plain.set(records, BATCH_HEADER_BYTES)
-  const batch = compressRecords(plain, codec)
+  const batch = compressRecords(plain, codec, level)
   writeBatchHeader(batch, 0, {
     ...headerOf(bytes, 0), batchBytes: batch.length, attributes: (attributes(bytes) & ~CODEC_MASK) | codec.id })
   return batch

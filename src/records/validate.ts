@@ -4,6 +4,7 @@
 // without allocating objects, after decompressing them within a limit.
 
 import { fault, type Fault } from '../base/error-code.ts'
+import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
 import { codecById, type Codec } from './compression.ts'
 import { expansionLimit } from './decompression-limit.ts'
@@ -12,6 +13,8 @@ import { RecordCursor } from './record-cursor.ts'
 export interface BatchLimits {
   /** Largest batch as sent, header included. */
   readonly maxMessageBytes: number
+  /** Largest record of a compressed batch, without its length field. */
+  readonly maxDecompressedRecordBytes: number
   readonly nowMs: number
   /** How far timestamps may be before and after `nowMs`; checked for CreateTime only. */
   readonly timestampBeforeMaxMs: number
@@ -47,6 +50,10 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
     return fault('MESSAGE_TOO_LARGE',
       `the batch has ${bytes.length} bytes, max.message.bytes is ${limits.maxMessageBytes}`,
       'send smaller batches, or raise max.message.bytes of the topic')
+  }
+  if (bytes.length > PRODUCED_BATCH_BYTES_MAX) {
+    return fault('MESSAGE_TOO_LARGE', `the batch has ${bytes.length} bytes: no topic accepts more than ` +
+      `${PRODUCED_BATCH_BYTES_MAX}, whatever its max.message.bytes`, 'send smaller batches')
   }
   const size = batch.batchBytes(bytes)
   // A wrong magic or an impossible length may come from damage, which `checkFrame` below tells apart.
@@ -126,10 +133,11 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
   const base = batch.baseTimestamp(header)
   const cursor = new RecordCursor(records, from, end)
   const withoutKey: number[] = []
+  const recordBytesMax = batch.codecOf(header) === 0 ? Infinity : limits.maxDecompressedRecordBytes
   let earliest = Infinity
   let latest = -Infinity
   for (let index = 0; index < count; index++) {
-    const delta = walkRecord(cursor, index, limits.needsKeys ? withoutKey : undefined)
+    const delta = walkRecord(cursor, index, recordBytesMax, limits.needsKeys ? withoutKey : undefined)
     if (cursor.fault !== undefined) return invalid(`record ${index} of ${count}: ${cursor.fault}`)
     const timestamp = base + delta
     if (timestamp > latest) latest = timestamp
@@ -149,10 +157,11 @@ function keylessRecords(indexes: readonly number[], count: number): Fault | unde
 }
 
 /** Checks one record and returns its timestamp delta. Adds its index to `withoutKey` when it has no key. */
-function walkRecord(cursor: RecordCursor, index: number, withoutKey: number[] | undefined): number {
+function walkRecord(cursor: RecordCursor, index: number, bytesMax: number, withoutKey: number[] | undefined): number {
   const length = cursor.varint()
   const end = cursor.at + length
   if (length < LEAST_RECORD_BYTES - 1 || end > cursor.end) return cursor.fail(`length ${length}`)
+  if (length > bytesMax) return cursor.fail(`${length} bytes, max.decompressed.message.bytes is ${bytesMax}`)
   cursor.int8()
   const timestampDelta = cursor.varlong()
   const offsetDelta = cursor.varint()

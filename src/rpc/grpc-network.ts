@@ -1,14 +1,16 @@
 // The Network port over gRPC.
 
+import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import type { Certificates } from '../os/certificates.ts'
 import type { Handler, Network } from '../ports.ts'
 import { GrpcPeer } from './grpc-peer.ts'
 import { directMethods, type DirectMethods } from './direct-methods.ts'
 import type { ServerTls } from './node-certificate.ts'
 
-/** Space for the other fields of a message whose payload has the largest allowed size. */
-const SLACK_BYTES = 64 * 1024
-const MESSAGE_BYTES = 16 * 1024 * 1024 + SLACK_BYTES
+/** Space for what shares a message with the largest batch: other fields, and the records of other partitions. */
+const SLACK_BYTES = 8 * 1024 * 1024
+/** A smaller limit would stop replication and consumers for good at a batch that the leader has accepted. */
+const MESSAGE_BYTES = STORED_BATCH_BYTES_MAX + SLACK_BYTES
 /**
  * HTTP/2 window of responses, for each connection and each stream on it. Requests must keep HTTP/2's default of 64 KiB:
  * Node does not read while a write is in progress, so if both windows exceeded the kernel's buffers, two peers that
@@ -17,7 +19,7 @@ const MESSAGE_BYTES = 16 * 1024 * 1024 + SLACK_BYTES
 const RESPONSE_WINDOW_BYTES = 16 * 1024 * 1024
 
 export interface GrpcNetworkOptions {
-  /** Largest message sent, and accepted in answers. Default 16 MiB + 64 KiB. */
+  /** Largest message sent, and accepted in answers. Default 136 MiB. */
   readonly maxMessageBytes?: number
   /** Largest message a listener accepts. Default `maxMessageBytes`. */
   readonly maxRequestBytes?: number

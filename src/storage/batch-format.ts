@@ -7,14 +7,12 @@
 //     last records. So the last batch of a sealed segment reaches up to the next segment. Where compaction removes the
 //     last batches it writes an empty one in their place (`SegmentList.replace` in broker/log).
 
+import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import {
   BATCH_HEADER_BYTES, BATCH_MAGIC, baseOffset, batchBytes, lastOffset, lastOffsetDelta, magic, maxTimestamp,
   offsetWithin
 } from '../records/batch.ts'
 import { RELATIVE_OFFSET_MAX } from './index-format.ts'
-
-/** No limit on message sizes allows a batch above this size: a header with a larger one is garbage. */
-const BATCH_BYTES_MAX = 64 * 1024 * 1024
 
 export interface FrameFault {
   readonly problem: string
@@ -37,8 +35,8 @@ export function frameFault(bytes: Uint8Array, at: number, left: number): FrameFa
   if (size < BATCH_HEADER_BYTES) {
     return { problem: `batch of ${size} bytes, its header alone has ${BATCH_HEADER_BYTES}`, cutShort: false }
   }
-  if (size > BATCH_BYTES_MAX) {
-    return { problem: `batch of ${size} bytes, none is larger than ${BATCH_BYTES_MAX}`, cutShort: false }
+  if (size > STORED_BATCH_BYTES_MAX) {
+    return { problem: `batch of ${size} bytes, none is larger than ${STORED_BATCH_BYTES_MAX}`, cutShort: false }
   }
   return size <= left ? undefined : { problem: `batch of ${size} bytes, the file has ${left} more`, cutShort: true }
 }

@@ -44,7 +44,7 @@ async function openLog(dir: string): Promise<{ readonly logs: LogManager; readon
   const log = await logs.open({ topic: 'a-b', partition: 2, topicId: '1'.repeat(32), config: {
     segmentBytes: 800, segmentMs: 1e9, indexIntervalBytes: 200, segmentIndexBytes: 10_000, retentionMs: -1,
     retentionBytes: -1, compaction: undefined, messageTimestampType: 'CreateTime', flushMode: 'sync',
-    fileDeleteDelayMs: 0, producerIdExpirationMs: 1e9 } })
+    fileDeleteDelayMs: 0, producerIdExpirationMs: 1e9, segmentJitterMs: 0, flushMessages: 1, flushMs: 0 } })
   return { logs, log }
 }
 

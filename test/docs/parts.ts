@@ -24,7 +24,8 @@ export const PARTS: Readonly<Record<string, () => string>> = {
   'topic-settings': () => settings(TOPIC_KEYS),
   'broker-settings': () => settings(BROKER_KEYS),
   'controller-settings': () => settings(CONTROLLER_KEYS),
-  'kafka-topic-settings': () => kafkaSettings(ADMIN_KEYS.topic, TOPIC_KEYS),
+  'kafka-topic-settings': () => settings(
+    Object.fromEntries(Object.entries(ADMIN_KEYS.topic).filter(([name]) => !Object.hasOwn(TOPIC_KEYS, name)))),
   'kafka-broker-settings': () => kafkaSettings(ADMIN_KEYS.broker, { ...BROKER_KEYS, ...CONTROLLER_KEYS }),
   'kafka-apis': kafkaApis,
   'data-methods': () => methods('data.proto', 'Data'),
@@ -69,6 +70,7 @@ function rangeOf(key: Key): string {
 }
 
 function numberText(digits: string): string {
+  if (digits === String(Number.MIN_SAFE_INTEGER)) return '−(2^53−1)'
   return digits === String(Number.MAX_SAFE_INTEGER) ? '2^53−1' : digits
 }
 

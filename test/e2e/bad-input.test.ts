@@ -280,7 +280,7 @@ describe('bad input at the gRPC door', function () {
     says(await config('min.insync.replicas', '0'), ErrorCode.INVALID_CONFIG, '0')
     says(await config('flush.mode', 'never'), ErrorCode.INVALID_CONFIG, 'never', 'sync')
     says(await create({ name: 'conf', configs: [
-      { key: 'segment.bytes', value: '2000' }, { key: 'max.message.bytes', value: '3000' }] }),
+      { key: 'max.compaction.lag.ms', value: '2000' }, { key: 'min.compaction.lag.ms', value: '3000' }] }),
     ErrorCode.INVALID_CONFIG, '3000', '2000')
   })
 

@@ -84,4 +84,14 @@ describe('trimming a partition', function () {
     await ledger.progress()
     expect(await ledger.check()).to.include({ ...KEPT, ackedLost: 15 })
   })
+
+  it('works on a topic that is only compacted, where Kafka rejects it', async () => {
+    const topic = 'compacted'
+    await stage.weir.admin.createTopic({ name: topic, configs: { 'cleanup.policy': 'compact' } })
+    const producer = stage.weir.producer()
+    for (const key of 'abc') await producer.send({ topic, key, value: key })
+    expect(await stage.weir.admin.trimPartition({ topic, partition: 0 }, 2)).to.deep.equal({ logStartOffset: 2 })
+    const records = await stage.weir.consumer({ topics: [topic], from: 'start', until: 'end' }).poll(5_000)
+    expect(records.map(({ offset }) => offset)).to.deep.equal([2])
+  })
 })

@@ -145,6 +145,10 @@ describe('Kafka admin requests', () => {
     // APPEND does not add an item twice.
     expect(await change(['cleanup.policy', 2, 'delete'])).to.equal('NONE')
     expect(await configOf('set', 'cleanup.policy')).to.equal('delete from 1')
+    expect(await change(['cleanup.policy', 0, null]), 'not the empty policy').to.equal('INVALID_REQUEST')
+    expect(await change(['cleanup.policy', 0, 'compact, delete'])).to.equal('NONE')
+    expect(await change(['cleanup.policy', 3, 'delete'])).to.equal('NONE')
+    expect(await configOf('set', 'cleanup.policy')).to.equal('compact from 1')
     // AlterConfigs resets every setting that it does not name.
     const { responses } = await client.send(alterConfigs, 1, {
       validateOnly: false, resources: [{ ...resource, configs: [{ name: 'segment.bytes', value: '1048576' }] }] })

@@ -20,7 +20,8 @@ import { DIR } from './samples.ts'
 export const CONFIG: LogConfig = {
   segmentBytes: 2 ** 20, segmentMs: 10 ** 9, indexIntervalBytes: 0, segmentIndexBytes: 2 ** 20, retentionMs: -1,
   retentionBytes: -1, compaction: undefined, messageTimestampType: 'CreateTime', flushMode: 'replicated',
-  fileDeleteDelayMs: 60_000, producerIdExpirationMs: 10 ** 12
+  fileDeleteDelayMs: 60_000, producerIdExpirationMs: 10 ** 12, segmentJitterMs: 0,
+  flushMessages: Number.MAX_SAFE_INTEGER, flushMs: Number.MAX_SAFE_INTEGER
 }
 
 export const UNCLEAN: LoadHints = {

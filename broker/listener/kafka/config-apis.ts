@@ -58,7 +58,7 @@ function toConfigResource({ resourceType, resourceName }: Resource) {
 async function forEachResource<R extends Resource, A, Out>(
   resources: readonly R[], ask: (known: readonly R[]) => Promise<readonly A[]>,
   answer: (resource: R, found: A | undefined, refused: Fault | undefined) => Out,
-  check: (resource: Resource) => Fault | undefined = resourceFault): Promise<Out[]> {
+  check: (resource: R) => Fault | undefined = resourceFault): Promise<Out[]> {
   const known = resources.filter((resource) => check(resource) === undefined)
   const asked = await resultOf(ask(known))
   return resources.map((resource) => {
@@ -100,7 +100,7 @@ function asKafka(value: string): string { return value === FOREVER ? KAFKA_FOREV
 
 // ---- alter ------------------------------------------------------------------------------------------------
 
-async function alter<R extends Resource>({ calls, random }: AdminNeeds, client: Client,
+async function alter<R extends Alterable>({ calls, random }: AdminNeeds, client: Client,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   alterationOf: (resource: R) => Alteration) {
   return forEachResource(resources, async (known) => {
@@ -111,7 +111,14 @@ async function alter<R extends Resource>({ calls, random }: AdminNeeds, client: 
   alterationFault)
 }
 
-function alterationFault(resource: Resource): Fault | undefined {
+interface Alterable extends Resource {
+  readonly configs: readonly {
+    readonly name: string; readonly value: string | null; readonly configOperation?: number }[]
+}
+
+function alterationFault(resource: Alterable): Fault | undefined {
+  const missing = resource.configs.find(({ configOperation, value }) => value === null && configOperation !== DELETE)
+  if (missing !== undefined) return fault('INVALID_REQUEST', `${missing.name} is null: give it a value, or delete it`)
   // An empty name means all brokers. Kafka refuses it for topics with this code, but only when it changes something.
   return resource.resourceType === TOPIC_RESOURCE && resource.resourceName === ''
     ? fault('INVALID_REQUEST', 'there is no configuration for all topics', 'name a topic') : resourceFault(resource)
@@ -124,12 +131,8 @@ function setFor(image: MetadataImage, { resourceType, resourceName }: Resource):
   return resourceName === '' ? cluster : brokers.get(Number(resourceName)) ?? NO_CONFIGS
 }
 
-interface Replacement extends Resource {
-  readonly configs: readonly { readonly name: string; readonly value: string | null }[]
-}
-
 /** AlterConfigs unsets every value that it does not name. */
-function replacement(image: MetadataImage, resource: Replacement): Alteration {
+function replacement(image: MetadataImage, resource: Alterable): Alteration {
   const set = resource.configs.map(({ name, value }) => ({ key: name, value: value ?? '' }))
   const kept = new Set(set.map(({ key }) => key))
   const unset = [...setFor(image, resource).keys()].filter((key) => !kept.has(key))
@@ -155,6 +158,10 @@ function canBeSet({ resourceType }: Resource, name: string): boolean {
   return key !== undefined && (resourceType === TOPIC_RESOURCE || key.dynamic === true)
 }
 
+function itemsOf(list: string): string[] {
+  return list.split(',').map((item) => item.trim()).filter((item) => item !== '')
+}
+
 /** Appends to lists, and subtracts from them, as this broker knows them: its image may be a moment old. */
 function increments(image: MetadataImage, resource: Increments): Alteration {
   const before = setFor(image, resource)
@@ -167,9 +174,8 @@ function increments(image: MetadataImage, resource: Increments): Alteration {
     else if (configOperation !== APPEND && configOperation !== SUBTRACT) {
       throw weirError('INVALID_REQUEST', `operation ${configOperation} on ${name}: there are 0 to ${SUBTRACT}`)
     } else {
-      const items = (value ?? '').split(',')
-      const others = (before.get(name) ?? defaultOf(name)).split(',')
-        .filter((item) => item !== '' && !items.includes(item))
+      const items = itemsOf(value ?? '')
+      const others = itemsOf(before.get(name) ?? defaultOf(name)).filter((item) => !items.includes(item))
       set.push({ key: name, value: [...others, ...configOperation === APPEND ? items : []].join(',') })
     }
   }

@@ -85,7 +85,7 @@ async function alter(run: CommandRun, scope: Scope, name: string | undefined, op
 function documentOf(node: Kind, name: string, key: Key): KeyDocument {
   const required = key.required === true
   return {
-    node, key: name, type: key.type, unit: key.type === 'int' ? key.unit : null,
+    node, key: name, type: key.type, unit: key.type === 'int' && key.unit !== '' ? key.unit : null,
     default: required ? null : formatValue(key.default), range: rangeOf(key), required, dynamic: key.dynamic === true,
     meaning: key.doc
   }

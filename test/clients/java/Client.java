@@ -147,7 +147,7 @@ public class Client {
 
     static Map<String, ?> produce(Command c) throws Exception {
         var settings = with(Map.of("acks", String.valueOf(c.acks), "compression.type", c.codec,
-            "enable.idempotence", c.idempotent, "max.request.size", 8 << 20, "linger.ms", 5));
+            "enable.idempotence", c.idempotent, "max.request.size", 16 << 20, "linger.ms", 5));
         var sent = new ArrayList<Future<RecordMetadata>>();
         try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
             for (Entry r : c.records) {

@@ -1,0 +1,125 @@
+// Every topic setting at each end of its range, on a topic with retention and on a compacted one: the topic is created,
+// written, rolled, cleaned, restarted and read back.
+
+import { expect } from 'chai'
+
+import { WeirError } from '../../src/base/error-code.ts'
+import type { Weir } from '../../src/client/types.ts'
+import { RANGE_ENDS } from '../config/topic-setting-ranges.ts'
+import { useCluster } from '../support/faults.ts'
+import { until } from '../support/ledger.ts'
+import { allInSync } from '../support/replicas.ts'
+
+/** One batch in each row. A record is its key and a version; `-` stands for a tombstone. */
+const BATCHES = [['a0', 'b0'], ['a1', 'c1', 'd-'], ['a2', 'b2'], ['a3', 'b3'], ['a4', 'b4'], ['a5', 'b5']]
+const FIRST_TIMESTAMP = Date.now() - 10_000
+const WAIT_MS = 60_000
+const LONG_MAX = '9223372036854775807'
+
+/** Each batch gets a segment of its own, by age and by size, so that either setting can be at its upper end. */
+const ROLLING = { 'segment.bytes': '1024', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0.01' }
+/** What a setting needs to have any effect. */
+const PREREQUISITES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'compression.gzip.level': { 'compression.type': 'gzip' },
+  'compression.lz4.level': { 'compression.type': 'lz4' },
+  'compression.zstd.level': { 'compression.type': 'zstd' },
+  'flush.messages': { 'flush.mode': 'replicated' },
+  'flush.ms': { 'flush.mode': 'replicated' }
+}
+const REJECTS_RECORDS: Readonly<Record<string, string>> = {
+  'internal.segment.bytes=1': 'RECORD_LIST_TOO_LARGE',
+  'max.decompressed.message.bytes=1': 'INVALID_RECORD',
+  'max.message.bytes=0': 'MESSAGE_TOO_LARGE',
+  'message.timestamp.before.max.ms=0': 'INVALID_TIMESTAMP'
+}
+const DELETES_ALL = new Set(['retention.bytes=0', 'retention.ms=0'])
+const PREVENTS_COMPACTION = new Set(['min.cleanable.dirty.ratio=1', `min.compaction.lag.ms=${LONG_MAX}`])
+
+interface Case { readonly topic: string; readonly setting: string; readonly configs: Readonly<Record<string, string>> }
+
+const CASES: readonly Case[] = Object.entries(RANGE_ENDS).flatMap(([key, values]) => values.flatMap((value, index) => (
+  (key === 'cleanup.policy' ? ['delete'] : ['delete', 'compact']).map((policy) => ({
+    topic: `${key}-${index}-${policy}`, setting: `${key}=${value}`,
+    configs: { ...ROLLING, ...PREREQUISITES[key], 'cleanup.policy': policy, [key]: value } })))))
+
+/** Resolves with the name of the error that rejects the records, if any. */
+async function write(weir: Weir, { topic }: Case): Promise<string | undefined> {
+  const producer = weir.producer({ compression: 'snappy' })
+  try {
+    for (const [index, records] of BATCHES.entries()) {
+      await Promise.all(records.map(([key, version]) => producer.send({
+        topic, key: key!, value: version === '-' ? null : version!, timestamp: FIRST_TIMESTAMP + 10 * index,
+        headers: [{ key: 'noise', value: crypto.getRandomValues(new Uint8Array(250)) }] })))
+    }
+    return undefined
+  } catch (error) {
+    if (!(error instanceof WeirError)) throw error
+    return error.name
+  } finally {
+    await producer.close()
+  }
+}
+
+/** Describes how the records of the topic differ from those expected once retention and compaction have run. */
+async function mismatch(weir: Weir, { configs, setting, topic }: Case): Promise<string | undefined> {
+  const values: string[] = []
+  for await (const { key, timestamp, value } of weir.consumer({ topics: [topic], from: 'start', until: 'end' })) {
+    const record = `${Buffer.from(key!).toString()}${Buffer.from(value ?? '-').toString()}`
+    const sentMs = FIRST_TIMESTAMP + 10 * BATCHES.findIndex((records) => records.includes(record))
+    const isStamped = configs['message.timestamp.type'] === 'LogAppendTime'
+    values.push(isStamped || timestamp === sentMs ? record : `${record} at ${timestamp}`)
+  }
+  const policy = configs['cleanup.policy']!
+  const isEmpty = setting in REJECTS_RECORDS || (policy.includes('delete') && DELETES_ALL.has(setting))
+  const isCompacted = policy.includes('compact') && !PREVENTS_COMPACTION.has(setting)
+  // The newest segment or two are not compacted. An expired tombstone stays until the next compaction.
+  const compacted = new RegExp(`^c1,${setting === 'delete.retention.ms=0' ? '(d-,)?' : 'd-,'}([ab][234],)*a5,b5$`)
+  const isExpected = isEmpty ? values.length === 0
+    : isCompacted ? compacted.test(values.join()) : values.join() === BATCHES.flat().join()
+  return isExpected ? undefined : `${setting} with cleanup.policy=${policy}: ${values.join()}`
+}
+
+describe('topic settings at the ends of their ranges', function () {
+  this.timeout(4 * WAIT_MS)
+  const stage = useCluster({
+    controllers: 1, brokers: 2, controllerConfig: { 'broker.session.timeout.ms': '10000' },
+    brokerConfig: {
+      'log.cleaner.backoff.ms': '100', 'log.retention.check.interval.ms': '100', 'log.tail.cache.bytes': '0' } })
+
+  async function mismatches(cases: readonly Case[]): Promise<Map<Case, string>> {
+    const found = new Map<Case, string>()
+    for (const one of cases) {
+      const problem = await mismatch(stage.weir, one)
+      if (problem !== undefined) found.set(one, problem)
+    }
+    return found
+  }
+
+  async function untilAllMatch(): Promise<void> {
+    let remaining = CASES
+    await until(async () => {
+      const found = await mismatches(remaining)
+      remaining = [...found.keys()]
+      return found.size === 0 ? undefined : [...found.values()].join('\n')
+    }, WAIT_MS)
+  }
+
+  it('keep exactly the records that they should, on both replicas and after a restart', async () => {
+    const { cluster, weir } = stage
+    for (const one of CASES) {
+      await weir.admin.createTopic({ name: one.topic, assignment: [[1, 2]], configs: one.configs })
+      expect(await write(weir, one), one.setting).to.equal(REJECTS_RECORDS[one.setting])
+    }
+    await untilAllMatch()
+    // Broker 2 takes over, so its replicas are read.
+    await cluster.broker(1).stop()
+    await untilAllMatch()
+    await cluster.broker(1).start()
+    for (const { topic } of CASES) await allInSync(weir, topic)
+    for (const broker of cluster.brokers) await broker.kill()
+    await Promise.all(cluster.brokers.map((broker) => broker.start()))
+    await cluster.ready()
+    await untilAllMatch()
+    for (const { topic } of CASES) await allInSync(weir, topic)
+  })
+})
