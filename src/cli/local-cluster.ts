@@ -291,13 +291,12 @@ async function stop(node: LocalNode): Promise<void> {
 /**
  * The id of the cluster in `data`, created when it is new. Throws UsageError when the number of controllers differs.
  */
-function claim(data: string, { controllers, brokers }: LocalClusterOptions): string {
+function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptions): string {
   const path = join(data, CLUSTER_FILE)
   if (!existsSync(path)) {
-    // Clusters of earlier releases may have an even number, and go on.
     if (controllers % 2 === 0) {
-      throw new UsageError(`${controllers} controllers outlive the loss of no more than ${controllers - 1} do`,
-        `give --controllers ${controllers - 1} or ${controllers + 1}`)
+      onNote?.(`warning: use an odd number of controllers: ${controllers} tolerate no more failures than ${
+        controllers - 1}`)
     }
     const clusterId = `local-${randomBytes(6).toString('hex')}`
     writeFileSync(path, `${JSON.stringify({ clusterId, controllers, brokers })}\n`)

@@ -16,8 +16,8 @@ export type { ClusterOptions } from './options.ts'
 export type { NodeState, TestNode } from './test-node.ts'
 
 const READY_TIMEOUT_MS = 60_000
-/** A topic that no node knows for this long does not exist. One that is being made has reached all by then. */
-const UNKNOWN_TOPIC_MS = 2_000
+/** How long `leaderOf` waits for a topic or partition that does not exist yet. */
+const UNKNOWN_TOPIC_MS = 15_000
 const POLL_MS = 5
 const CALL_TIMEOUT_MS = 1_000
 
@@ -34,7 +34,7 @@ export interface Cluster extends AsyncDisposable {
   controller(id: number): TestNode
   /**
    * The id of the broker that leads a partition now; waits until there is one. Rejects with WeirError
-   * UNKNOWN_TOPIC_OR_PARTITION.
+   * UNKNOWN_TOPIC_OR_PARTITION when the partition does not exist after 15 s.
    */
   leaderOf(topic: string, partition: number): Promise<number>
   /** Resolves when every running broker is active and an active controller answers. */

@@ -174,8 +174,16 @@ describe('a local cluster', function () {
     const all = [...cluster.brokers, ...again.brokers, ...again.controllers]
     expect(all.filter(({ pid }) => isAlive(pid))).to.deep.equal([])
     expect(String(await failureOf(LocalCluster.start({ ...options, controllers: 3 })))).to.contain('1 controllers')
-    expect(String(await failureOf(LocalCluster.start({ ...options, controllers: 2, data: dir() })))).to.contain(
-      '2 controllers outlive the loss of no more than 1 do')
+  })
+
+  it('starts an even number of controllers, with a warning', async () => {
+    const notes: string[] = []
+    const cluster = await LocalCluster.start(
+      { controllers: 2, brokers: 1, port: 'free', onNote: (text) => { notes.push(text) } })
+    cluster.killAll()
+    await cluster.close()
+    expect(cluster.controllers).to.have.length(2)
+    expect(notes[0]).to.equal('warning: use an odd number of controllers: 2 tolerate no more failures than 1')
   })
 
   it('says why it cannot start, and leaves nothing behind', async () => {

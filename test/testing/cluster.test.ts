@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 import { spawn, type ChildProcessByStdio } from 'node:child_process'
 import { once } from 'node:events'
+import { setTimeout as wait } from 'node:timers/promises'
 import type { Readable } from 'node:stream'
 
 import { WeirError } from '../../src/base/error-code.ts'
@@ -49,13 +50,19 @@ describe('startCluster', function () {
     }
   })
 
-  it('says which topic or partition there is not', async () => {
+  it('lets leaderOf wait for a topic or partition that is added later, and names one that never is', async () => {
     await using cluster = await startCluster({ ...SMALL, topics: [FLIGHTS] })
-    const [topic, partition] = await Promise.all([
-      failureOf(cluster.leaderOf('fligths', 0)), failureOf(cluster.leaderOf('flights', 3))])
+    const missing = Promise.all([failureOf(cluster.leaderOf('fligths', 0)), failureOf(cluster.leaderOf('flights', 4))])
+    const leaders = Promise.all([cluster.leaderOf('later', 0), cluster.leaderOf('flights', 3)])
+    const { admin } = await cluster.connect()
+    await wait(3_000)
+    await admin.createTopic({ ...FLIGHTS, name: 'later' })
+    await admin.addPartitions('flights', 4)
+    expect(await leaders).to.deep.equal([1, 1])
+    const [topic, partition] = await missing
     expect(topic).to.be.instanceOf(WeirError).with.property('message', 'there is no topic "fligths"')
-    expect(partition).to.have.property('message', 'topic flights has partitions 0 to 2, not 3')
-  })
+    expect(partition).to.have.property('message', 'topic flights has partitions 0 to 3, not 4')
+  }).timeout(60_000)
 
   it('names what keeps a process alive whose test forgot to close it', async () => {
     const [said] = await once(forgetful.stderr.setEncoding('utf8'), 'data') as [string]
