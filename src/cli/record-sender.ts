@@ -2,9 +2,9 @@
 // by partition when they are acknowledged, and remembers the lines of those that failed.
 
 import { deferred, type Deferred } from '../base/async.ts'
-import { partitionForKey } from '../client/partitioner.ts'
+import { partitionForKey, type PartitionChooser } from '../client/partitioner.ts'
 import type { GroupPlace, RecordGroup } from '../client/batches.ts'
-import type { Producer } from '../client/types.ts'
+import type { Producer, TopicPartition } from '../client/types.ts'
 import { BatchBuilder, type RecordParts } from '../records/builder.ts'
 import type { RecordSink } from './record-input.ts'
 import type { RecordLine } from './record-json.ts'
@@ -15,13 +15,18 @@ const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024
 const GROUP_BYTES = 256 * 1024
 /** Or when its first record has waited for so long. */
 const GROUP_MS = 100
-/** Stands for the partition that the producer chooses for records without a key. */
-const ANY_PARTITION = -1
 
 /** What the producer of the SDK offers besides its public interface. */
 export interface GroupProducer extends Pick<Producer, 'flush'> {
-  sendGroup(to: { readonly topic: string; readonly partition?: number }, group: RecordGroup): void
-  partitionCount(topic: string): number
+  sendGroup(to: TopicPartition, group: RecordGroup): void
+  partitionsOf(topic: string): Promise<PartitionChooser>
+}
+
+/** Where the records go. */
+export interface Destination {
+  readonly producer: GroupProducer
+  readonly partitions: PartitionChooser
+  readonly rules: TopicRules
 }
 
 export interface PartitionSummary { baseOffset: number; lastOffset: number; records: number }
@@ -49,14 +54,18 @@ interface OpenGroup {
 
 export class RecordSender implements RecordSink {
   readonly #producer: GroupProducer
+  readonly #chooser: PartitionChooser
   readonly #rules: TopicRules
   readonly #additions: Additions
   readonly #nowMs: () => number
   readonly #headerBytes: number
   readonly #groupBytes: number
+  /** By partition. A second open group for a partition would change the order of its records. */
   readonly #open = new Map<number, OpenGroup>()
   readonly #partitions = new Map<number, PartitionSummary>()
   readonly #failures: Failure[] = []
+  /** The partition for records without a key, until its group is sent. */
+  #withoutKey: number | undefined
   #inflightBytes = 0
   #records = 0
   #bytes = 0
@@ -64,10 +73,11 @@ export class RecordSender implements RecordSink {
   #ready: Deferred<void> | undefined
 
   /** The first `skippedLines` of the input were sent before. `nowMs` is a monotonic clock. */
-  constructor(producer: GroupProducer, rules: TopicRules, additions: Additions, skippedLines: number,
+  constructor({ producer, partitions, rules }: Destination, additions: Additions, skippedLines: number,
     nowMs: () => number) {
     this.#nowMs = nowMs
     this.#producer = producer
+    this.#chooser = partitions
     this.#rules = rules
     this.#additions = additions
     this.#headerBytes = headersBytes(additions.headers)
@@ -87,7 +97,7 @@ export class RecordSender implements RecordSink {
   parts(parts: RecordParts, line: number): void {
     const { bytes, keyEnd, keyStart, valueEnd, valueStart } = parts
     const partition = this.#additions.partition
-      ?? (keyStart < 0 ? ANY_PARTITION : partitionForKey(bytes, this.#partitionCount(), keyStart, keyEnd))
+      ?? (keyStart < 0 ? this.#partitionWithoutKey() : partitionForKey(bytes, this.#chooser.count(), keyStart, keyEnd))
     const group = this.#groupFor(partition)
     group.records.appendParts(parts, this.#additions.headers, group.timestamp)
     this.#added(group, line, this.#headerBytes + (keyStart < 0 ? 0 : keyEnd - keyStart)
@@ -97,7 +107,7 @@ export class RecordSender implements RecordSink {
   record(record: RecordLine, line: number): void {
     const { headers, key, value } = record
     const partition = record.partition
-      ?? (key === null ? ANY_PARTITION : partitionForKey(key, this.#partitionCount()))
+      ?? (key === null ? this.#partitionWithoutKey() : partitionForKey(key, this.#chooser.count()))
     const group = this.#groupFor(partition)
     group.records.append({ key, value, headers, timestamp: record.timestamp ?? group.timestamp })
     this.#added(group, line, headersBytes(headers) + (key?.length ?? 0) + (value?.length ?? 0))
@@ -130,8 +140,7 @@ export class RecordSender implements RecordSink {
     return { records: this.#records, bytes: this.#bytes, partitions: Object.fromEntries(byPartition) }
   }
 
-  /** Before the producer knows the topic, it is as the rules say. */
-  #partitionCount(): number { return this.#producer.partitionCount(this.#rules.topic) || this.#rules.partitions }
+  #partitionWithoutKey(): number { return this.#withoutKey ??= this.#chooser.withoutKey() }
 
   #groupFor(partition: number): OpenGroup {
     let group = this.#open.get(partition)
@@ -156,9 +165,10 @@ export class RecordSender implements RecordSink {
     const { topic } = this.#rules
     const { sizeBytes, count } = records
     this.#open.delete(partition)
+    if (partition === this.#withoutKey) this.#withoutKey = undefined
     this.#inflightBytes += sizeBytes
     let left = count
-    this.#producer.sendGroup(partition === ANY_PARTITION ? { topic } : { topic, partition }, {
+    this.#producer.sendGroup({ topic, partition }, {
       records, settled: (first, settledCount, result) => {
         if (result instanceof Error) this.#failed(group, first, settledCount, result)
         else this.#acknowledged(group, first, settledCount, result)

@@ -212,7 +212,7 @@ export class WeirAdmin implements Admin {
   async offsets(topic: string, position: Position, partitions?: readonly number[]):
     Promise<readonly PartitionOffset[]> {
     const deadlineMs = this.#deadlineMs
-    const { length } = (await this.#cluster.follow(topic, deadlineMs)).partitions
+    const { length } = (await this.#cluster.followLatest(topic, deadlineMs)).partitions
     const wanted = partitions ?? Array.from({ length }, (_, index) => index)
     const places = await resolvePositions(
       this.#cluster, wanted.map((partition) => ({ topic, partition, position })), deadlineMs)
@@ -250,7 +250,7 @@ export class WeirAdmin implements Admin {
     const cluster = this.#cluster
     const deadlineMs = cluster.nowMs + timeoutMs
     for (;;) {
-      const known = await cluster.follow(name, deadlineMs).catch((error: unknown) => {
+      const known = await cluster.followLatest(name, deadlineMs).catch((error: unknown) => {
         if (error instanceof WeirError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined
         throw error
       })
@@ -262,9 +262,6 @@ export class WeirAdmin implements Admin {
           '`weir partition list --unhealthy` shows them')
       }
       await cluster.lifetime.sleep(WAIT_POLL_MS)
-      await cluster.lifetime.within(cluster.refresh()).catch((error: unknown) => {
-        if (!(error instanceof WeirError)) throw error
-      })
     }
   }
 

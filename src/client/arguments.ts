@@ -59,6 +59,7 @@ const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>({
   requestTimeoutMs: TUNING,
   maxInFlight: TUNING,
   retryBackoffMs: TUNING,
+  metadataMaxAgeMs: TUNING,
   partitioner: FUNCTION,
   // The defaults of these two give the strongest guarantee.
   acks: TUNING,

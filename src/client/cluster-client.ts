@@ -6,7 +6,7 @@
 // - A leader named in an error response is used at once.
 
 import { weirError, type LeaderHint, type WeirError } from '../base/error-code.ts'
-import { backoffMs } from '../base/async.ts'
+import { backoffMs, noop } from '../base/async.ts'
 import { NetworkError, type Method, type Peer } from '../ports.ts'
 import type { GetMetadataResponse } from '../rpc/messages.ts'
 import { methods } from '../rpc/protos.ts'
@@ -25,6 +25,8 @@ const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 500
 /** When a broker does not know a topic for this long, the active controller is asked whether it exists. */
 const UNKNOWN_TOPIC_GRACE_MS = 3_000
+/** How long a known topic waits for newer metadata before it is used as it is. */
+const UPDATE_WAIT_MS = 500
 /** Most topics that one connection follows. */
 const TOPICS_MAX = 100_000
 
@@ -42,16 +44,21 @@ export class ClusterClient {
   readonly #failedMs = new Map<string, number>()
   #round: Promise<void> | undefined
   #lookup: Promise<void> | undefined
+  #refreshedMs: number
 
   constructor(ports: ClientPorts, bootstrap: readonly string[], timeoutMs: number) {
     this.ports = ports
     this.lifetime = new Lifetime(ports.clock, ports.timers)
     this.timeoutMs = timeoutMs
     this.#bootstrap = bootstrap
+    this.#refreshedMs = this.nowMs
   }
 
   get nowMs(): number { return this.ports.clock.monotonicMs() }
   get brokerCount(): number { return Math.max(this.#view.brokerCount, 1) }
+
+  /** Time since the last refresh ended, with or without success, ms. */
+  get metadataAgeMs(): number { return this.nowMs - this.#refreshedMs }
 
   /** Address of the broker to ask when any will do; undefined while none is known. */
   get healthiestBroker(): string | undefined { return this.#byHealth(this.#view.brokerAddresses())[0] }
@@ -77,9 +84,15 @@ export class ClusterClient {
 
   /** Joins the running refresh or starts one. Rejects when no node answered. */
   refresh(): Promise<void> {
-    this.#round ??= this.#refresh(() => [...this.#topics]).finally(() => { this.#round = undefined })
+    this.#round ??= this.#refresh(() => [...this.#topics]).finally(() => {
+      this.#round = undefined
+      this.#refreshedMs = this.nowMs
+    })
     return this.#round
   }
+
+  /** Starts a refresh unless one is running, and ignores its failure. */
+  refreshInBackground(): void { if (this.#round === undefined) this.refresh().catch(noop) }
 
   /** As `refresh`, for the brokers and the topics that are not known yet. */
   #lookUp(): Promise<void> {
@@ -123,7 +136,7 @@ export class ClusterClient {
         const refused = this.#view.refusal(name)
         if (refused !== undefined) throw refused
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
-          if (!await this.#isConfirmed(name, deadlineMs)) throw failure
+          if (await this.#confirmedPartitions(name, deadlineMs) === 0) throw failure
           // The one that was asked has old metadata, as while it makes the logs of a large topic.
           const asked = this.healthiestBroker
           if (asked !== undefined) this.suspect(asked)
@@ -137,11 +150,36 @@ export class ClusterClient {
     }
   }
 
-  /** False also when no controller answers. */
-  #isConfirmed(name: string, deadlineMs: number): Promise<boolean> {
+  /**
+   * As `follow`, but refreshes a known topic first, since partitions may have been added. Also waits until the brokers
+   * know `partition`, if the active controller does.
+   */
+  async followLatest(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
+    if (this.#view.topic(name) !== undefined) await this.#refreshBriefly(deadlineMs)
+    let topic = await this.follow(name, deadlineMs)
+    if (partition < topic.partitions.length) return topic
+    const count = Math.min(await this.#confirmedPartitions(name, deadlineMs), partition + 1)
+    for (let attempt = 0; topic.partitions.length < count; attempt++) {
+      await this.pause(attempt, deadlineMs,
+        weirError('UNKNOWN_TOPIC_OR_PARTITION', `the brokers do not know ${name}-${count - 1} yet`))
+      await this.#refreshBriefly(deadlineMs)
+      topic = await this.follow(name, deadlineMs)
+    }
+    return topic
+  }
+
+  /** Never rejects: the known metadata remains usable while no node responds. */
+  #refreshBriefly(deadlineMs: number): Promise<void> {
+    const atMs = Math.min(deadlineMs, this.nowMs + UPDATE_WAIT_MS)
+    return this.lifetime.within(this.refresh(), { atMs, error: () => this.#timeoutError('metadata', undefined) })
+      .catch(noop)
+  }
+
+  /** The number of partitions that the active controller knows; 0 also when no controller answers. */
+  #confirmedPartitions(name: string, deadlineMs: number): Promise<number> {
     const untilMs = Math.min(deadlineMs, this.nowMs + ASK_TIMEOUT_MS)
     return this.callAny(methods.admin.describeTopics, { names: [name] }, untilMs)
-      .then(({ topics }) => topics.some(({ topic }) => (topic?.partitions.length ?? 0) > 0), () => false)
+      .then(({ topics }) => topics[0]?.topic?.partitions.length ?? 0, () => 0)
   }
 
   /** Calls a broker, and another one after a retriable failure. */

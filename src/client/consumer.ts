@@ -137,6 +137,9 @@ export class WeirConsumer implements Consumer {
     const { topics, partitions: named, from, resetTo } = this.#settings
     const assigned: Assignment[] = []
     for (const one of named) {
+      if (this.#cluster.partition(one.topic, one.partition) === undefined) {
+        await this.#cluster.followLatest(one.topic, deadlineMs, one.partition)
+      }
       const { length } = (await this.#cluster.follow(one.topic, deadlineMs)).partitions
       if (!Number.isInteger(one.partition) || one.partition < 0 || one.partition >= length) {
         throw weirError('UNKNOWN_TOPIC_OR_PARTITION',
@@ -144,8 +147,9 @@ export class WeirConsumer implements Consumer {
       }
       assigned.push(one)
     }
-    for (const topic of topics) {
-      const { partitions } = await this.#cluster.follow(topic, deadlineMs)
+    // All at once, so that they share one refresh.
+    const views = await Promise.all(topics.map((topic) => this.#cluster.followLatest(topic, deadlineMs)))
+    for (const { name: topic, partitions } of views) {
       for (const { partition } of partitions) assigned.push({ topic, partition, from, resetTo })
     }
     return assigned

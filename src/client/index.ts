@@ -6,6 +6,7 @@ import { Certificates } from '../os/certificates.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
 import { checkConnectOptions } from './arguments.ts'
+import { callUserFunction } from './callbacks.ts'
 import { openConnection } from './connection.ts'
 import type { ClientPorts, ConnectOptions, Weir } from './types.ts'
 
@@ -31,11 +32,23 @@ function systemPorts({ password, tls, token, user = '' }: ConnectOptions): Clien
   }
   const basic = password === undefined ? undefined
     : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
-  const authorization = token !== undefined ? () => `Bearer ${typeof token === 'string' ? token : token()}`
-    : basic === undefined ? undefined : () => basic
+  const authorization = token !== undefined ? bearerAuthorization(token) : basic === undefined ? undefined : () => basic
   const certificates = tls === undefined ? undefined
     : new Certificates({ ca: tls.ca ?? '', cert: tls.cert ?? '', key: tls.key ?? tls.cert ?? '', crl: '' })
   return {
     clock: systemClock(), timers: systemTimers(), random: systemRandom(),
     network: grpcNetwork({ tls: { dial: certificates, authorization } }) }
+}
+
+function bearerAuthorization(token: string | (() => string)): () => string {
+  if (typeof token === 'function') return () => bearerHeader(callUserFunction('token', token))
+  const header = bearerHeader(token)
+  return () => header
+}
+
+/** gRPC rejects other characters with an error that quotes the token. */
+function bearerHeader(token: unknown): string {
+  if (typeof token === 'string' && /^[ -~]*$/.test(token)) return `Bearer ${token}`
+  throw weirError('INVALID_REQUEST', 'the token is not a string of printable ASCII characters',
+    'remove a trailing line break, for example')
 }

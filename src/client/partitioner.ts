@@ -33,6 +33,13 @@ export function partitionForKey(bytes: Uint8Array, partitionCount: number, start
   return (murmur2(bytes, start, end) & 0x7fffffff) % partitionCount
 }
 
+/** The current partitions of one topic, as a producer sees them. */
+export interface PartitionChooser {
+  count(): number
+  /** The partition for records without a key. It changes when a batch of that partition is closed. */
+  withoutKey(): number
+}
+
 /** For records without a key: stays with one partition until its batch is full or sent, then takes another. */
 export class StickyPartition {
   readonly #random: Random

@@ -21,6 +21,7 @@ export interface ProducerSettings {
   readonly requestTimeoutMs: number
   readonly maxInFlight: number
   readonly retryBackoffMs: number
+  readonly metadataMaxAgeMs: number
   readonly partitioner: Partitioner | undefined
 }
 
@@ -68,6 +69,8 @@ function numbersOf(options: ProducerOptions, idempotent: boolean, acks: number) 
     maxInFlight: integerOption(options.maxInFlight,
       { name: 'maxInFlight', min: 1, max: idempotent ? IDEMPOTENT_IN_FLIGHT_MAX : 100, byDefault: inFlightDefault }),
     retryBackoffMs: integerOption(options.retryBackoffMs,
-      { name: 'retryBackoffMs', min: 1, max: 60_000, byDefault: 20 })
+      { name: 'retryBackoffMs', min: 1, max: 60_000, byDefault: 20 }),
+    metadataMaxAgeMs: integerOption(options.metadataMaxAgeMs,
+      { name: 'metadataMaxAgeMs', ...TIMEOUT_MS, min: 100, byDefault: 10_000 })
   }
 }

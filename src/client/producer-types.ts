@@ -24,6 +24,11 @@ export interface ProducerOptions {
   readonly maxInFlight?: number
   /** Wait before the first retry, ms; doubles up to 1 s. Default 20. A known new leader is not waited for. */
   readonly retryBackoffMs?: number
+  /**
+   * The producer learns of added partitions within this time, ms, 100 to 86400000. Default 10000. A record that names
+   * its `partition` can go to a new one at once.
+   */
+  readonly metadataMaxAgeMs?: number
   /** Default: Kafka's — murmur2 of the key, and without a key one partition per batch. */
   readonly partitioner?: Partitioner
 }

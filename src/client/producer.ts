@@ -5,39 +5,49 @@ import { Fifo } from '../base/fifo.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
 import { recordSizeUpperBound, type NewRecord } from '../records/builder.ts'
 import { Batch, RECORD_OVERHEAD_BYTES, type RecordGroup, type Waiter } from './batches.ts'
+import { callUserFunction } from './callbacks.ts'
 import { FlushTracker } from './flush-tracker.ts'
 import { ProducerIds, type ProducerIdSource } from './producer-ids.ts'
 import { Lifetime } from './lifetime.ts'
 import { producerSettings, type ProducerSettings } from './producer-settings.ts'
 import { PartitionQueue } from './partition-queue.ts'
-import { partitionForKey, StickyPartition } from './partitioner.ts'
+import { partitionForKey, StickyPartition, type PartitionChooser } from './partitioner.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import { toRecord } from './to-record.ts'
 import { Sender } from './sender.ts'
-import type { Delivery, OutgoingRecord, Producer, ProducerOptions, ProducerStats } from './types.ts'
+import type { Delivery, OutgoingRecord, Producer, ProducerOptions, ProducerStats, TopicPartition } from './types.ts'
 
 /** Most `send` calls that may wait for memory; further ones are refused at once. */
 const BLOCKED_MAX = 2_000_000
 const IDLE_TIMEOUT_MS = 5_000
 
 interface Pending {
-  readonly outgoing: OutgoingRecord
+  readonly topic: string
+  /** Undefined: chosen once the partitions of the topic are known. */
+  readonly partition: number | undefined
   readonly count: number
   readonly bytes: number
   readonly flushRound: number
   readonly deadlineMs: number
 }
-interface PendingRecord extends Pending { readonly record: NewRecord; readonly waiter: Waiter }
-interface PendingGroup extends Pending { readonly record: undefined; readonly group: RecordGroup }
+interface PendingRecord extends Pending {
+  readonly outgoing: OutgoingRecord
+  readonly record: NewRecord
+  readonly waiter: Waiter
+}
+interface PendingGroup extends Pending {
+  readonly partition: number
+  readonly record: undefined
+  readonly group: RecordGroup
+}
 type PendingEntry = PendingRecord | PendingGroup
 
 interface TopicState {
   readonly name: string
   readonly queues: PartitionQueue[]
   readonly sticky: StickyPartition
-  /** Records sent before the topic's partitions were known, in order. */
-  waiting: PendingEntry[]
-  following: boolean
+  /** Records that wait for the metadata of the topic, in order. `#placeWaiting` runs while there are any. */
+  readonly waiting: PendingEntry[]
 }
 
 export class WeirProducer implements Producer {
@@ -83,15 +93,14 @@ export class WeirProducer implements Producer {
   }
 
   /**
-   * Sends records that belong together much faster than one by one. The caller chooses a partition for records with
-   * keys; without one they go wherever a batch without keys goes. Throws as `send` rejects. For the command line.
+   * Sends records that belong together much faster than one by one. Throws as `send` rejects. For the command line.
    */
-  sendGroup(to: { readonly topic: string; readonly partition?: number }, group: RecordGroup): void {
+  sendGroup({ topic, partition }: TopicPartition, group: RecordGroup): void {
     const { count, sizeBytes } = group.records
     const over = this.#over()
     if (over !== undefined) return group.settled(0, count, over)
     this.#enqueue({
-      outgoing: to, record: undefined, group, count, bytes: sizeBytes + RECORD_OVERHEAD_BYTES,
+      topic, partition, record: undefined, group, count, bytes: sizeBytes + RECORD_OVERHEAD_BYTES,
       flushRound: this.#flushes.current, deadlineMs: this.#cluster.nowMs + this.#settings.maxBlockMs })
   }
 
@@ -104,13 +113,18 @@ export class WeirProducer implements Producer {
   /** Gives up at once: what has no answer yet fails with `error`, and may be in the log. */
   discard(error: WeirError): void { this.#end(error) }
 
-  /** As of now; 0 before the topic is known. */
-  partitionCount(topic: string): number { return this.#cluster.topic(topic)?.partitions.length ?? 0 }
+  /** For a caller of `sendGroup`, which chooses the partitions itself. Waits for the topic as `send` does. */
+  async partitionsOf(name: string): Promise<PartitionChooser> {
+    const { partitions } = await this.#cluster.follow(name, this.#cluster.nowMs + this.#settings.maxBlockMs)
+    const topic = this.#topicState(name)
+    const count = () => (this.#cluster.topic(name)?.partitions ?? partitions).length
+    return { count, withoutKey: () => topic.sticky.choose(() => this.#usable(topic), count()) }
+  }
 
   async flush(): Promise<void> {
     this.#flushing++
     try {
-      for (const { queues } of this.#topics.values()) for (const queue of queues) this.#closeOpen(queue)
+      this.#closeAllOpen()
       await this.#lifetime.within(this.#flushes.settled())
     } finally {
       this.#flushing--
@@ -142,11 +156,16 @@ export class WeirProducer implements Producer {
     if (this.#lifetime.over !== undefined) return
     this.#stopWatching()
     this.#lifetime.end('producer')
-    this.#sender.close(error)
+    // The blocked records first: memory that becomes free would admit them.
     for (let entry = this.#blocked.shift(); entry !== undefined; entry = this.#blocked.shift()) {
       this.#refuse(entry, error)
     }
-    for (const topic of this.#topics.values()) this.#refuseWaiting(topic, error)
+    // The sender does not know a batch that still lingers.
+    this.#closeAllOpen()
+    this.#sender.close(error)
+    for (const { waiting } of this.#topics.values()) {
+      for (const entry of waiting.splice(0)) this.#refuseAdmitted(entry, error)
+    }
   }
 
   #over(): WeirError | undefined {
@@ -160,7 +179,9 @@ export class WeirProducer implements Producer {
     const record = toRecord(outgoing, this.#cluster.ports.clock)
     const bytes = recordSizeUpperBound(record.key, record.value, record.headers) + RECORD_OVERHEAD_BYTES
     const deadlineMs = this.#cluster.nowMs + this.#settings.maxBlockMs
-    this.#enqueue({ outgoing, record, count: 1, bytes, flushRound: this.#flushes.current, deadlineMs, waiter })
+    this.#enqueue({
+      topic: outgoing.topic, partition: outgoing.partition ?? undefined, outgoing, record, count: 1, bytes,
+      flushRound: this.#flushes.current, deadlineMs, waiter })
   }
 
   /** Throws WeirError when it could never fit into the memory, or too many wait for it. */
@@ -185,12 +206,9 @@ export class WeirProducer implements Producer {
 
   #admit(entry: PendingEntry): void {
     this.#counts.bufferedBytes += entry.bytes
-    const topic = this.#topicState(entry.outgoing.topic)
-    if (topic.waiting.length === 0 && this.#cluster.topic(topic.name) !== undefined) this.#place(topic, entry)
-    else {
-      topic.waiting.push(entry)
-      if (!topic.following) void this.#follow(topic)
-    }
+    const topic = this.#topicState(entry.topic)
+    if (topic.waiting.length === 0 && this.#hasMetadataFor(entry)) this.#place(topic, entry)
+    else if (topic.waiting.push(entry) === 1) void this.#placeWaiting(topic)
   }
 
   #unblock(): void {
@@ -237,32 +255,39 @@ export class WeirProducer implements Producer {
     let topic = this.#topics.get(name)
     if (topic === undefined) {
       const sticky = new StickyPartition(this.#cluster.ports.random)
-      topic = { name, queues: [], sticky, waiting: [], following: false }
+      topic = { name, queues: [], sticky, waiting: [] }
       this.#topics.set(name, topic)
     }
     return topic
   }
 
-  async #follow(topic: TopicState): Promise<void> {
-    topic.following = true
-    try {
-      await this.#cluster.follow(topic.name, topic.waiting[0]!.deadlineMs)
-      const { waiting } = topic
-      topic.waiting = []
-      for (const entry of waiting) if (this.#lifetime.over === undefined) this.#place(topic, entry)
-    } catch (error) {
-      const why = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
-      this.#refuseWaiting(topic, why)
-    } finally {
-      topic.following = false
-    }
+  /** Refreshes metadata of half the maximum age in the background, so that only an idle producer has to wait. */
+  #hasMetadataFor({ topic, partition }: PendingEntry): boolean {
+    const count = this.#cluster.topic(topic)?.partitions.length
+    if (count === undefined || (partition !== undefined && partition >= count)) return false
+    const ageMs = this.#cluster.metadataAgeMs
+    if (ageMs >= this.#settings.metadataMaxAgeMs / 2) this.#cluster.refreshInBackground()
+    return ageMs < this.#settings.metadataMaxAgeMs
   }
 
-  #refuseWaiting(topic: TopicState, error: WeirError): void {
-    const { waiting } = topic
-    topic.waiting = []
-    for (const entry of waiting) this.#refuseAdmitted(entry, error)
-    this.#unblock()
+  async #placeWaiting(topic: TopicState): Promise<void> {
+    const { name, waiting } = topic
+    while (waiting.length > 0) {
+      const highest = waiting.reduce((max, { partition = -1 }) => (partition > max ? partition : max), -1)
+      try {
+        const { partitions } = await this.#cluster.followLatest(name, waiting[0]!.deadlineMs, highest)
+        // A record that came meanwhile may name a partition that nobody has asked about.
+        const next = waiting.findIndex(({ partition = -1 }) => partition > highest && partition >= partitions.length)
+        for (const entry of waiting.splice(0, next < 0 ? waiting.length : next)) this.#place(topic, entry)
+      } catch (error) {
+        const why = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
+        for (const entry of waiting.splice(0)) this.#refuseAdmitted(entry, why)
+      }
+      // A record that is admitted to an empty list starts this function again.
+      const isDone = waiting.length === 0
+      this.#unblock()
+      if (isDone) return
+    }
   }
 
   #refuseAdmitted(entry: PendingEntry, error: WeirError): void {
@@ -283,18 +308,20 @@ export class WeirProducer implements Producer {
     }
   }
 
-  #partitionFor(topic: TopicState, { outgoing, record }: PendingEntry): number {
+  #partitionFor(topic: TopicState, entry: PendingEntry): number {
     const count = this.#cluster.topic(topic.name)?.partitions.length ?? topic.queues.length
-    const partition = outgoing.partition ?? this.#choose(topic, outgoing, record, count)
+    const partition = entry.record === undefined ? entry.partition
+      : entry.partition ?? this.#choose(topic, entry, count)
     if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition
     throw weirError('UNKNOWN_TOPIC_OR_PARTITION',
       `topic ${topic.name} has partitions 0 to ${count - 1}, not ${partition}`,
       '`weir topic add-partitions` adds some')
   }
 
-  #choose(topic: TopicState, outgoing: OutgoingRecord, record: NewRecord | undefined, count: number): number {
-    if (this.#settings.partitioner !== undefined) return this.#settings.partitioner(outgoing, count)
-    if (record !== undefined && record.key !== null) return partitionForKey(record.key, count)
+  #choose(topic: TopicState, { outgoing, record }: PendingRecord, count: number): number {
+    const { partitioner } = this.#settings
+    if (partitioner !== undefined) return callUserFunction('partitioner', () => partitioner(outgoing, count))
+    if (record.key !== null) return partitionForKey(record.key, count)
     return topic.sticky.choose(() => this.#usable(topic), count)
   }
 
@@ -346,6 +373,10 @@ export class WeirProducer implements Producer {
     }
     if (this.#settings.lingerMs === 0 || this.#flushing > 0) due()
     else batch.cancelLinger = this.#lifetime.after(this.#settings.lingerMs, due)
+  }
+
+  #closeAllOpen(): void {
+    for (const { queues } of this.#topics.values()) for (const queue of queues) this.#closeOpen(queue)
   }
 
   #closeOpen(queue: PartitionQueue): void {

@@ -44,8 +44,8 @@ export interface ConnectOptions {
   readonly user?: string
   readonly password?: string
   /**
-   * Of an identity provider that the cluster trusts, in place of a password. A function is asked for each connection
-   * and call, since tokens end.
+   * A token of an identity provider that the cluster trusts, in place of a password. Since tokens expire, a function
+   * is called for each connection and call. It must be synchronous; when it throws, the attempt is retried.
    */
   readonly token?: string | (() => string)
   /** How long one operation may take with all its retries, ms. Default 30000. */

@@ -17,7 +17,7 @@ const READ_BYTES = 256 * 1024
 export interface DialOptions {
   /** With them a connection has TLS. */
   readonly certificates?: Certificates | undefined
-  /** What stands in the header `authorization` of each call; asked for each time, since tokens end. */
+  /** Returns the `authorization` header, for each call since tokens expire. An exception fails that call only. */
   readonly authorization?: (() => string) | undefined
 }
 

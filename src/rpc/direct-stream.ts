@@ -11,7 +11,9 @@ import { INFLIGHT_BYTES_MAX, DirectConnection } from './direct-connection.ts'
 import { statusFromText, streamErrorOfStatus } from './grpc-status.ts'
 import { after } from './time.ts'
 
-export interface DirectStreamOptions extends DialOptions {
+export interface DirectStreamOptions extends Pick<DialOptions, 'certificates'> {
+  /** The value of the `authorization` header. */
+  readonly authorization?: string | undefined
   readonly maxMessageBytes: number
   /** How long the server may take to answer the first frame, ms. */
   readonly openTimeoutMs: number
@@ -29,7 +31,8 @@ export function openDirect<Req, Res>(
   const { path } = method
   /** True while connected without having received a frame. A peer that closes then does not know direct connections. */
   let silent = false
-  const socket = dialSocket(address, options, (bytes) => { connection.take(bytes) }, () => { silent = true })
+  const socket = dialSocket(
+    address, { certificates: options.certificates }, (bytes) => { connection.take(bytes) }, () => { silent = true })
   const answered = after(options.openTimeoutMs, () => {
     connection.destroy(`${address} did not answer within ${options.openTimeoutMs} ms`)
   })
@@ -56,7 +59,7 @@ export function openDirect<Req, Res>(
       options.onClose()
       stream.closed(new NetworkError('UNAVAILABLE', `${path}: ${address}: ${why}`))
     }
-  }, [path, address, ...options.authorization === undefined ? [] : [options.authorization()]].join(' '))
+  }, [path, address, ...options.authorization === undefined ? [] : [options.authorization]].join(' '))
   const stream = new CallStream<Req, Res>({
     maxMessageBytes: options.maxMessageBytes, windowBytes: INFLIGHT_BYTES_MAX,
     write: (parts, done) => { connection.send(frameKind.message, parts, done) },

@@ -56,10 +56,12 @@ export class GrpcPeer implements Peer {
         `larger than max ${maxMessageBytes} (maxMessageBytes): send less at a time`))
     }
     return new Promise((resolve, reject) => {
+      const authorization = this.#authorization(method.path)
+      if (authorization instanceof NetworkError) return reject(authorization)
       const call = this.#start(method.path, deadlineIn(timeoutMs))
       if (call instanceof NetworkError) return reject(call)
       let response: Buffer | undefined
-      const metadata = this.#newMetadata()
+      const metadata = newMetadata(authorization)
       if (forwarded !== undefined) writeForwardedCaller(metadata, forwarded)
       call.start(metadata, {
         onReceiveMetadata: () => {},
@@ -89,21 +91,19 @@ export class GrpcPeer implements Peer {
       encode: (message) => [method.encodeRequest(message)],
       decode: (bytes) => method.decodeResponse(bytes)
     }
+    const authorization = this.#authorization(method.path)
+    if (authorization instanceof NetworkError) return failedStream(codec, authorization)
     const mayBeDirect = !this.#wantsHttp2 && !this.#closed && parseAddress(this.address) !== undefined
       && !this.#refusedDirect.has(method.path)
-    if (mayBeDirect && this.#options.direct.has(method.path)) return this.#openDirect(method)
+    if (mayBeDirect && this.#options.direct.has(method.path)) return this.#openDirect(method, authorization)
     this.#wantsHttp2 = false
     const call = this.#start(method.path, Infinity)
-    if (call instanceof NetworkError) {
-      const stream = new CallStream(CLOSED_TRANSPORT, codec)
-      queueMicrotask(() => { stream.closed(call) })
-      return stream
-    }
+    if (call instanceof NetworkError) return failedStream(codec, call)
     const stream = new CallStream(transportOf(call, this.#options.maxMessageBytes), codec)
     const answered = after(OPEN_TIMEOUT_MS, () => {
       call.cancelWithStatus(status.UNAVAILABLE, `${this.address} did not answer within ${OPEN_TIMEOUT_MS} ms`)
     })
-    call.start(this.#newMetadata(), {
+    call.start(newMetadata(authorization), {
       onReceiveMetadata: answered,
       onReceiveMessage: (message: Buffer) => { stream.received(message) },
       onReceiveStatus: (ended) => {
@@ -117,15 +117,17 @@ export class GrpcPeer implements Peer {
     return stream
   }
 
-  #newMetadata(): Metadata {
-    const metadata = new Metadata()
-    const { authorization } = this.#options
-    if (authorization !== undefined) metadata.set('authorization', authorization())
-    return metadata
+  /** A failure is reported as a network error, which callers retry. */
+  #authorization(path: string): string | undefined | NetworkError {
+    try {
+      return this.#options.authorization?.()
+    } catch (error) {
+      return new NetworkError('UNAVAILABLE', `${path}: ${(error as Error).message}`, error)
+    }
   }
 
-  #openDirect<Req, Res>(method: Method<Req, Res>): MessageStream<Req, Res> {
-    const { authorization, certificates, maxMessageBytes } = this.#options
+  #openDirect<Req, Res>(method: Method<Req, Res>, authorization: string | undefined): MessageStream<Req, Res> {
+    const { certificates, maxMessageBytes } = this.#options
     const direct = openDirect(this.address, method, {
       authorization, certificates, maxMessageBytes,
       openTimeoutMs: OPEN_TIMEOUT_MS,
@@ -157,6 +159,19 @@ export class GrpcPeer implements Peer {
     this.#calls.add(call)
     return call
   }
+}
+
+function newMetadata(authorization: string | undefined): Metadata {
+  const metadata = new Metadata()
+  if (authorization !== undefined) metadata.set('authorization', authorization)
+  return metadata
+}
+
+/** A stream that closes with `error` once its caller has set the handlers. */
+function failedStream<Req, Res>(codec: StreamCodec<Req, Res>, error: NetworkError): MessageStream<Req, Res> {
+  const stream = new CallStream(CLOSED_TRANSPORT, codec)
+  queueMicrotask(() => { stream.closed(error) })
+  return stream
 }
 
 function openChannel(address: string, { certificates, maxMessageBytes, windowBytes }: PeerOptions): Channel {

@@ -90,8 +90,8 @@ export class FakeWeir {
     this.producerOptions = given
     const pending = new Set<Promise<unknown>>()
     return {
-      partitionCount: () => 3,
-      sendGroup: (to: { readonly topic: string; readonly partition?: number }, { records, settled }: RecordGroup) => {
+      partitionsOf: () => Promise.resolve({ count: () => 3, withoutKey: () => 0 }),
+      sendGroup: (to: { readonly topic: string; readonly partition: number }, { records, settled }: RecordGroup) => {
         for (const [index, { headers, key, timestamp, value }] of [...recordsIn(records.build())].entries()) {
           pending.add(this.#take({ ...to, key, value, headers, timestamp }).then(
             (delivery) => { settled(index, 1, delivery) }, (error: WeirError) => { settled(index, 1, error) }))

@@ -65,7 +65,7 @@ describe('weir produce', () => {
     const [full, short] = weir.sent.toSorted((a, b) => a.timestamp! - b.timestamp!)
     expect(full).to.deep.include(
       { topic: 't', partition: 2, timestamp: 5, headers: [{ key: 'h', value: null }] })
-    expect(short).to.not.have.property('partition')
+    expect(short).to.have.property('partition', 0)
     expect(Date.now() - short!.timestamp!).to.be.within(0, 60_000)
   })
 

@@ -219,7 +219,7 @@ describe('Producer', () => {
   it('sends a group in one batch, or in parts when that is too large, and tells of each record', async () => {
     const producer = await warm() as WeirProducer
     const offsets: (number | string)[] = []
-    const send = (sizes: readonly number[], more = {}) => {
+    const send = (sizes: readonly number[], more = { partition: 0 }) => {
       const records = new BatchBuilder()
       for (const size of sizes) records.append({ key: null, value: Buffer.alloc(size), headers: [], timestamp: 1 })
       producer.sendGroup({ topic: TOPIC, ...more }, { records, settled: (first, count, result) => {
@@ -239,8 +239,9 @@ describe('Producer', () => {
     expect(offsets).to.deep.equal([4, 5, 6, 'MESSAGE_TOO_LARGE', 7, 8, 9])
     expect(producer.stats).to.include({ sent: 11, acknowledged: 10, failed: 1, bufferedBytes: 0 })
     send([1], { partition: 3 })
+    await time.result(producer.flush())
     expect(offsets[0]).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
-    expect(producer.partitionCount(TOPIC)).to.equal(3)
+    expect((await producer.partitionsOf(TOPIC)).count()).to.equal(3)
     await time.result(producer.close())
     send([1])
     expect(offsets[0]).to.equal('INVALID_REQUEST')

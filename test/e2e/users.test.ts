@@ -110,6 +110,32 @@ describe('users with passwords', function () {
       .to.equal('SASL_AUTHENTICATION_FAILED')
   })
 
+  it('survive a token function that fails, at whichever call', async () => {
+    const token = await provider.token({ sub: 'alice' })
+    await admin.admin.addAcls([
+      { principal: 'User:alice', operation: 'READ', resourceType: 'GROUP', resourceName: '*' }])
+    const failures = [
+      () => { throw new Error('provider is down') }, () => Promise.reject(new Error('async')), () => `${token}\n`]
+    // Each place that asks for a token has a stack of its own, and fails the first three times.
+    const calls = new Map<string | undefined, number>()
+    await using weir = await connect({ bootstrap: cluster.bootstrap, tls: { ca }, token: () => {
+      const { stack } = new Error()
+      const count = calls.get(stack) ?? 0
+      calls.set(stack, count + 1)
+      return (failures[count]?.() ?? token) as string
+    } })
+    const { offset } = await weir.producer().send({ topic: TOPIC, value: 'v' })
+    const [record] = await weir.consumer({ topics: [TOPIC], group: 'tokens', from: offset }).poll(30_000)
+    expect(record).to.include({ offset })
+  })
+
+  it('are told why their token function keeps failing', async () => {
+    const error = await connect({
+      bootstrap: cluster.bootstrap, timeoutMs: 500, tls: { ca }, token: () => { throw new Error('provider is down') }
+    }).catch((thrown: unknown) => thrown)
+    expect(String(error)).to.contain('the token function failed: provider is down')
+  })
+
   it('open /metrics to who may see the cluster, and /health to everybody', async () => {
     const status = (path: string, headers = {}) => new Promise<number | undefined>((resolve, reject) => {
       get(`https://${cluster.brokers[0]!.http}${path}`, { ca: readFileSync(ca), headers }, (response) => {

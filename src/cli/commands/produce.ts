@@ -77,7 +77,8 @@ async function produce(run: CommandRun, topic: string, options: Options): Promis
   const checkedBytes = source.readsTwice ? await checkWhole(input, source, checkedFor(NOWHERE)) : undefined
   // The producer of the SDK has more than its public interface.
   const producer = weir.producer(producerOptions(run, options)) as Producer & GroupProducer
-  const sender = new RecordSender(producer, rules, additions, options.skipLines, run.io.nowMs)
+  const partitions = await producer.partitionsOf(topic)
+  const sender = new RecordSender({ producer, partitions, rules }, additions, options.skipLines, run.io.nowMs)
   const progress = await startProgress({
     total: checkedBytes, what: topic, show: bytesText, terminal: run.io.bars,
     nowMs: run.io.nowMs, write: run.io.note })
