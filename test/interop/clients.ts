@@ -45,7 +45,7 @@ function found(
 }
 
 /** One source for all versions, compiled against each. */
-function java(name: string, ...lacks: readonly Ability[]): Client {
+export function java(name: string, ...lacks: readonly Ability[]): Client {
   const pom = `${folder(name)}/pom.xml`
   const source = `${folder('java')}/Client.java`
   return { name, protocol: 'kafka', lacks, find: async () => {

@@ -19,7 +19,7 @@ import { sampleStruct } from './samples.ts'
 const SAMPLES = 20
 const client = {
   principal: ANONYMOUS, peer: '10.0.0.1', dialled: '127.0.0.1', signal: new AbortController().signal, clientId: '',
-  isCertified: false, listener: '', needsLogin: false, exchange: undefined, login: undefined,
+  isCertified: false, listener: '', needsLogin: false, exchange: undefined, onSaslToken: undefined, login: undefined,
   finish: () => { /* it stays open */ },
   throttle: () => { /* it has no quota */ }, hasReturned: () => false,
   endAuthentication: () => { /* it has no login */ } }

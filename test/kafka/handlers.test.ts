@@ -222,6 +222,16 @@ describe('Kafka listener', () => {
     }
   })
 
+  it('lists features whose minimum version is 0 only from ApiVersions v4 on', async () => {
+    const featuresIn = async (version: number) => {
+      const { finalizedFeatures, supportedFeatures } = await client.send(
+        apiVersions, version, { clientSoftwareName: 'test', clientSoftwareVersion: '1' })
+      return [supportedFeatures, finalizedFeatures].map((features) => (features ?? []).map(({ name }) => name))
+    }
+    expect(await featuresIn(3)).to.deep.equal([[], ['transaction.version']])
+    expect(await featuresIn(4)).to.deep.equal([['transaction.version'], ['transaction.version']])
+  })
+
   it('leaves unchanged partitions out of the responses of a fetch session', async () => {
     await topicIdOf('session')
     await client.send(produce, 7, produced('session', batch('one')))

@@ -185,6 +185,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   readonly listener: string
   readonly needsLogin: boolean
   exchange: SaslExchange | undefined
+  onSaslToken: Client['onSaslToken']
   #login: Login | undefined
   #principal: Principal
   readonly openedMs: number
@@ -289,7 +290,8 @@ class ClientConnection implements ConnectionHandlers, Client {
   #takeFrame(): Uint8Array | undefined {
     const { length } = this.#frames
     if (length === undefined) return undefined
-    if (length >= FRAME_BYTES_MIN && length <= this.#listener.needs.limits.requestBytes) return this.#frames.next()
+    const lengthMin = this.onSaslToken === undefined ? FRAME_BYTES_MIN : 0
+    if (length >= lengthMin && length <= this.#listener.needs.limits.requestBytes) return this.#frames.next()
     const protocol = detectProtocol(length)
     if (protocol === undefined) this.abort('a request of a length beyond max.request.bytes, or of none', { length })
     else this.abort('something that does not speak Kafka: wrong port?', { speaks: protocol })
@@ -309,7 +311,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   #start(frame: Uint8Array): void {
     const { dispatch } = this.#listener.needs
     const slot: Slot = { bytes: frame.length, answer: undefined }
-    this.#overlapping = dispatch.mayOverlap(frame)
+    this.#overlapping = this.onSaslToken === undefined && dispatch.mayOverlap(frame)
     this.#slots.push(slot)
     this.#slotBytes += slot.bytes
     this.#frameSinceMs = this.#listener.nowMs

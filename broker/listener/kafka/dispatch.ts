@@ -36,6 +36,8 @@ export interface Client {
   /** The login under way, and the last one that succeeded. */
   exchange: SaslExchange | undefined
   login: Login | undefined
+  /** Set after SaslHandshake v0 until authentication ends. Meanwhile frames are SASL tokens, not requests. */
+  onSaslToken: ((token: Uint8Array) => Promise<DispatchResult>) | undefined
   /** Closes the connection once the requests in progress are answered. */
   finish(): void
   /** Aborts `signal` with AUTHENTICATION_ENDED. The connection is about to be closed for that reason. */
@@ -116,6 +118,7 @@ export class Dispatch {
 
   /** `frame` comes without its length prefix, and belongs to the handler from then on. */
   async serve(frame: Uint8Array, client: Client): Promise<DispatchResult> {
+    if (client.onSaslToken !== undefined) return client.onSaslToken(frame)
     const reader = new ByteReader(frame)
     const header = readRequestHeader(reader)
     const headerFault = reader.fault
@@ -189,13 +192,18 @@ const FEATURES = {
   supportedFeatures: [{ name: 'transaction.version', minVersion: 0, maxVersion: 2 }],
   finalizedFeatures: [{ name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 }]
 }
+/** Java clients 3.3 to 3.7 cannot connect if a supported feature has minimum version 0 (KAFKA-17011). */
+const ZERO_MINIMUM_FROM = 4
+const FEATURES_WITHOUT_ZERO_MINIMUM = {
+  ...FEATURES, supportedFeatures: FEATURES.supportedFeatures.filter(({ minVersion }) => minVersion > 0) }
 
 /** ApiVersions lists exactly the APIs that have a handler. */
 function versionsHandler(handlers: readonly Handler[]): Handler {
   const apiKeys = [...handlers.map(({ api }) => api), apiVersions as unknown as Api]
     .sort((a, b) => a.key - b.key)
     .map(({ key, listedFrom, last }) => ({ apiKey: key, minVersion: listedFrom, maxVersion: last }))
-  return handler(apiVersions, () => ({ errorCode: 0, apiKeys, ...FEATURES }))
+  return handler(apiVersions, (_request, { version }) => (
+    { errorCode: 0, apiKeys, ...version >= ZERO_MINIMUM_FROM ? FEATURES : FEATURES_WITHOUT_ZERO_MINIMUM }))
 }
 
 /** KIP-511: answers an unknown version in the oldest layout, which every client reads, with the versions served. */

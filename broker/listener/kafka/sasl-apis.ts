@@ -6,7 +6,7 @@ import { apiVersions, saslAuthenticate, saslHandshake } from '../../../src/kafka
 import type { Logins } from '../../../src/login/logins.ts'
 import { saslExchange, type Mechanism } from '../../../src/login/sasl.ts'
 import type { Random } from '../../../src/ports.ts'
-import { CloseConnection, handler, type Client, type Handler } from './dispatch.ts'
+import { handler, NO_RESPONSE, type Client, type DispatchResult, type Handler } from './dispatch.ts'
 
 const NOTHING = new Uint8Array(0)
 const BEFORE_LOGIN: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key])
@@ -25,35 +25,47 @@ export function saslHandlers(needs: SaslNeeds | undefined): readonly Handler[] {
   const { logins, mechanisms, random } = needs
   return [
     handler(saslHandshake, ({ mechanism: wanted }, { client, version }) => {
-      if (version === 0) return new CloseConnection('SaslHandshake v0, whose messages have no header, is not served')
       const mechanism = mechanisms.find((one) => one === wanted)
       if (mechanism === undefined) {
         client.finish()
         return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms }
       }
       client.exchange = saslExchange(mechanism, logins, random)
+      if (version === 0) client.onSaslToken = (token) => authenticateWithBareToken(logins, client, token)
       return { errorCode: 0, mechanisms }
     }),
-    handler(saslAuthenticate, async ({ authBytes }, { client }) => {
-      const { exchange } = client
-      if (exchange === undefined) return refused(client, ErrorCode.ILLEGAL_SASL_STATE, 'SaslHandshake comes first')
-      const step = await exchange.next(Buffer.from(authBytes).toString())
-      if ('refused' in step) {
-        logins.refuse(step.user, client.peer, step.refused)
-        return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, step.refused)
-      }
-      const { answer, login } = step
-      if (login === undefined) return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer) }
-      client.exchange = undefined
-      // A login may be renewed, but not passed on to somebody else.
-      if (client.login !== undefined && client.login.user !== login.user) {
-        return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, 'a connection keeps its user')
-      }
-      client.login = login
-      return {
-        errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer), sessionLifetimeMs: logins.leftMs(login) }
-    })
+    handler(saslAuthenticate, ({ authBytes }, { client }) => authenticate(logins, client, authBytes))
   ]
+}
+
+/** Passes one token of the client to its SASL exchange. */
+async function authenticate(logins: Logins, client: Client, token: Uint8Array) {
+  const { exchange } = client
+  if (exchange === undefined) return refused(client, ErrorCode.ILLEGAL_SASL_STATE, 'SaslHandshake comes first')
+  const step = await exchange.next(Buffer.from(token).toString())
+  if ('refused' in step) {
+    logins.refuse(step.user, client.peer, step.refused)
+    return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, step.refused)
+  }
+  const { answer, login } = step
+  if (login === undefined) return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer) }
+  client.exchange = undefined
+  // A login may be renewed, but not passed on to somebody else.
+  if (client.login !== undefined && client.login.user !== login.user) {
+    return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, 'a connection keeps its user')
+  }
+  client.login = login
+  return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer), sessionLifetimeMs: logins.leftMs(login) }
+}
+
+/** After SaslHandshake v0 a token has only a length prefix. There is no error code: a failure closes the connection. */
+async function authenticateWithBareToken(logins: Logins, client: Client, token: Uint8Array): Promise<DispatchResult> {
+  const { authBytes, errorCode } = await authenticate(logins, client, token)
+  if (errorCode !== 0) return NO_RESPONSE
+  if (client.exchange === undefined) client.onSaslToken = undefined
+  const length = Buffer.alloc(4)
+  length.writeInt32BE(authBytes.length)
+  return { parts: [Buffer.concat([length, authBytes])], whenSent: undefined }
 }
 
 function refused(client: Client, errorCode: number, errorMessage: string) {
