@@ -46,7 +46,7 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: Coordi
   return {
     groupShards, transactionShards, joinTransaction, onMarker,
     groups: new GroupCoordinator(groupShards, access, admissionOf),
-    transactions: new TransactionCoordinator(transactionShards, access),
+    transactions: new TransactionCoordinator(transactionShards, access, image),
     /** This broker leads the partition from now on. */
     onLead: (led: Partition): void => {
       for (const [topic, runtime] of [[OFFSETS_TOPIC, groupShards], [TRANSACTIONS_TOPIC, transactionShards]] as const) {

@@ -436,7 +436,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     const found = this.#findInGeneration({ ...request, generationId })
     if (!found.ok) return found.fault
     this.#sessions.renew(found.value)
-    return this.#state === 'CompletingRebalance'
+    return this.#state === 'CompletingRebalance' && request.isTxnOffsetCommit !== true
       ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} waits for its assignment`) : undefined
   }
 

@@ -1,6 +1,6 @@
 // What others see of a classic group: its record, its description, the topics that its members read.
 
-import { readConsumerAssignment, readConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
+import { readConsumerAssignment, readSubscribedTopics } from '../../src/kafka/consumer-protocol.ts'
 import { metadataOf, type ClassicMember } from './classic-member.ts'
 import type { ClassicMembers } from './classic-members.ts'
 import type { ClassicGroupRecord } from './records.ts'
@@ -52,8 +52,7 @@ export function hasSameTopics(group: ClassicGroupView, one: ClassicMember, other
 
 function topicsOf({ protocol }: ClassicGroupView, member: ClassicMember): readonly string[] | undefined {
   const metadata = protocol === null ? member.protocols[0]?.metadata : metadataOf(member, protocol)
-  const subscription = metadata === undefined ? undefined : readConsumerSubscription(metadata)
-  return subscription?.ok === true ? subscription.value.topics : undefined
+  return metadata === undefined ? undefined : readSubscribedTopics(metadata)
 }
 
 export function describeClassicGroup(group: ClassicGroupView, rebalances: readonly Rebalance[]): GroupDescription {

@@ -2,14 +2,15 @@
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
-import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { Shard, ShardContext, TransactionalProducer } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic-group.ts'
 import { expiredOffsets } from './expiry.ts'
 import { Groups } from './groups.ts'
 import { Offsets, offsetTombstone, type StoredOffset } from './offsets.ts'
 import { PendingOffsets } from './pending-offsets.ts'
-import type { GroupRecord } from './records.ts'
+import type { CommittedOffset, GroupRecord } from './records.ts'
 import type {
   CommitAnswer, CommitRequest, FetchedOffset, GroupDescription, GroupListing, OffsetFetchRequest, OffsetToCommit
 } from './requests.ts'
@@ -17,8 +18,10 @@ import type { GroupSettings } from './settings.ts'
 import type { TopicPattern } from './topic-expressions.ts'
 
 const UNSTABLE = fault('UNSTABLE_OFFSET_COMMIT', 'a transaction with another offset is still open', 'retry')
-/** Tombstones in one write. */
-const TOMBSTONES_MAX = 1_000
+/** Records in one write that no request waits for. */
+const BATCH_RECORDS_MAX = 1_000
+
+interface TopicPartition { readonly topic: string; readonly partition: number }
 
 export class GroupShard implements Shard<GroupRecord> {
   readonly #context: ShardContext<GroupRecord>
@@ -62,22 +65,48 @@ export class GroupShard implements Shard<GroupRecord> {
     this.#isStarted = true
     this.groups.start()
     for (const id of this.#offsets.groups) this.groups.ensure(id)
-    const { topics } = this.#context.image()
-    this.#forgetTopics((topicId) => !topics.has(topicId))
+    this.#addMissingTopicIds()
+    this.#deleteOffsetsOfDeletedTopics()
     this.#scheduleExpiry()
   }
 
   stop(): void { this.groups.stop() }
 
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
-    const { deletedTopics } = delta
-    if (deletedTopics.size > 0) this.#forgetTopics((topicId) => deletedTopics.has(topicId))
+    if (delta.deletedTopics.size > 0) this.#deleteOffsetsOfDeletedTopics()
     this.groups.metadataChanged(delta, previous, next)
   }
 
-  /** A topic that is made again under the same name must not begin at offsets of its namesake. */
-  #forgetTopics(isGone: (topicId: string) => boolean): void {
-    this.#delete(this.#offsets.ofGoneTopics(isGone))
+  /** Ties offsets that were stored without a topic id to the topic that has their name now. */
+  #addMissingTopicIds(): void {
+    const { topicIdByName } = this.#context.image()
+    const records = this.#offsets.find(({ topicId }) => topicId === '').map((record) => (
+      { ...record, value: { ...record.value!, topicId: topicIdByName.get(record.topic) ?? '' } }))
+    for (const record of records) this.#offsets.replay(record)
+    // A later record would supersede a pending offset.
+    this.#writeInBatches(records.filter((record) => !this.#hasPending(record.group, record)))
+  }
+
+  /**
+   * A re-created topic must not inherit the offsets of the deleted one. Requests do not rely on these tombstones, which
+   * may fail to be written: they ignore offsets whose topic id no longer exists.
+   */
+  #deleteOffsetsOfDeletedTopics(): void {
+    const obsolete = [
+      ...this.#offsets.find((committed) => !this.#topicExists(committed)),
+      ...this.#pending.all.filter(({ value }) => !this.#topicExists(value))]
+    // A tombstone would also delete an offset that is pending for the new topic.
+    this.#writeInBatches(obsolete.filter((record) => !this.#hasPending(record.group, record))
+      .map((record) => offsetTombstone(record.group, record)))
+  }
+
+  #topicExists(committed: CommittedOffset | null | undefined): committed is CommittedOffset {
+    return this.#context.image().topics.has(committed?.topicId ?? '')
+  }
+
+  /** Whether an open transaction has an offset of `group` for the partition, in the topic that has the name now. */
+  #hasPending(group: string, { partition, topic }: TopicPartition): boolean {
+    return this.#pending.get(group, topic, partition).some(({ value }) => this.#topicExists(value))
   }
 
   #scheduleExpiry(): void {
@@ -88,23 +117,27 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   #expire(): void {
+    this.#deleteOffsetsOfDeletedTopics()
     const nowMs = this.#context.clock.wallMs()
+    const groupsInTransactions = new Set(this.#pending.all.map(({ group }) => group))
     for (const group of [...this.groups.all]) {
       const offsets = this.#offsets.of(group.id)
       const expired = expiredOffsets(group, offsets, { nowMs, retentionMs: this.#settings.offsetsRetentionMs })
+        .filter((one) => !this.#hasPending(group.id, one))
       // A new member that was given an id is about to join.
       const awaitsMember = group instanceof ClassicGroup && group.members.expected > 0
       const isOver = group.state === 'Empty' && !awaitsMember && expired.length === offsets.length
-        && !this.#pending.hasGroup(group.id)
-      this.#delete([...expired.map((one) => offsetTombstone(group.id, one)), ...isOver ? group.tombstones() : []])
+        && !groupsInTransactions.has(group.id)
+      this.#writeInBatches([
+        ...expired.map((one) => offsetTombstone(group.id, one)), ...isOver ? group.tombstones() : []])
       if (isOver && !this.#offsets.has(group.id)) this.groups.remove(group)
     }
   }
 
   /** What cannot be written now is found again: at the next check, or by the next coordinator. */
-  #delete(tombstones: readonly GroupRecord[]): void {
-    for (let at = 0; at < tombstones.length; at += TOMBSTONES_MAX) {
-      void this.#context.write(tombstones.slice(at, at + TOMBSTONES_MAX))
+  #writeInBatches(records: readonly GroupRecord[]): void {
+    for (let at = 0; at < records.length; at += BATCH_RECORDS_MAX) {
+      void this.#context.write(records.slice(at, at + BATCH_RECORDS_MAX))
     }
   }
 
@@ -135,15 +168,18 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   #checkCommit(request: CommitRequest): Fault | undefined {
+    const { generationIdOrMemberEpoch, groupInstanceId, isTxnOffsetCommit = false, memberId } = request
+    const namesMember = generationIdOrMemberEpoch >= 0 || memberId !== '' || groupInstanceId !== null
     const group = this.groups.get(request.groupId)
-    if (group !== undefined) return group.checkCommit(request)
-    if (request.generationIdOrMemberEpoch >= 0) return unknownGroup(request.groupId)
+    // TxnOffsetCommit has no member before version 3, and many clients leave it out later too.
+    if (group !== undefined) return isTxnOffsetCommit && !namesMember ? undefined : group.checkCommit(request)
+    if (generationIdOrMemberEpoch >= 0) return unknownGroup(request.groupId)
     this.groups.ensure(request.groupId)
     return undefined
   }
 
   #checkOffset(image: MetadataImage, { metadata, partition, topic }: OffsetToCommit): Fault | undefined {
-    const unknown = checkPartition(image, topic, partition)
+    const unknown = checkPartitionExists(image, { topic, partition })
     const { metadataBytesMax } = this.#settings
     if (unknown !== undefined || metadata.length <= metadataBytesMax) return unknown
     return fault('OFFSET_METADATA_TOO_LARGE',
@@ -155,21 +191,19 @@ export class GroupShard implements Shard<GroupRecord> {
     Result<readonly FetchedOffset[]>> {
     const refused = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
     if (refused !== undefined) return refuseWith(refused)
-    const found = partitions === null ? this.#offsets.of(groupId).map(fetched)
-      : partitions.map(({ partition, topic }) => {
-        if (requireStable && this.#pending.has(groupId, topic, partition)) {
-          return { topic, partition, offset: -1, leaderEpoch: -1, metadata: '', fault: UNSTABLE }
-        }
-        const committed = this.#offsets.get(groupId, topic, partition)
-        return committed === undefined ? { topic, partition, offset: -1, leaderEpoch: -1, metadata: '' }
-          : fetched({ topic, partition, committed })
-      })
+    const requested = partitions ?? this.#offsets.of(groupId).filter(({ committed }) => this.#topicExists(committed))
+    const found = requested.map(({ partition, topic }): FetchedOffset => {
+      const none = { topic, partition, offset: -1, leaderEpoch: -1, metadata: '' }
+      if (requireStable && this.#hasPending(groupId, none)) return { ...none, fault: UNSTABLE }
+      const committed = this.#offsets.get(groupId, topic, partition)
+      return this.#topicExists(committed) ? fetched({ topic, partition, committed }) : none
+    })
     const replicated = await this.#context.replicated()
     return replicated.ok ? ok(found) : replicated
   }
 
   async deleteOffsets(
-    groupId: string, partitions: readonly { readonly topic: string; readonly partition: number }[]
+    groupId: string, partitions: readonly TopicPartition[]
   ): Promise<Result<readonly CommitAnswer[]>> {
     const group = this.groups.get(groupId)
     if (group === undefined) return refuseWith(unknownGroup(groupId))
@@ -180,11 +214,11 @@ export class GroupShard implements Shard<GroupRecord> {
     }
     const image = this.#context.image()
     const answers = partitions.map((one): CommitAnswer => ({
-      ...one, fault: checkPartition(image, one.topic, one.partition) ?? (!group.subscribesTo(one.topic) ? undefined
+      ...one, fault: checkPartitionExists(image, one) ?? (!group.subscribesTo(one.topic) ? undefined
         : fault('GROUP_SUBSCRIBED_TO_TOPIC', `members of group ${groupId} read ${one.topic}`, 'stop them first')) }))
     const written = await this.#context.write(answers
-      .filter(({ fault: refused, partition, topic }) => (
-        refused === undefined && this.#offsets.get(groupId, topic, partition) !== undefined))
+      .filter((one) => one.fault === undefined
+        && (this.#offsets.get(groupId, one.topic, one.partition) !== undefined || this.#hasPending(groupId, one)))
       .map((one) => offsetTombstone(groupId, one)))
     return written.ok ? ok(answers) : written
   }
@@ -198,24 +232,19 @@ export class GroupShard implements Shard<GroupRecord> {
 
   describe(groupId: string): GroupDescription | undefined { return this.groups.get(groupId)?.describe() }
 
-  /** Removes an empty group with its offsets. */
+  /** Removes an empty group with its committed and pending offsets. */
   async delete(groupId: string): Promise<Fault | undefined> {
     const group = this.groups.get(groupId)
     if (group === undefined) return unknownGroup(groupId)
     if (group.state !== 'Empty') return fault('NON_EMPTY_GROUP', `group ${groupId} has members`, 'stop them first')
+    const offsets = [...this.#offsets.of(groupId), ...this.#pending.all.filter((record) => record.group === groupId)]
     const written = await this.#context.write([
-      ...this.#offsets.of(groupId).map((one) => offsetTombstone(groupId, one)), ...group.tombstones()])
+      ...offsets.map((one) => offsetTombstone(groupId, one)), ...group.tombstones()])
     if (!written.ok) return written.fault
     // A member may have joined meanwhile.
     if (group.state === 'Empty') this.groups.remove(group)
     return undefined
   }
-}
-
-function checkPartition(image: MetadataImage, topic: string, partition: number): Fault | undefined {
-  const partitions = topicByName(image, topic)?.partitions.length ?? 0
-  return partition >= 0 && partition < partitions ? undefined
-    : fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${topic.slice(0, 249)}-${partition}`)
 }
 
 function fetched({ committed: { leaderEpoch, metadata, offset }, partition, topic }: StoredOffset): FetchedOffset {

@@ -41,17 +41,17 @@ export class Offsets {
     return this.#groups.get(group)?.get(topic)?.get(partition)
   }
 
-  /** Tombstones for what is committed in topics that are gone. Offsets of an unknown topic id stay. */
-  ofGoneTopics(isGone: (topicId: string) => boolean): readonly GroupRecord[] {
-    const gone: GroupRecord[] = []
+  /** The offsets of all groups for which `matches` is true. */
+  find(matches: (committed: CommittedOffset) => boolean): readonly OffsetRecord[] {
+    const found: OffsetRecord[] = []
     for (const [group, topics] of this.#groups) {
       for (const [topic, partitions] of topics) {
-        for (const [partition, { topicId }] of partitions) {
-          if (topicId !== '' && isGone(topicId)) gone.push(offsetTombstone(group, { topic, partition }))
+        for (const [partition, value] of partitions) {
+          if (matches(value)) found.push({ kind: 'offset', group, topic, partition, value })
         }
       }
     }
-    return gone
+    return found
   }
 
   /** All that `group` has committed. */

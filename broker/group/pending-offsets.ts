@@ -12,15 +12,15 @@ export class PendingOffsets {
   readonly #places = new Map<string, Map<number, Pending>>()
   readonly #producers = new Map<number, Set<string>>()
 
-  /** Whether `group` has committed an offset for the partition in an open transaction. */
-  has(group: string, topic: string, partition: number): boolean {
-    return this.#places.has(keyOf({ group, topic, partition }))
+  /** The offsets that `group` has committed for the partition in open transactions. */
+  get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
+    if (this.#places.size === 0) return []
+    return Array.from(this.#places.get(keyOf({ group, topic, partition }))?.values() ?? [], ({ record }) => record)
   }
 
-  hasGroup(group: string): boolean {
-    const start = JSON.stringify([group]).slice(0, -1)
-    for (const key of this.#places.keys()) if (key.startsWith(`${start},`)) return true
-    return false
+  /** The offsets of all open transactions. */
+  get all(): readonly OffsetRecord[] {
+    return [...this.#places.values()].flatMap((place) => Array.from(place.values(), ({ record }) => record))
   }
 
   add(producerId: number, record: OffsetRecord, offset: number): void {

@@ -94,6 +94,14 @@ export const RECORD_FORMATS: readonly RecordFormat[] = [
 const byKind = new Map(RECORD_FORMATS.map((format) => [format.kind, format]))
 const byKey = new Map(RECORD_FORMATS.flatMap((format) => format.keys.map((version) => [version, format])))
 
+/**
+ * The only version of an offset that has room for a retention chosen by the client. Kafka's format has no topic id in
+ * it, so we append one. Kafka and earlier releases ignore bytes after the last field.
+ */
+const RETENTION_VERSION = 1
+const TOPIC_ID_SUFFIX = { topicId: uuid }
+const OFFSET_WITH_SUFFIX = { ...byKind.get('offset')!.value, ...TOPIC_ID_SUFFIX }
+
 /** The value of a tagged field that was left out. */
 const ABSENT: Readonly<Partial<Record<Kind, Fields>>> = {
   offset: { topicId: '' }, groupEpoch: { metadataHash: 0 }, member: { classicMemberMetadata: null }
@@ -104,12 +112,10 @@ const HAVE_BYTES: ReadonlySet<Kind> = new Set(['classicGroup', 'member'])
 
 export const recordCodec: RecordCodec<GroupRecord> = {
   encode: (record) => {
-    const { keys, key, value, written, flexibleFrom } = byKind.get(record.kind)!
-    const version = versionFor(record, written)
+    const format = byKind.get(record.kind)!
     return {
-      key: writeVersioned(keys.at(-1)!, key, record, false),
-      value: record.value === null ? null
-        : writeVersioned(version, value, withoutAbsent(record.kind, record.value as Fields), version >= flexibleFrom)
+      key: writeVersioned(format.keys.at(-1)!, format.key, record, false),
+      value: record.value === null ? null : encodeValue(format, record.value as Fields)
     }
   },
   decode: (keyBytes, valueBytes) => {
@@ -129,15 +135,20 @@ export const recordCodec: RecordCodec<GroupRecord> = {
     }
     const value = reader.fault !== undefined ? {}
       : readFields(format.value, version, version >= format.flexibleFrom, reader)
+    if (format.kind === 'offset' && version === RETENTION_VERSION && reader.remaining > 0) {
+      Object.assign(value, readFields(TOPIC_ID_SUFFIX, version, false, reader))
+    }
     if (reader.fault !== undefined) return damaged('value', reader)
     key['value'] = withAbsent(format.kind, value)
     return ok(key as unknown as GroupRecord)
   }
 }
 
-/** Only version 1 has room for a retention that the client chose. */
-function versionFor(record: GroupRecord, written: number): number {
-  return record.kind === 'offset' && (record.value?.expireTimestamp ?? -1) >= 0 ? 1 : written
+function encodeValue({ flexibleFrom, kind, value: shape, written }: RecordFormat, value: Fields): Uint8Array {
+  if (kind === 'offset' && (value['expireTimestamp'] as number) >= 0) {
+    return writeVersioned(RETENTION_VERSION, value['topicId'] === '' ? shape : OFFSET_WITH_SUFFIX, value, false)
+  }
+  return writeVersioned(written, shape, withoutAbsent(kind, value), written >= flexibleFrom)
 }
 
 /** A tagged field with its usual value is left out. */

@@ -14,7 +14,7 @@ export interface CommittedOffset {
   readonly commitTimestamp: number
   /** From old clients that chose their own retention; -1 = none. */
   readonly expireTimestamp: number
-  /** Empty when unknown: records of Kafka before version 4 of the value have none. */
+  /** Empty when the record has none: Kafka's before version 4, and ours with a retention from earlier releases. */
   readonly topicId: string
 }
 

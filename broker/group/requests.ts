@@ -133,6 +133,8 @@ export interface CommitRequest {
   readonly generationIdOrMemberEpoch: number
   /** From old clients; -1 = the broker's setting. */
   readonly retentionTimeMs: number
+  /** Kafka's TxnOffsetCommit is accepted during a rebalance, and without a member while the group has members. */
+  readonly isTxnOffsetCommit?: boolean
   readonly offsets: readonly OffsetToCommit[]
 }
 

@@ -4,6 +4,8 @@ import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import type { TransactionRecord, TransactionState } from './records.ts'
 import { unknownId, type TransactionListing, type TransactionShard } from './transaction-shard.ts'
@@ -17,10 +19,12 @@ export type TransactionRuntime = CoordinatorRuntime<TransactionRecord, Transacti
 export class TransactionCoordinator {
   readonly #runtime: TransactionRuntime
   readonly #access: Access
+  readonly #image: () => MetadataImage
 
-  constructor(runtime: TransactionRuntime, access: Access) {
+  constructor(runtime: TransactionRuntime, access: Access, image: () => MetadataImage) {
     this.#runtime = runtime
     this.#access = access
+    this.#image = image
   }
 
   async #shardFor(who: Principal, action: ActionName, id: string): Promise<Result<TransactionShard>> {
@@ -47,9 +51,10 @@ export class TransactionCoordinator {
     Promise<readonly (Fault | undefined)[]> {
     const shard = await this.#shardFor(who, 'addPartitionsToTransaction', id)
     if (!shard.ok) return places.map(() => shard.fault)
-    const faults = places.map(({ topic }) => this.#access.fault(who, 'produce', topic))
-    const isForbidden = faults.some((one) => one !== undefined)
-    if (isForbidden) return faults.map((one) => one ?? NOT_ATTEMPTED)
+    const image = this.#image()
+    const faults = places.map((place) => (
+      this.#access.fault(who, 'produce', place.topic) ?? checkPartitionExists(image, place)))
+    if (faults.some((one) => one !== undefined)) return faults.map((one) => one ?? NOT_ATTEMPTED)
     const refused = await shard.value.join(id, producer, places)
     return places.map(() => refused)
   }

@@ -92,6 +92,11 @@ export interface End extends Producer {
   readonly isCommitted: boolean
   /** The new protocol: the producer goes on with the next epoch, or another id. */
   readonly raisesEpoch: boolean
+  /**
+   * Reject the commit of a transaction that timed out with PRODUCER_FENCED instead of INVALID_TXN_STATE. Kafka Streams
+   * recovers only from the former, while gRPC clients take it to mean that another producer has their id.
+   */
+  readonly fencesIfAborted?: boolean
 }
 
 /**
@@ -103,11 +108,13 @@ export function ended(
   const isRepeated = raisesEpoch && isFormer(state, end)
   if (!isRepeated && end.producerId !== state.producerId) return refuseWith(unknownProducer(id))
   if (!isRepeated && end.producerEpoch !== state.producerEpoch) return refuseWith(fenced(end, state))
+  // No EndTxn began the current epoch, or the next transaction is open: this is no retry, but a former producer.
+  if (isRepeated && !state.raisesEpoch) return refuseWith(fenced(end, state))
+  const isAborted = state.status === 'PrepareAbort' || state.status === 'CompleteAbort'
+  if (isRepeated && isCommitted && isAborted && end.fencesIfAborted === true) return refuseWith(fenced(end, state))
   const [prepared, complete] = isCommitted ? ['PrepareCommit', 'CompleteCommit'] as const
     : ['PrepareAbort', 'CompleteAbort'] as const
   if (state.status === 'Ongoing') {
-    // The end of the transaction before, which came late.
-    if (isRepeated) return refuseWith(fenced(end, state))
     const next = raisesEpoch ? { producerEpoch: state.producerEpoch + 1, nextProducerId: nextId ?? -1 } : {}
     return ok({ ...state, ...next, status: prepared, raisesEpoch, lastUpdateMs: nowMs })
   }
@@ -117,7 +124,7 @@ export function ended(
   const isOver = ending(state) === undefined
   if (raisesEpoch && !isRepeated && !isCommitted && isOver) {
     return ok({
-      ...initialized(state, state.timeoutMs, nowMs, nextId, true), status: 'CompleteAbort' })
+      ...initialized(state, state.timeoutMs, nowMs, nextId, true), status: 'CompleteAbort', raisesEpoch })
   }
   return refuse('INVALID_TXN_STATE',
     `a transaction in state ${state.status} cannot be ${isCommitted ? 'committed' : 'aborted'}`)

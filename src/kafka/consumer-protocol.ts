@@ -26,6 +26,12 @@ export function readConsumerSubscription(from: Uint8Array): Result<ConsumerSubsc
   return read(SUBSCRIPTION, from)
 }
 
+/** Reads only the fields of version 0: some clients claim a later version and omit its fields. */
+export function readSubscribedTopics(from: Uint8Array): readonly string[] | undefined {
+  const subscription = read(SUBSCRIPTION, from, 0)
+  return subscription.ok ? subscription.value.topics : undefined
+}
+
 export function readConsumerAssignment(from: Uint8Array): Result<ConsumerAssignment> { return read(ASSIGNMENT, from) }
 
 export function writeConsumerSubscription(value: Sent<typeof SUBSCRIPTION>, version = LATEST): Uint8Array {
@@ -37,12 +43,12 @@ export function writeConsumerAssignment(value: Sent<typeof ASSIGNMENT>, version 
 }
 
 /** Later versions only add fields at the end, so they read as the latest that we know. */
-function read<S extends Shape>(shape: S, from: Uint8Array): Result<Received<S>> {
+function read<S extends Shape>(shape: S, from: Uint8Array, latest = LATEST): Result<Received<S>> {
   const reader = new ByteReader(from)
   const version = reader.int16()
   if (version < 0) reader.fail(`version ${version}`)
   const value = reader.fault === undefined
-    ? codecFor(shape, { version: Math.min(version, LATEST), flexible: false }).read(startDecoding(reader)) : undefined
+    ? codecFor(shape, { version: Math.min(version, latest), flexible: false }).read(startDecoding(reader)) : undefined
   return reader.fault === undefined ? ok(value as Received<S>)
     : refuse('INVALID_REQUEST', `the bytes of the consumer protocol are malformed: ${reader.fault}`)
 }

@@ -12,6 +12,7 @@ import { repoPath } from '../support/paths.ts'
 import { CLASSIC } from './classic-conversations.ts'
 import { CONSUMER } from './consumer-conversations.ts'
 import { Talk, type Conversation, type TopicNames, type Versions } from './talk.ts'
+import { TRANSACTIONS } from './transaction-conversations.ts'
 
 const FILE = repoPath('test/group/kafka-answers.txt')
 const PARTITIONS = 3
@@ -19,17 +20,18 @@ const PARTITIONS = 3
 /** What a broker that plays must have set. */
 export const SETTINGS = {
   'group.min.session.timeout.ms': '1000', 'group.max.size': '4', 'group.initial.rebalance.delay.ms': '0',
-  'offsets.topic.num.partitions': '5', 'auto.create.topics.enable': 'false'
+  'offsets.topic.num.partitions': '5', 'transaction.state.log.num.partitions': '5', 'auto.create.topics.enable': 'false'
 }
 
-/** Kafka would assign partitions of the new protocol a second later, in another thread. */
+/** Kafka would assign partitions of the new protocol a second later, in another thread, and abort late. */
 export const KAFKA_SETTINGS = {
-  ...SETTINGS, 'group.consumer.assignment.interval.ms': '0', 'group.consumer.assignor.offload.enable': 'false'
+  ...SETTINGS, 'group.consumer.assignment.interval.ms': '0', 'group.consumer.assignor.offload.enable': 'false',
+  'transaction.abort.timed.out.transaction.cleanup.interval.ms': '200'
 }
 
 export interface Played { readonly title: string; readonly conversation: Conversation; readonly versions: Versions }
 
-export const ALL: readonly Played[] = [...CLASSIC, ...CONSUMER].flatMap((conversation) => (
+export const ALL: readonly Played[] = [...CLASSIC, ...CONSUMER, ...TRANSACTIONS].flatMap((conversation) => (
   (['oldest', 'newest'] as const).filter((versions) => (conversation.only ?? versions) === versions)
     .map((versions) => ({ title: `${conversation.title}, ${versions} versions`, conversation, versions }))))
 

@@ -54,6 +54,10 @@ describe('records of consumer groups', () => {
     const { key, value } = recordCodec.encode(record)
     expect([...value!.subarray(0, 2)]).to.deep.equal([0, 1])
     expect(decoded(key, value)).to.deep.equal(record)
+    const withId = { ...record, value: { ...record.value!, topicId: 'ab'.repeat(16) } }
+    const longer = recordCodec.encode(withId).value!
+    expect(longer.subarray(0, -16), 'the topic id follows the fields of version 1').to.deep.equal(value)
+    expect(decoded(key, longer)).to.deep.equal(withId)
   })
 
   it('are left out when their kind is unknown, and refused when they are damaged', () => {

@@ -103,10 +103,16 @@ describe('transactions of Kafka clients', function () {
     return texts
   }
 
-  it('ends a transaction that names 100,000 partitions that do not exist, and a name no topic can have', async () => {
+  it('ends a transaction with partitions that were deleted, and adds none that do not exist', async () => {
     const producer = await begin()
-    expect(await add(producer, topic, Array.from({ length: 100_000 }, (_, index) => index - 1))).to.equal('NONE')
-    expect([await add(producer, '../?'), await send(producer, 0, 'kept')]).to.deep.equal(['NONE', 'NONE'])
+    const { admin } = await cluster.connect()
+    await admin.createTopic({ name: 'deleted', partitions: 2, replicationFactor: 1 })
+    await until(async () => (await add(producer, 'deleted', [0, 1]) === 'NONE' ? undefined : 'unknown topic'))
+    await admin.deleteTopic('deleted')
+    const many = Array.from({ length: 100_000 }, (_, index) => index)
+    expect([await add(producer, topic, many), await add(producer, '../?')])
+      .to.deep.equal(['OPERATION_NOT_ATTEMPTED', 'UNKNOWN_TOPIC_OR_PARTITION'])
+    expect([await add(producer), await send(producer, 0, 'kept')]).to.deep.equal(['NONE', 'NONE'])
     expect(await end(producer, true)).to.include({ error: 'NONE' })
     expect(await readCommitted()).to.deep.equal(['kept'])
     await until(async () => (await add(producer) === 'NONE' ? undefined : 'the transaction is not over'))
@@ -177,6 +183,21 @@ describe('transactions of Kafka clients', function () {
     const again = await client.send(initProducerId, 4, {
       transactionalId: id, transactionTimeoutMs: TIMEOUT_MS, ...producer })
     expect(errorName(again.errorCode), 'nobody else has begun').to.equal('NONE')
+  })
+
+  it('fence a producer of the new protocol that commits after its timeout, and let it abort', async () => {
+    const producer = await begin(1_000)
+    expect(await send(producer, 0, 'too slow', JOINING.produce)).to.equal('NONE')
+    expect(await readCommitted()).to.deep.equal([])
+    expect(await end(producer, true, JOINING.endTxn)).to.include({ error: 'PRODUCER_FENCED' })
+    expect(await end(producer, false, JOINING.endTxn)).to.include({ error: 'NONE' })
+  })
+
+  it('do not take the commit of a replaced producer for a retry of its successor\'s', async () => {
+    const [replaced, successor] = [await begin(), await begin()]
+    await add(successor)
+    expect(await end(successor, true)).to.include({ error: 'NONE' })
+    expect(await end(replaced, true, JOINING.endTxn)).to.include({ error: 'PRODUCER_FENCED' })
   })
 
   it('commit offsets of a group, which count at the end', async () => {

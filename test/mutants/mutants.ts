@@ -223,7 +223,7 @@ export const MUTANTS: readonly Mutant[] = [
     id: 31, title: 'a late end of the transaction before ends the open one', breaks: 'T6', simulator: 'cluster',
     budget: 50,
     edits: [{
-      file: 'broker/transaction/transitions.ts', find: 'if (isRepeated) return refuseWith(fenced(end, state))',
-      replace: '' }]
+      file: 'broker/transaction/transitions.ts',
+      find: 'if (isRepeated && !state.raisesEpoch) return refuseWith(fenced(end, state))', replace: '' }]
   }
 ]

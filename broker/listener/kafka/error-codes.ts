@@ -10,7 +10,7 @@ import {
 import { describeConfigs, alterConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
 import {
-  consumerGroupHeartbeat, joinGroup, offsetCommit, syncGroup
+  consumerGroupHeartbeat, deleteGroups, heartbeat, joinGroup, offsetCommit, offsetDelete, syncGroup
 } from '../../../src/kafka/messages/group-messages.ts'
 import {
   deleteRecords, describeProducers, fetch, initProducerId, listOffsets, offsetForLeaderEpoch, produce
@@ -72,10 +72,17 @@ const RULES: readonly Rule[] = [
   { apis: [txnOffsetCommit], upTo: 1, errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'COORDINATOR_NOT_AVAILABLE' },
   // In these versions commits are for groups of the classic protocol alone.
   { apis: [offsetCommit], upTo: 8, errors: ['GROUP_ID_NOT_FOUND'], told: 'ILLEGAL_GENERATION' },
+  // Producers abort the transaction after ILLEGAL_GENERATION, and fail for good after the other two.
+  { apis: [txnOffsetCommit], errors: ['GROUP_ID_NOT_FOUND', 'STALE_MEMBER_EPOCH'], told: 'ILLEGAL_GENERATION' },
+  // Java consumers throw after COORDINATOR_LOAD_IN_PROGRESS in these two. The next heartbeat finds the group loaded,
+  // but a rebalance that was in progress has to start again.
+  { apis: [heartbeat], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'NONE' },
+  { apis: [syncGroup], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'REBALANCE_IN_PROGRESS' },
   // Clients expect these only after Produce.
   {
-    apis: [joinGroup, syncGroup, offsetCommit], errors: ['RECORD_LIST_TOO_LARGE', 'MESSAGE_TOO_LARGE'],
-    told: 'UNKNOWN_SERVER_ERROR'
+    apis: [joinGroup, syncGroup, consumerGroupHeartbeat, offsetCommit, txnOffsetCommit, offsetDelete, deleteGroups,
+      addPartitionsToTxn, addOffsetsToTxn, endTxn],
+    errors: ['RECORD_LIST_TOO_LARGE', 'MESSAGE_TOO_LARGE'], told: 'UNKNOWN_SERVER_ERROR'
   },
   { apis: [consumerGroupHeartbeat], errors: ['INVALID_GROUP_ID'], told: 'INVALID_REQUEST' },
   // Clients older than Kafka 2.8 do not know BROKER_ID_NOT_REGISTERED.

@@ -18,6 +18,8 @@ export interface OffsetNeeds {
 const TOPIC_IDS_FROM = 10
 /** First version of OffsetFetch that asks for several groups at once. */
 const MANY_GROUPS_FROM = 8
+/** First version of OffsetFetch whose response has an error code for the whole group. */
+const GROUP_ERROR_FROM = 2
 
 export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
   const { groups } = needs
@@ -79,7 +81,12 @@ async function fetchOffsets(
   const found = await needs.groups.fetchOffsets({
     ...group, requireStable, partitions: requested?.flatMap(({ known, partitionIndexes }) => (
       known === undefined ? [] : partitionIndexes.map((partition) => ({ topic: known, partition })))) ?? null }, who)
-  if (!found.ok) return { groupId, errorCode: found.fault.code, topics: [] }
+  if (!found.ok) {
+    const errorCode = found.fault.code
+    // Without an error on each partition, a client of version 1 would conclude that nothing is committed.
+    const failed = version >= GROUP_ERROR_FROM ? [] : topics ?? []
+    return { groupId, errorCode, topics: failed.map((topic) => failedTopic(topic, errorCode)) }
+  }
   const { topicIdByName } = needs.image()
   const missing = (requested ?? []).filter(({ known }) => known === undefined)
   return {
@@ -87,10 +94,14 @@ async function fetchOffsets(
       ...byTopic(found.value, fetchedPartition)
         .map((one) => ({ ...one, topicId: topicIdByName.get(one.name) ?? NO_UUID }))
         .filter(({ topicId }) => version < TOPIC_IDS_FROM || topicId !== NO_UUID),
-      ...missing.map(({ name, partitionIndexes, topicId }) => ({
-        name, topicId, partitions: partitionIndexes.map((partitionIndex) => ({
-          partitionIndex, committedOffset: -1, metadata: '', errorCode: ErrorCode.UNKNOWN_TOPIC_ID })) }))]
+      ...missing.map((topic) => failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID))]
   }
+}
+
+function failedTopic({ name, partitionIndexes, topicId }: NonNullable<RequestedGroup['topics']>[number],
+  errorCode: number) {
+  return { name, topicId, partitions: partitionIndexes.map((partitionIndex) => (
+    { partitionIndex, committedOffset: -1, metadata: '', errorCode })) }
 }
 
 function fetchedPartition({ fault, leaderEpoch, metadata, offset, partition }: FetchedOffset) {

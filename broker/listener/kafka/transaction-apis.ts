@@ -48,13 +48,15 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
     }),
     handler(endTxn, async ({ committed, transactionalId, ...producer }, { client, version }) => {
       const ended = await transactions.end(transactionalId, {
-        ...producer, isCommitted: committed, raisesEpoch: version >= RAISING_FROM }, client.principal)
+        ...producer, isCommitted: committed, raisesEpoch: version >= RAISING_FROM, fencesIfAborted: true
+      }, client.principal)
       return ended.ok ? { errorCode: 0, ...ended.value } : { errorCode: ended.fault.code }
     }),
     handler(txnOffsetCommit, async (request, { client, version }) => {
       const { producerEpoch, producerId, topics, transactionalId } = request
       const committed = await needs.groups.commit({
-        ...request, retentionTimeMs: -1, offsets: topics.flatMap(({ name, partitions }) => partitions.map((one) => ({
+        ...request, retentionTimeMs: -1, isTxnOffsetCommit: true,
+        offsets: topics.flatMap(({ name, partitions }) => partitions.map((one) => ({
           topic: name, partition: one.partitionIndex, offset: one.committedOffset,
           leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))) }, client.principal, {
         transactionalId, joins: version >= RAISING_FROM, producerId, producerEpoch })

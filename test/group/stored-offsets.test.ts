@@ -1,0 +1,178 @@
+// Committed and pending offsets belong to one topic id, and pending ones keep the committed ones from expiring.
+
+import { expect } from 'chai'
+
+import { GroupShard } from '../../broker/group/group-shard.ts'
+import { recordCodec } from '../../broker/group/record-codec.ts'
+import type { GroupRecord } from '../../broker/group/records.ts'
+import { compileTopicPattern } from '../../broker/topic-pattern.ts'
+import { errorName, ok, refuse, valueOf } from '../../src/base/error-code.ts'
+import { seededRandom } from '../../src/base/seeded-random.ts'
+import { MetadataDelta } from '../../src/metadata/delta.ts'
+import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
+import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { topic } from '../replica/replica-bench.ts'
+import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+import { SETTINGS } from './coordinator-bench.ts'
+
+const [OLD_ID, NEW_ID] = ['1'.repeat(32), '2'.repeat(32)]
+const DELETE: MetadataRecord = { kind: 'removeTopic', topicId: OLD_ID }
+const RECREATE = [DELETE, ...topic(NEW_ID, 't', [1])]
+const PRODUCER = { producerId: 7, producerEpoch: 0 }
+const PARTITION = { topic: 't', partition: 0 }
+
+/** The coordinator of group `g`, which reads `t-0`, with its log in memory. */
+class Coordinator {
+  readonly time = new FakeTime()
+  rejectsWrites = false
+  shard!: GroupShard
+  /** Each entry replays one record or marker. */
+  readonly #log: (() => void)[] = []
+  #image: MetadataImage = EMPTY_IMAGE
+
+  constructor() {
+    this.load(...topic(OLD_ID, 't', [1]))
+  }
+
+  /** Replaces the shard by one that reads the log. `missed` changes the metadata while there is no coordinator. */
+  load(...missed: readonly MetadataRecord[]): void {
+    this.#applyToImage(missed)
+    this.shard = new GroupShard({
+      partition: 0, leaderEpoch: 0, clock: this.time, timers: this.time, random: seededRandom(1),
+      logger: new FakeLogger(), metrics: noMetrics, image: () => this.#image,
+      replicated: () => Promise.resolve(ok(undefined)),
+      write: (records, producer) => {
+        if (this.rejectsWrites) return Promise.resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too few replicas'))
+        for (const record of records) this.append(record, producer?.producerId)
+        return Promise.resolve(ok(undefined))
+      }
+    }, SETTINGS, compileTopicPattern)
+    for (const replay of this.#log) replay()
+    this.shard.start()
+  }
+
+  append(record: GroupRecord, producerId?: number): void {
+    const { key, value } = recordCodec.encode(record)
+    const stored = valueOf(recordCodec.decode(key, value))!
+    const offset = this.#log.length
+    this.#appendEntry(() => {
+      if (producerId === undefined) this.shard.replay(stored, offset)
+      else this.shard.replayInTransaction(producerId, stored, offset)
+    })
+  }
+
+  endTransaction(isCommitted: boolean): void {
+    this.#appendEntry(() => { this.shard.endTransaction(PRODUCER.producerId, isCommitted) })
+  }
+
+  #appendEntry(replay: () => void): void {
+    this.#log.push(replay)
+    replay()
+  }
+
+  /** Applies `records` as one delta. */
+  changeMetadata(...records: readonly MetadataRecord[]): void {
+    const previous = this.#image
+    this.shard.metadataChanged(this.#applyToImage(records), previous, this.#image)
+  }
+
+  #applyToImage(records: readonly MetadataRecord[]): MetadataDelta {
+    const delta = new MetadataDelta(this.#image)
+    for (const record of records) delta.replay(record)
+    this.#image = delta.apply(this.#image.offset + 1)
+    return delta
+  }
+
+  async commit(offset: number, { inTransaction = false, retentionTimeMs = -1 } = {}): Promise<void> {
+    const answers = valueOf(await this.shard.commit({
+      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs,
+      offsets: [{ ...PARTITION, offset, leaderEpoch: -1, metadata: '' }] }, inTransaction ? PRODUCER : undefined))
+    expect(answers[0]!.fault).to.equal(undefined)
+  }
+
+  /** The stable offset or the error. With `null`, all offsets of the group are requested. */
+  async fetch(partitions: readonly (typeof PARTITION)[] | null = [PARTITION]): Promise<number | string | undefined> {
+    const [found] = valueOf(await this.shard.fetch({
+      groupId: 'g', memberId: null, memberEpoch: -1, partitions, requireStable: true }))
+    return found?.fault === undefined ? found?.offset : errorName(found.fault.code)
+  }
+}
+
+const RECREATIONS: Readonly<Record<string, (coordinator: Coordinator) => void>> = {
+  'in two metadata deltas': (coordinator) => {
+    coordinator.changeMetadata(DELETE)
+    coordinator.changeMetadata(...RECREATE.slice(1))
+  },
+  'in one metadata delta': (coordinator) => { coordinator.changeMetadata(...RECREATE) },
+  'while there is no coordinator': (coordinator) => { coordinator.load(...RECREATE) },
+  'while the coordinator cannot write': (coordinator) => {
+    coordinator.rejectsWrites = true
+    coordinator.changeMetadata(...RECREATE)
+    coordinator.rejectsWrites = false
+  }
+}
+
+describe('stored offsets', () => {
+  for (const [when, recreate] of Object.entries(RECREATIONS)) {
+    describe(`of a topic that is re-created ${when}`, () => {
+      it('do not include one that was pending in a transaction', async () => {
+        const coordinator = new Coordinator()
+        await coordinator.commit(5, { inTransaction: true })
+        recreate(coordinator)
+        expect(await coordinator.fetch(), 'before the marker').to.equal(-1)
+        coordinator.endTransaction(true)
+        expect([await coordinator.fetch(), await coordinator.fetch(null)]).to.deep.equal([-1, undefined])
+        coordinator.load()
+        expect(await coordinator.fetch(), 'after a reload').to.equal(-1)
+      })
+
+      it('do not include one that was committed with a retention time', async () => {
+        const coordinator = new Coordinator()
+        await coordinator.commit(5, { retentionTimeMs: 60_000 })
+        coordinator.load()
+        recreate(coordinator)
+        expect(await coordinator.fetch()).to.equal(-1)
+      })
+
+      it('do not include one that an earlier release stored without a topic id', async () => {
+        const coordinator = new Coordinator()
+        coordinator.append({ kind: 'offset', group: 'g', ...PARTITION, value: {
+          offset: 5, leaderEpoch: -1, metadata: '', commitTimestamp: 1, expireTimestamp: 2 ** 50, topicId: '' } })
+        coordinator.load()
+        expect(await coordinator.fetch(), 'after the upgrade').to.equal(5)
+        recreate(coordinator)
+        expect(await coordinator.fetch()).to.equal(-1)
+      })
+
+      it('keep one that is pending for the new topic', async () => {
+        const coordinator = new Coordinator()
+        await coordinator.commit(5)
+        recreate(coordinator)
+        await coordinator.commit(1, { inTransaction: true })
+        coordinator.load()
+        coordinator.endTransaction(true)
+        expect(await coordinator.fetch()).to.equal(1)
+      })
+    })
+  }
+
+  it('do not expire while a transaction has one pending for the partition', async () => {
+    for (const isCommitted of [true, false]) {
+      const coordinator = new Coordinator()
+      await coordinator.commit(5)
+      await coordinator.time.advance(SETTINGS.offsetsRetentionMs - 1)
+      await coordinator.commit(6, { inTransaction: true })
+      await coordinator.time.advance(SETTINGS.offsetsCheckIntervalMs)
+      coordinator.endTransaction(isCommitted)
+      expect(await coordinator.fetch()).to.equal(isCommitted ? 6 : 5)
+    }
+  })
+
+  it('are unstable during a transaction also when all of them are fetched', async () => {
+    const coordinator = new Coordinator()
+    await coordinator.commit(5)
+    await coordinator.commit(6, { inTransaction: true })
+    expect(await coordinator.fetch(null)).to.equal('UNSTABLE_OFFSET_COMMIT')
+  })
+})
