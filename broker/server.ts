@@ -295,7 +295,8 @@ function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): rea
     ...groupService({ access, brokerId, clock, timers, random, groups, internalTopics, brokerCalls, image }),
     ...adminService(calls),
     ...transactionService({
-      brokerId, clock, timers, random, brokerCalls, internalTopics, image, producerIds, transactions })
+      access, brokerId, clock, timers, random, brokerCalls, internalTopics, image, onMarker, producerIds, replicas,
+      transactions })
   ]
   const forNodes = replicaService({
     brokerId, timers, windowBytes: config['replica.fetch.window.bytes'],

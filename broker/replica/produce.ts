@@ -5,7 +5,7 @@
 
 import type { Quotas } from '../../src/access/quotas.ts'
 import { assert } from '../../src/base/assert.ts'
-import { fault, isRetriable, refuseWith, type Fault } from '../../src/base/error-code.ts'
+import { fault, isRetriable, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Clock, Metrics, Timer, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -15,7 +15,7 @@ import { compressionLevel } from './batch-recompression.ts'
 import { findLeader, leadershipFault, type LookupNeeds } from './lookup.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
-import type { JoinTransaction, TransactionName } from './transaction-admission.ts'
+import type { JoinTransaction, TransactionalProducer, TransactionName } from './transaction-admission.ts'
 
 export interface ProduceNeeds extends LookupNeeds {
   readonly clock: Clock
@@ -99,56 +99,81 @@ function append(
     needsKeys: config['cleanup.policy'].includes('compact')
   })
   if (invalid !== undefined) return pending.settle(index, invalid)
-  if (!isTransactional(batch)) return store(needs, request, { wanted, partition, batch }, pending, index)
+  const valid = { wanted, partition, leader, batch }
+  if (!isTransactional(batch)) return store(needs, request, valid, pending, index)
   const { transaction } = request
   if (transaction === undefined) return pending.settle(index, NO_NAME)
   const refused = needs.access.fault(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
   if (refused !== undefined) return pending.settle(index, refused)
-  const producer = { producerId: producerId(batch), producerEpoch: producerEpoch(batch) }
-  if (!partition.admission.mustWait(producer)) {
-    return store(needs, request, { wanted, partition, batch }, pending, index)
-  }
+  const producer = producerOf(batch)
+  if (!partition.admission.mustWait(producer)) return store(needs, request, valid, pending, index)
   const place = { topic: partition.topic, partition: partition.index }
   partition.admission.run(producer, () => needs.joinTransaction(transaction, producer, place), (why) => {
-    if (why !== undefined && isRetriable(why.code)) partition.log.refusedForNow(batch)
-    const now = why === undefined ? findLeader(needs, request.principal, 'produce', wanted) : refuseWith(why)
-    if (!now.ok) return pending.settle(index, now.fault)
-    store(needs, request, { wanted, partition: now.value, batch }, pending, index)
+    const rejected = why ?? checkSameLeader(needs, request, valid)
+    if (rejected === undefined) store(needs, request, valid, pending, index)
+    else pending.settle(index, rejectAfterWait(valid, rejected))
   })
+}
+
+function producerOf(batch: Uint8Array): TransactionalProducer {
+  return { producerId: producerId(batch), producerEpoch: producerEpoch(batch) }
+}
+
+/**
+ * What was checked before a wait holds only in the same leader epoch of the same partition. Another leader may have
+ * written a transaction marker meanwhile, or the name may now belong to a re-created topic.
+ */
+function checkSameLeader(needs: ProduceNeeds, { principal }: ProduceRequest, { leader, wanted }: ValidBatch):
+  Fault | undefined {
+  const found = findLeader(needs, principal, 'produce', wanted)
+  if (!found.ok) return found.fault
+  return found.value.leader === leader ? undefined : fault('NOT_LEADER_OR_FOLLOWER',
+    `the leader epoch of ${wanted.topic}-${wanted.partition} changed while the batch waited: nothing was written`,
+    'retry')
+}
+
+/** If the producer will retry, the batches that follow this one must not overtake it. Returns `rejected`. */
+function rejectAfterWait({ batch, partition }: ValidBatch, rejected: Fault): Fault {
+  if (isRetriable(rejected.code)) partition.log.refusedForNow(batch)
+  return rejected
 }
 
 const NO_NAME = fault('TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
   'a batch of a transaction, but the request names no transactional id')
 
 interface ValidBatch {
-  readonly wanted: ProducePartition; readonly partition: Partition; readonly batch: Uint8Array }
+  readonly wanted: ProducePartition
+  readonly partition: Partition
+  /** The partition's leader state when the batch arrived. */
+  readonly leader: PartitionLeader
+  readonly batch: Uint8Array
+}
 
 /** Compresses a valid batch as the topic wants it, and appends it. */
-function store(needs: ProduceNeeds, request: ProduceRequest, { batch, partition, wanted }: ValidBatch,
-  pending: PendingProduce, index: number): void {
+function store(
+  needs: ProduceNeeds, request: ProduceRequest, valid: ValidBatch, pending: PendingProduce, index: number): void {
+  const { batch, partition } = valid
   const { config, recompression } = partition
   const type = config['compression.type']
-  if (!recompression.mustWait(batch, type)) return write(needs, request, { wanted, partition, batch }, pending, index)
+  if (!recompression.mustWait(batch, type)) return write(needs, request, valid, pending, index)
   if (recompression.isFull) {
     partition.log.refusedForNow(batch)
     return pending.settle(index, TOO_MANY_COMPRESS)
   }
+  const guard = isTransactional(batch) ? partition.admission.guard(producerOf(batch)) : undefined
   void recompression.run(batch, type, (stored) => {
-    if (!(stored instanceof Uint8Array)) return pending.settle(index, stored)
+    const late = guard?.release()
+    if (!(stored instanceof Uint8Array)) return pending.settle(index, rejectAfterWait(valid, stored))
     // Compressed by another codec it may be larger.
-    const larger = tooLarge(stored, config['max.message.bytes'])
-    if (larger !== undefined) return pending.settle(index, larger)
-    const now = findLeader(needs, request.principal, 'produce', wanted)
-    if (!now.ok) return pending.settle(index, now.fault)
-    write(needs, request, { wanted, partition: now.value, batch: stored }, pending, index)
+    const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(needs, request, valid)
+    if (rejected === undefined) write(needs, request, { ...valid, batch: stored }, pending, index)
+    else pending.settle(index, rejectAfterWait(valid, rejected))
   }, compressionLevel(config))
 }
 
 /** Appends a valid batch, compressed as it is to be stored. */
-function write(needs: ProduceNeeds, request: ProduceRequest, { batch, partition, wanted }: ValidBatch,
+function write(needs: ProduceNeeds, request: ProduceRequest, { batch, leader, partition, wanted }: ValidBatch,
   pending: PendingProduce, index: number): void {
-  const { leader } = partition
-  assert(leader !== undefined, 'findLeader has checked that this replica leads')
   // Checked before the append: a producer that sends a written batch again may write it twice.
   const notNow = request.acks !== -1 ? undefined
     : !leader.hasMinIsr ? notEnoughReplicas(partition) : leader.mayWait ? undefined : TOO_MANY_WAIT

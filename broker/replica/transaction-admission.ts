@@ -20,12 +20,18 @@ export type JoinTransaction = (
 
 type Admit = (refused: Fault | undefined) => void
 
+/** Watches for the end of a transaction while one of its batches waits. */
+export interface TransactionGuard {
+  /** Call it once, in the turn of the append. Returns an error if the transaction has ended meanwhile. */
+  release(): Fault | undefined
+}
+
 interface Asking {
   readonly producerEpoch: number
   readonly waiting: Admit[]
-  /** The transaction has ended before the answer came. */
-  isLate: boolean
 }
+
+interface Guarded extends TransactionalProducer { hasEnded: boolean }
 
 const LATE = fault('INVALID_TXN_STATE', 'the transaction ended before this batch was written', 'begin another one')
 
@@ -33,6 +39,7 @@ export class TransactionAdmission {
   readonly #log: Pick<PartitionLog, 'transactions' | 'producer'>
   /** By producer id. */
   readonly #asking = new Map<number, Asking>()
+  readonly #guarded = new Set<Guarded>()
 
   constructor(log: Pick<PartitionLog, 'transactions' | 'producer'>) {
     this.#log = log
@@ -50,18 +57,37 @@ export class TransactionAdmission {
     else void this.#ask(producer, ask, admit)
   }
 
-  async #ask({ producerEpoch, producerId }: TransactionalProducer, ask: () => Promise<Fault | undefined>,
-    first: Admit): Promise<void> {
-    const asking: Asking = { producerEpoch, waiting: [first], isLate: false }
+  async #ask(producer: TransactionalProducer, ask: () => Promise<Fault | undefined>, first: Admit): Promise<void> {
+    const { producerEpoch, producerId } = producer
+    const asking: Asking = { producerEpoch, waiting: [first] }
     this.#asking.set(producerId, asking)
+    const guard = this.guard(producer)
     const refused = await ask()
+    const late = guard.release()
     if (this.#asking.get(producerId) === asking) this.#asking.delete(producerId)
-    for (const admit of asking.waiting) admit(refused ?? (asking.isLate ? LATE : undefined))
+    for (const admit of asking.waiting) admit(refused ?? late)
+  }
+
+  /** Every wait between the arrival of a transactional batch and its append needs a guard. */
+  guard({ producerEpoch, producerId }: TransactionalProducer): TransactionGuard {
+    const guarded: Guarded = { producerId, producerEpoch, hasEnded: false }
+    this.#guarded.add(guarded)
+    return {
+      release: () => {
+        this.#guarded.delete(guarded)
+        return guarded.hasEnded ? LATE : undefined
+      }
+    }
   }
 
   /** A marker was appended. With the epoch of the producer itself it may overtake a batch that waits here. */
   ended({ producerEpoch, producerId }: TransactionalProducer, raisesEpoch: boolean): void {
-    const asking = this.#asking.get(producerId)
-    if (asking?.producerEpoch === producerEpoch && !raisesEpoch) asking.isLate = true
+    // The log rejects batches of earlier epochs, and those of the raised epoch belong to the next transaction.
+    if (raisesEpoch) return
+    for (const guarded of this.#guarded) {
+      if (guarded.producerId === producerId && guarded.producerEpoch === producerEpoch) guarded.hasEnded = true
+    }
+    // A batch that arrives from now on needs its own verification.
+    if (this.#asking.get(producerId)?.producerEpoch === producerEpoch) this.#asking.delete(producerId)
   }
 }

@@ -275,7 +275,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (transaction === undefined) return unknownId(id)
     const { state } = transaction
     if (state.status !== 'Ongoing') {
-      return ending(state) ?? fault('INVALID_TXN_STATE', `transactional id ${id} has no open transaction`)
+      return ending(state) ?? fault('INVALID_TXN_STATE', `transactional id ${id} has no open transaction`,
+        'if a partition still has one, use `weir transaction abort --partition TOPIC:P --producer ID`')
     }
     const written = await this.#abort(transaction)
     return written.ok ? undefined : written.fault

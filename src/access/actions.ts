@@ -58,7 +58,7 @@ export const ACTIONS = {
     'AlterUserScramCredentials', 'Admin/ElectLeaders', 'Admin/MovePartitions', 'Admin/DrainBroker',
     'Admin/ResumeBroker', 'Admin/DecommissionBroker', 'Admin/TransferLeadership', 'Admin/CreateAcls',
     'Admin/DeleteAcls', 'Admin/AlterUsers'),
-  writeMarkers: on('CLUSTER', 'ALTER', 'WriteTxnMarkers'),
+  writeMarkers: on('CLUSTER', 'ALTER', 'WriteTxnMarkers', 'Transactions/AbortHangingTransaction'),
   describeClusterConfigs: on('CLUSTER', 'DESCRIBE_CONFIGS', 'DescribeConfigs', 'DescribeClientQuotas',
     'Data/DescribeStaticConfig', 'Admin/DescribeConfigs', 'Admin/DescribeQuotas'),
   alterClusterConfigs: on('CLUSTER', 'ALTER_CONFIGS', 'AlterConfigs', 'IncrementalAlterConfigs', 'AlterClientQuotas',

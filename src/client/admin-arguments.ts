@@ -122,6 +122,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admi
   listTransactions: [],
   describeTransaction: [['transactionalId', NAME]],
   abortTransaction: [['transactionalId', NAME]],
+  abortHangingTransaction: [['partition', PARTITION], ['producerId', ID]],
   waitForTopic: [['name', NAME], ['timeoutMs', NUMBER]],
   listAcls: [['filter', ACL_FILTER]],
   addAcls: [['acls', required(listOf(NEW_ACL))]],

@@ -246,6 +246,10 @@ export class WeirAdmin implements Admin {
 
   abortTransaction(transactionalId: string): Promise<void> { return this.#transactions.abort(transactionalId) }
 
+  abortHangingTransaction(partition: TopicPartition, producerId: number): Promise<void> {
+    return this.#transactions.abortHanging(partition, producerId)
+  }
+
   async waitForTopic(name: string, timeoutMs = this.#cluster.timeoutMs): Promise<TopicDescription> {
     const cluster = this.#cluster
     const deadlineMs = cluster.nowMs + timeoutMs

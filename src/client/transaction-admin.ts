@@ -5,6 +5,8 @@ import type { Method } from '../ports.ts'
 import { methods } from '../rpc/protos.ts'
 import { errorOf } from '../rpc/status-codec.ts'
 import type { ClusterClient } from './cluster-client.ts'
+import { callLeader } from './leader-call.ts'
+import type { TopicPartition } from './topic-partition.ts'
 import type { TransactionDescription, TransactionListing } from './transaction-types.ts'
 
 export class TransactionAdmin {
@@ -32,6 +34,11 @@ export class TransactionAdmin {
 
   async abort(transactionalId: string): Promise<void> {
     await this.#call(methods.transactions.abortTransaction, { transactionalId })
+  }
+
+  async abortHanging({ partition, topic }: TopicPartition, producerId: number): Promise<void> {
+    await callLeader(this.#cluster, { topic, partition }, methods.transactions.abortHangingTransaction,
+      () => ({ topic, partition, producerId }), this.#cluster.nowMs + this.#cluster.timeoutMs)
   }
 
   #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {

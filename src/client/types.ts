@@ -376,6 +376,11 @@ export interface Admin extends AccessAdmin {
   describeTransaction(transactionalId: string): Promise<TransactionDescription>
   /** Ends an open transaction without its producer, whose records do not count then. */
   abortTransaction(transactionalId: string): Promise<void>
+  /**
+   * Aborts a transaction that `describeProducers` shows as open although its coordinator does not know it. Rejects with
+   * INVALID_TXN_STATE when the producer has none open in the partition, or when the coordinator knows it.
+   */
+  abortHangingTransaction(partition: TopicPartition, producerId: number): Promise<void>
   /** Resolves when a broker knows the topic and each partition has a leader. REQUEST_TIMED_OUT after `timeoutMs`. */
   waitForTopic(name: string, timeoutMs: number): Promise<TopicDescription>
 }

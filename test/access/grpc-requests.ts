@@ -53,6 +53,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
   'useTransaction Transactions/InitProducerId': of({ transactionalId: 'covert', timeoutMs: 0 }),
   'Transactions/EndTransaction': of({ transaction, commit: false }),
   'Transactions/AbortTransaction': of({ transactionalId: 'covert' }), 'Transactions/ListTransactions': list({}),
+  'Transactions/AbortHangingTransaction': of({ topic: 'secret', partition: 0, producerId: 0 }),
   'Transactions/DescribeTransactions': of({ transactionalIds: ['covert'] }),
   'Admin/CreateTopics': of({
     topics: [{ name: 'secret-new', partitions: 1, replicationFactor: 1, configs: [], assignment: [] }],

@@ -26,6 +26,10 @@ describe('weir transaction', () => {
     abortTransaction: (id) => {
       aborted.push(id)
       return Promise.resolve()
+    },
+    abortHangingTransaction: ({ partition, topic }, producerId) => {
+      aborted.push(`${topic} ${partition} ${producerId}`)
+      return Promise.resolve()
     }
   })
 
@@ -45,6 +49,17 @@ describe('weir transaction', () => {
     expect(aborted).to.deep.equal([])
     expect((await run([addTransaction], ['transaction', 'abort', 'billing', '-y'], { weir })).code).to.equal(0)
     expect(aborted).to.deep.equal(['billing'])
+  })
+
+  it('abort takes a partition and a producer instead of an id, and asks first', async () => {
+    aborted.length = 0
+    const hanging = ['--partition', 'bills:2', '--producer', '7']
+    for (const args of [hanging, ['-y'], ['-y', 'billing', ...hanging], ['-y', ...hanging.slice(0, 2)]]) {
+      expect((await run([addTransaction], ['transaction', 'abort', ...args], { weir })).code, args.join()).to.equal(2)
+    }
+    expect(aborted).to.deep.equal([])
+    const { out } = await run([addTransaction], ['transaction', 'abort', '-y', ...hanging], { weir })
+    expect([out, aborted]).to.deep.equal(['aborted the transaction of producer 7 in bills:2\n', ['bills 2 7']])
   })
 
   it('weir topic describe names what readers of committed records wait for', async () => {

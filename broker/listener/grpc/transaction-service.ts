@@ -2,14 +2,17 @@
 // that is.
 
 import { valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
+import { NODE } from '../../../src/base/principal.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { unary, type Caller, type Handler } from '../../../src/ports.ts'
 import type {
   InitProducerIdRequest, ListTransactionsResponse, TransactionDescription, TransactionListing
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
+import { errorOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
+import type { MarkerNeeds } from '../../replica/write-marker.ts'
+import { abortHangingTransaction, type HangingTransaction } from '../../transaction/hanging-transaction.ts'
 import type { TransactionState } from '../../transaction/records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { CoordinatorRouting, type CoordinatorRoutingNeeds } from './coordinator-routing.ts'
@@ -18,7 +21,7 @@ const TIMEOUT_MS = 60_000
 /** In one request. */
 const IDS_MAX = 1_000
 
-export interface TransactionServiceNeeds extends CoordinatorRoutingNeeds {
+export interface TransactionServiceNeeds extends CoordinatorRoutingNeeds, MarkerNeeds {
   readonly producerIds: ProducerIdManager
   readonly transactions: TransactionCoordinator
 }
@@ -61,8 +64,26 @@ export function transactionService(needs: TransactionServiceNeeds): readonly Han
       }
       return routing.atCoordinator(transactionalId, {
         method: methods.transactions.abortTransaction, request: { transactionalId }, local }, caller)
-    })
+    }),
+    unary(methods.transactions.abortHangingTransaction, async (request, caller) => ({
+      status: statusOf(await abortHangingTransaction({
+        ...needs, isKnownToCoordinator: (transaction) => isKnownToCoordinator(needs, routing, transaction, caller)
+      }, request, caller)) }))
   ]
+}
+
+/** Asks as this node, because ACLs may hide the transactional id from the caller. */
+async function isKnownToCoordinator(needs: TransactionServiceNeeds, routing: CoordinatorRouting,
+  { partition, producerId, topic }: HangingTransaction, { dialled, peer, signal, timeoutMs }: Caller
+): Promise<boolean> {
+  const caller: Caller = { principal: NODE, dialled, peer, signal, timeoutMs }
+  const { transactions } = await listTransactions(needs, routing, caller)
+  const listing = transactions.find((one) => one.producerId === producerId)
+  if (listing === undefined) return false
+  const { partitions, status } = await describe(needs, routing, listing.transactionalId, caller)
+  const error = errorOf(status)
+  if (error !== undefined) throw error
+  return partitions.some((one) => one.topic === topic && one.partition === partition)
 }
 
 function formerOf({ producerEpoch, producerId }: InitProducerIdRequest) {

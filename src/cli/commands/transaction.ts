@@ -2,20 +2,25 @@
 
 import type { Command } from 'commander'
 
-import type { TransactionListing } from '../../client/types.ts'
-import type { CommandLine, CommandRun } from '../command-run.ts'
+import type { TopicPartition, TransactionListing } from '../../client/types.ts'
+import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { durationText } from '../group-text.ts'
+import { integer, parseTopicPartition, UsageError } from '../parse.ts'
 import { facts, table } from '../table.ts'
 
-interface AbortOptions { readonly yes?: boolean }
+interface AbortOptions { readonly yes?: boolean; readonly partition?: TopicPartition; readonly producer?: number }
 
 export function addTransaction(program: Command, cli: CommandLine): void {
   const transaction = program.command('transaction').description('transactions of producers, open ones above all')
   transaction.command('list').description('all transactional ids').action(cli.action(list))
   transaction.command('describe').argument('<id>', 'transactional id')
     .description('the producer, and the partitions in its open transaction').action(cli.action(describe))
-  transaction.command('abort').argument('<id>', 'transactional id')
+  transaction.command('abort').argument('[id]', 'transactional id')
     .description('end an open transaction without its producer: what it wrote does not count')
+    .option('--partition <topic:p>', 'instead of an id: abort a transaction that only this partition knows',
+      option(parseTopicPartition))
+    .option('--producer <id>', 'its producer id, as `weir partition producers` shows it',
+      option(integer(0, Number.MAX_SAFE_INTEGER)))
     .option('-y, --yes', 'do not ask').action(cli.action(abort))
 }
 
@@ -37,7 +42,23 @@ function ageOf({ startTime }: TransactionListing): string {
   return startTime < 0 ? '' : durationText(Math.max(Date.now() - startTime, 0))
 }
 
-async function abort(run: CommandRun, id: string, { yes }: AbortOptions): Promise<void> {
+function abort(run: CommandRun, id: string | undefined, { partition, producer, yes }: AbortOptions): Promise<void> {
+  if (id !== undefined && partition === undefined && producer === undefined) return abortById(run, id, yes)
+  if (id === undefined && partition !== undefined && producer !== undefined) {
+    return abortHanging(run, partition, producer, yes)
+  }
+  throw new UsageError('give either a transactional id, or --partition and --producer')
+}
+
+async function abortHanging(
+  run: CommandRun, partition: TopicPartition, producerId: number, yes: boolean | undefined): Promise<void> {
+  const what = `the transaction of producer ${producerId} in ${partition.topic}:${partition.partition}`
+  if (!await run.confirm(`this drops the records of ${what}`, yes)) return
+  await (await run.connect()).admin.abortHangingTransaction(partition, producerId)
+  await run.print({ producerId, partitions: [partition] }, () => `aborted ${what}\n`)
+}
+
+async function abortById(run: CommandRun, id: string, yes: boolean | undefined): Promise<void> {
   const { admin } = await run.connect()
   const { partitions, state } = await admin.describeTransaction(id)
   const what = `the records that ${id} wrote to ${partitions.length} partition${partitions.length === 1 ? '' : 's'}`

@@ -1,4 +1,6 @@
 import type { Message } from '../message.ts'
+export type AbortHangingTransactionRequest = Message<import('./weir/v1/AbortHangingTransactionRequest.ts').AbortHangingTransactionRequest__Output>
+export type AbortHangingTransactionResponse = Message<import('./weir/v1/AbortHangingTransactionResponse.ts').AbortHangingTransactionResponse__Output>
 export type AbortTransactionRequest = Message<import('./weir/v1/AbortTransactionRequest.ts').AbortTransactionRequest__Output>
 export type AbortTransactionResponse = Message<import('./weir/v1/AbortTransactionResponse.ts').AbortTransactionResponse__Output>
 export type Acl = Message<import('./weir/v1/Acl.ts').Acl__Output>

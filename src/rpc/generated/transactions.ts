@@ -1,6 +1,8 @@
 import type * as grpc from '@grpc/grpc-js';
 import type { EnumTypeDefinition, MessageTypeDefinition } from '@grpc/proto-loader';
 
+import type { AbortHangingTransactionRequest as _weir_v1_AbortHangingTransactionRequest, AbortHangingTransactionRequest__Output as _weir_v1_AbortHangingTransactionRequest__Output } from './weir/v1/AbortHangingTransactionRequest.ts';
+import type { AbortHangingTransactionResponse as _weir_v1_AbortHangingTransactionResponse, AbortHangingTransactionResponse__Output as _weir_v1_AbortHangingTransactionResponse__Output } from './weir/v1/AbortHangingTransactionResponse.ts';
 import type { AbortTransactionRequest as _weir_v1_AbortTransactionRequest, AbortTransactionRequest__Output as _weir_v1_AbortTransactionRequest__Output } from './weir/v1/AbortTransactionRequest.ts';
 import type { AbortTransactionResponse as _weir_v1_AbortTransactionResponse, AbortTransactionResponse__Output as _weir_v1_AbortTransactionResponse__Output } from './weir/v1/AbortTransactionResponse.ts';
 import type { ConfigEntry as _weir_v1_ConfigEntry, ConfigEntry__Output as _weir_v1_ConfigEntry__Output } from './weir/v1/ConfigEntry.ts';
@@ -30,6 +32,8 @@ type SubtypeConstructor<Constructor extends new (...args: any) => any, Subtype> 
 export interface ProtoGrpcType {
   weir: {
     v1: {
+      AbortHangingTransactionRequest: MessageTypeDefinition<_weir_v1_AbortHangingTransactionRequest, _weir_v1_AbortHangingTransactionRequest__Output>
+      AbortHangingTransactionResponse: MessageTypeDefinition<_weir_v1_AbortHangingTransactionResponse, _weir_v1_AbortHangingTransactionResponse__Output>
       AbortTransactionRequest: MessageTypeDefinition<_weir_v1_AbortTransactionRequest, _weir_v1_AbortTransactionRequest__Output>
       AbortTransactionResponse: MessageTypeDefinition<_weir_v1_AbortTransactionResponse, _weir_v1_AbortTransactionResponse__Output>
       ConfigEntry: MessageTypeDefinition<_weir_v1_ConfigEntry, _weir_v1_ConfigEntry__Output>

@@ -2,6 +2,8 @@
 
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
+import type { AbortHangingTransactionRequest as _weir_v1_AbortHangingTransactionRequest, AbortHangingTransactionRequest__Output as _weir_v1_AbortHangingTransactionRequest__Output } from '../../weir/v1/AbortHangingTransactionRequest.ts';
+import type { AbortHangingTransactionResponse as _weir_v1_AbortHangingTransactionResponse, AbortHangingTransactionResponse__Output as _weir_v1_AbortHangingTransactionResponse__Output } from '../../weir/v1/AbortHangingTransactionResponse.ts';
 import type { AbortTransactionRequest as _weir_v1_AbortTransactionRequest, AbortTransactionRequest__Output as _weir_v1_AbortTransactionRequest__Output } from '../../weir/v1/AbortTransactionRequest.ts';
 import type { AbortTransactionResponse as _weir_v1_AbortTransactionResponse, AbortTransactionResponse__Output as _weir_v1_AbortTransactionResponse__Output } from '../../weir/v1/AbortTransactionResponse.ts';
 import type { DescribeTransactionsRequest as _weir_v1_DescribeTransactionsRequest, DescribeTransactionsRequest__Output as _weir_v1_DescribeTransactionsRequest__Output } from '../../weir/v1/DescribeTransactionsRequest.ts';
@@ -14,6 +16,15 @@ import type { ListTransactionsRequest as _weir_v1_ListTransactionsRequest, ListT
 import type { ListTransactionsResponse as _weir_v1_ListTransactionsResponse, ListTransactionsResponse__Output as _weir_v1_ListTransactionsResponse__Output } from '../../weir/v1/ListTransactionsResponse.ts';
 
 export interface TransactionsClient extends grpc.Client {
+  AbortHangingTransaction(argument: _weir_v1_AbortHangingTransactionRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AbortHangingTransactionResponse__Output>): grpc.ClientUnaryCall;
+  AbortHangingTransaction(argument: _weir_v1_AbortHangingTransactionRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AbortHangingTransactionResponse__Output>): grpc.ClientUnaryCall;
+  AbortHangingTransaction(argument: _weir_v1_AbortHangingTransactionRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AbortHangingTransactionResponse__Output>): grpc.ClientUnaryCall;
+  AbortHangingTransaction(argument: _weir_v1_AbortHangingTransactionRequest, callback: grpc.requestCallback<_weir_v1_AbortHangingTransactionResponse__Output>): grpc.ClientUnaryCall;
+  abortHangingTransaction(argument: _weir_v1_AbortHangingTransactionRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AbortHangingTransactionResponse__Output>): grpc.ClientUnaryCall;
+  abortHangingTransaction(argument: _weir_v1_AbortHangingTransactionRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AbortHangingTransactionResponse__Output>): grpc.ClientUnaryCall;
+  abortHangingTransaction(argument: _weir_v1_AbortHangingTransactionRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AbortHangingTransactionResponse__Output>): grpc.ClientUnaryCall;
+  abortHangingTransaction(argument: _weir_v1_AbortHangingTransactionRequest, callback: grpc.requestCallback<_weir_v1_AbortHangingTransactionResponse__Output>): grpc.ClientUnaryCall;
+  
   AbortTransaction(argument: _weir_v1_AbortTransactionRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AbortTransactionResponse__Output>): grpc.ClientUnaryCall;
   AbortTransaction(argument: _weir_v1_AbortTransactionRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_weir_v1_AbortTransactionResponse__Output>): grpc.ClientUnaryCall;
   AbortTransaction(argument: _weir_v1_AbortTransactionRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_weir_v1_AbortTransactionResponse__Output>): grpc.ClientUnaryCall;
@@ -62,6 +73,8 @@ export interface TransactionsClient extends grpc.Client {
 }
 
 export interface TransactionsHandlers extends grpc.UntypedServiceImplementation {
+  AbortHangingTransaction: grpc.handleUnaryCall<_weir_v1_AbortHangingTransactionRequest__Output, _weir_v1_AbortHangingTransactionResponse>;
+  
   AbortTransaction: grpc.handleUnaryCall<_weir_v1_AbortTransactionRequest__Output, _weir_v1_AbortTransactionResponse>;
   
   DescribeTransactions: grpc.handleUnaryCall<_weir_v1_DescribeTransactionsRequest__Output, _weir_v1_DescribeTransactionsResponse>;
@@ -75,6 +88,7 @@ export interface TransactionsHandlers extends grpc.UntypedServiceImplementation 
 }
 
 export interface TransactionsDefinition extends grpc.ServiceDefinition {
+  AbortHangingTransaction: MethodDefinition<_weir_v1_AbortHangingTransactionRequest, _weir_v1_AbortHangingTransactionResponse, _weir_v1_AbortHangingTransactionRequest__Output, _weir_v1_AbortHangingTransactionResponse__Output>
   AbortTransaction: MethodDefinition<_weir_v1_AbortTransactionRequest, _weir_v1_AbortTransactionResponse, _weir_v1_AbortTransactionRequest__Output, _weir_v1_AbortTransactionResponse__Output>
   DescribeTransactions: MethodDefinition<_weir_v1_DescribeTransactionsRequest, _weir_v1_DescribeTransactionsResponse, _weir_v1_DescribeTransactionsRequest__Output, _weir_v1_DescribeTransactionsResponse__Output>
   EndTransaction: MethodDefinition<_weir_v1_EndTransactionRequest, _weir_v1_EndTransactionResponse, _weir_v1_EndTransactionRequest__Output, _weir_v1_EndTransactionResponse__Output>
