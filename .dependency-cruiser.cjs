@@ -28,17 +28,17 @@ const quarantine = (name, what, ...homes) => ({
 const SHELL = ['src/os/', 'src/cli/', 'src/testing/']
 const HARMLESS = ['path', 'url', 'util', 'buffer', 'events']
 const NODE_HOMES = {
-  'fs|fs/promises': ['src/rpc/proto-files[.]ts$', 'src/config/', 'src/records/codec-libraries[.]ts$'],
+  'fs|fs/promises': ['src/rpc/proto-files[.]ts$', 'src/config/', 'src/records/zstd-package[.]ts$'],
   'net|tls': ['src/rpc/dialling[.]ts$'],
   'https?': ['src/console/', 'src/observe/endpoint[.]ts$'],
   'zlib': ['src/records/compression[.]ts$'],
   // Loads what is heavy and seldom needed, at the moment of need.
-  'module': ['src/records/codec-libraries[.]ts$', 'src/config/config-file[.]ts$', 'broker/topic-pattern[.]ts$']
+  'module': ['src/records/(native|zstd)-package[.]ts$', 'src/config/config-file[.]ts$', 'broker/topic-pattern[.]ts$']
 }
 
 // Every npm package has one home. A package without a row is refused in production code.
 const NPM_HOMES = {
-  '@bokuweb/zstd-wasm': ['src/records/codec-libraries[.]ts$'],
+  '@bokuweb/zstd-wasm': ['src/records/zstd-package[.]ts$'],
   'lz4-napi': ['src/records/codec-libraries[.]ts$'],
   'snappy': ['src/records/codec-libraries[.]ts$'],
   '@node-rs/crc32': ['src/records/crc32c[.]ts$'],

@@ -1,6 +1,8 @@
 // Entry point of the SDK: `connect`, with the system's clock, timers, random numbers and network unless others are
 // given.
 
+import '../os/bundle-require.ts'
+
 import { weirError } from '../base/error-code.ts'
 import { Certificates } from '../os/certificates.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'

@@ -1,19 +1,26 @@
 // Loads the compression libraries, each with the first batch that needs it, to keep the start of a process fast. All
 // of it is synchronous: a top-level await would stop CommonJS programs from loading the package.
 
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { loadNativePackage } from './native-package.ts'
+import { compressLz4, decompressLz4 } from './portable/lz4.ts'
+import { compressSnappy, decompressSnappy } from './portable/snappy.ts'
+import { loadZstdPackage, type ZstdPackage } from './zstd-package.ts'
 
-import type * as Lz4 from 'lz4-napi'
-import type * as Snappy from 'snappy'
-import type * as Zstd from '@bokuweb/zstd-wasm'
+interface Lz4Library {
+  compressFrameSync(bytes: Buffer): Uint8Array
+  decompressFrameSync(frame: Buffer): Uint8Array
+}
 
-const require = createRequire(import.meta.url)
+interface SnappyLibrary {
+  compressSync(bytes: Uint8Array): Uint8Array
+  uncompressSync(block: Uint8Array): Uint8Array
+}
 
-export const lz4Library: () => typeof Lz4 = once(() => require('lz4-napi') as typeof Lz4)
-export const snappyLibrary: () => typeof Snappy = once(() => require('snappy') as typeof Snappy)
-export const zstdLibrary: () => Pick<typeof Zstd, 'compress' | 'decompress'> = once(loadZstd)
+export const lz4Library = once((): Lz4Library => loadNativePackage('lz4-napi') as Lz4Library | undefined
+  ?? { compressFrameSync: compressLz4, decompressFrameSync: decompressLz4 })
+export const snappyLibrary = once((): SnappyLibrary => loadNativePackage('snappy') as SnappyLibrary | undefined
+  ?? { compressSync: compressSnappy, uncompressSync: decompressSnappy })
+export const zstdLibrary = once(loadZstd)
 
 function once<T>(load: () => T): () => T {
   let loaded: T | undefined
@@ -26,23 +33,14 @@ declare const WebAssembly: {
   readonly Instance: new (module: object, imports: object) => { readonly exports: object }
 }
 
-/** The module that Emscripten made, as far as it is needed to start it. */
-interface EmscriptenModule {
-  /** Replaces the asynchronous instantiation that `init` does otherwise. */
-  instantiateWasm?: (imports: object, started: (instance: { readonly exports: object }) => void) => object
-  init(): void
-}
-
 /** The library's own `init` is asynchronous. Compiling its 300 KB of WebAssembly takes about 3 ms. */
-function loadZstd(): typeof Zstd {
-  const entry = require.resolve('@bokuweb/zstd-wasm')
-  const { Module: module } = require(join(dirname(entry), 'module.js')) as { readonly Module: EmscriptenModule }
-  module.instantiateWasm = (imports, started) => {
-    const code = new WebAssembly.Module(readFileSync(join(dirname(entry), 'zstd.wasm')))
-    const instance = new WebAssembly.Instance(code, imports)
+function loadZstd(): Pick<ZstdPackage, 'compress' | 'decompress'> {
+  const { compress, decompress, emscripten, wasm } = loadZstdPackage()
+  emscripten.instantiateWasm = (imports, started) => {
+    const instance = new WebAssembly.Instance(new WebAssembly.Module(wasm), imports)
     started(instance)
     return instance.exports
   }
-  module.init()
-  return require(entry) as typeof Zstd
+  emscripten.init()
+  return { compress, decompress }
 }

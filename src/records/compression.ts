@@ -64,7 +64,7 @@ const snappy: Codec = {
     let size = 0
     for (const block of blocks) size += snappyContentSize(block)
     if (size > maxBytes) throw tooLarge('snappy', maxBytes)
-    return joined(blocks.map((block) => snappyLibrary().uncompressSync(block) as Uint8Array))
+    return joined(blocks.map((block) => snappyLibrary().uncompressSync(block)))
   }
 }
 

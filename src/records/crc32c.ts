@@ -1,6 +1,11 @@
 // CRC-32C (Castagnoli), the checksum of record batches and of our own files.
 
-import { crc32c as native } from '@node-rs/crc32'
+import type * as Crc32 from '@node-rs/crc32'
+
+import { loadNativePackage } from './native-package.ts'
+import { portableCrc32c } from './portable/crc32c.ts'
+
+const checksum = (loadNativePackage('@node-rs/crc32') as typeof Crc32 | undefined)?.crc32c ?? portableCrc32c
 
 /** The checksum as a uint32. */
-export function crc32c(bytes: Uint8Array): number { return native(bytes) }
+export function crc32c(bytes: Uint8Array): number { return checksum(bytes) }

@@ -6,8 +6,8 @@ import { tooLarge } from './decompression-limit.ts'
 
 const MAGIC = 0x04224d18
 const VERSION = 1
-const BLOCK_CHECKSUM_BIT = 0x10
-const CONTENT_SIZE_BIT = 0x08
+export const BLOCK_CHECKSUM_BIT = 0x10
+export const CONTENT_SIZE_BIT = 0x08
 const CONTENT_CHECKSUM_BIT = 0x04
 const INDEPENDENT_BIT = 0x20
 const DICTIONARY_BIT = 0x01

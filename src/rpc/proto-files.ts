@@ -1,8 +1,10 @@
-// Names the files of the protocol, and finds their directory.
+// Names the files of the protocol, finds their directory, and parses them.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+
+import protobuf from 'protobufjs'
 
 import { assert } from '../base/assert.ts'
 
@@ -15,3 +17,10 @@ const found = ['../../proto', '../../../proto', '../../../../proto']
   .find((path) => existsSync(join(path, PROTO_FILES[0]!)))
 assert(found !== undefined, 'the directory proto/ is missing in the installed package')
 export const PROTO_DIRECTORY = found
+
+export function parseProtos(): protobuf.Root {
+  const root = new protobuf.Root()
+  root.resolvePath = (_origin, target) => join(PROTO_DIRECTORY, target)
+  root.loadSync(PROTO_FILES).resolveAll()
+  return root
+}

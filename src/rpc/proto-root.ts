@@ -1,12 +1,5 @@
-// Parses proto/*.proto. In the bundle of a node the build replaces this module by its result.
+// The parsed proto/*.proto. The build replaces this module by its result, so that a bundle needs no proto/ directory.
 
-import { join } from 'node:path'
+import { parseProtos } from './proto-files.ts'
 
-import protobuf from 'protobufjs'
-
-import { PROTO_DIRECTORY, PROTO_FILES } from './proto-files.ts'
-
-export const protoRoot = new protobuf.Root()
-protoRoot.resolvePath = (_origin, target) => join(PROTO_DIRECTORY, target)
-protoRoot.loadSync(PROTO_FILES)
-protoRoot.resolveAll()
+export const protoRoot = parseProtos()

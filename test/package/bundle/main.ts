@@ -2,15 +2,16 @@
 // To find, read and link hundreds of modules would take most of a start. src/os/bundle.ts runs the scripts.
 
 import { build, type Plugin } from 'esbuild'
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
-import { protoRoot } from '../../../src/rpc/proto-root.ts'
 import { builtPath, repoPath } from '../../support/paths.ts'
+import { embedFiles } from './embedded-files.ts'
+import { replaceFile } from './replace-file.ts'
 
 const TO = repoPath('dist/bundle')
 /** These packages read files beside their own code, so they stay where npm puts them. */
-const EXTERNAL = ['@node-rs/crc32', 'level', '@grpc/proto-loader', '@grpc/reflection', 'grpc-health-check']
+const EXTERNAL = ['level', '@grpc/proto-loader', '@grpc/reflection', 'grpc-health-check']
 
 /** Our modules keep the URL of their own file: threads and packages that are loaded later are found from there. */
 const ownModules: Plugin = {
@@ -18,17 +19,10 @@ const ownModules: Plugin = {
   setup: (bundler) => {
     bundler.onLoad({ filter: /\/dist\/(src|broker|controller)\// }, ({ path }) => {
       if (!path.startsWith(repoPath('dist'))) return undefined
-      if (path === builtPath('src/rpc/proto-root.ts')) return { contents: parsedProtos() }
       const url = `new URL(${JSON.stringify(relative(TO, path))}, bundleUrl).href`
       return { contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', url) }
     })
   }
-}
-
-function parsedProtos(): string {
-  return `import protobuf from 'protobufjs'
-    export const protoRoot = protobuf.Root.fromJSON(JSON.parse(${JSON.stringify(JSON.stringify(protoRoot))}))
-    protoRoot.resolveAll()`
 }
 
 /** Resolves with the files that went into it. */
@@ -46,13 +40,6 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
   return Object.keys(metafile.inputs)
 }
 
-/** A node that starts meanwhile reads the old text or the new one. */
-function replaceFile(path: string, text: string): void {
-  if (existsSync(path) && readFileSync(path, 'utf8') === text) return
-  writeFileSync(`${path}.${process.pid}`, text)
-  renameSync(`${path}.${process.pid}`, path)
-}
-
 /** Name, version and licence of each package that `inputs` are from. */
 function licences(inputs: readonly string[]): string {
   const dirs = new Set(inputs.flatMap((input) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []))
@@ -65,5 +52,6 @@ function licences(inputs: readonly string[]): string {
 }
 
 mkdirSync(TO, { recursive: true })
+const embedded = await embedFiles()
 const inputs = await Promise.all(['broker', 'controller'].map(writeBundle))
-replaceFile(join(TO, 'licences.txt'), licences(inputs.flat()))
+replaceFile(join(TO, 'licences.txt'), licences([...embedded, ...inputs.flat()]))

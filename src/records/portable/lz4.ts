@@ -1,0 +1,76 @@
+// LZ4 frames in JavaScript, for programs that run without the native package.
+
+import { BLOCK_CHECKSUM_BIT, CONTENT_SIZE_BIT, lz4ContentSize } from '../lz4-frame.ts'
+import { findMatches, Input, MIN_MATCH, Output } from './lz77.ts'
+
+/** Magic number; version 1 with independent blocks; blocks of 64 KiB; checksum of the two bytes before it. */
+const HEADER = Uint8Array.of(0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82)
+const BLOCK_BYTES = 64 * 1024
+/** Set in the size of a block that is stored without compression. */
+const STORED_BIT = 0x80000000
+/** The format requires that no match starts in the last 12 bytes of a block. */
+const TAIL_BYTES = 12
+/** A length of this value in a token continues in the following bytes. */
+const LONG_LENGTH = 15
+
+export function compressLz4(bytes: Uint8Array): Uint8Array {
+  const output = new Output(HEADER.length + bytes.length + 4 * (Math.ceil(bytes.length / BLOCK_BYTES) + 1))
+  output.literals(HEADER)
+  for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
+    const block = bytes.subarray(at, at + BLOCK_BYTES)
+    const compressed = compressBlock(block)
+    const isSmaller = compressed.length < block.length
+    output.littleEndian(isSmaller ? compressed.length : STORED_BIT + block.length, 4)
+    output.literals(isSmaller ? compressed : block)
+  }
+  output.littleEndian(0, 4)
+  return output.written
+}
+
+function compressBlock(block: Uint8Array): Uint8Array {
+  const output = new Output(block.length + Math.ceil(block.length / 255) + 16)
+  const writeLiterals = (literals: Uint8Array, matchLength: number) => {
+    output.byte((Math.min(literals.length, LONG_LENGTH) << 4) | Math.min(matchLength, LONG_LENGTH))
+    writeLongLength(output, literals.length)
+    output.literals(literals)
+  }
+  const tail = findMatches(block, TAIL_BYTES, (literals, distance, length) => {
+    writeLiterals(literals, length - MIN_MATCH)
+    output.littleEndian(distance, 2)
+    writeLongLength(output, length - MIN_MATCH)
+  })
+  writeLiterals(tail, 0)
+  return output.written
+}
+
+function writeLongLength(output: Output, length: number): void {
+  for (let rest = length - LONG_LENGTH; rest >= 0; rest -= 255) output.byte(Math.min(rest, 255))
+}
+
+/** The caller has limited the size of the content. The frame's checksums are skipped: a batch has its own. */
+export function decompressLz4(frame: Uint8Array): Uint8Array {
+  const output = new Output(lz4ContentSize(frame, Infinity))
+  const flags = frame[4]!
+  const input = new Input(frame.subarray(HEADER.length + ((flags & CONTENT_SIZE_BIT) === 0 ? 0 : 8)))
+  for (let size = input.littleEndian(4); size !== 0; size = input.littleEndian(4)) {
+    if (size >= STORED_BIT) output.literals(input.take(size - STORED_BIT))
+    else decompressBlock(new Input(input.take(size)), output)
+    if ((flags & BLOCK_CHECKSUM_BIT) !== 0) input.take(4)
+  }
+  return output.written
+}
+
+function decompressBlock(input: Input, output: Output): void {
+  while (!input.isAtEnd) {
+    const token = input.byte()
+    output.literals(input.take(readLength(input, token >> 4)))
+    if (input.isAtEnd) return
+    output.match(input.littleEndian(2), readLength(input, token & 15) + MIN_MATCH)
+  }
+}
+
+function readLength(input: Input, start: number): number {
+  let length = start
+  for (let more = start === LONG_LENGTH ? 255 : 0; more === 255; length += more) more = input.byte()
+  return length
+}

@@ -1,0 +1,28 @@
+// Reads the zstd package and its WebAssembly from node_modules. The build replaces this module by one that contains
+// both, so that the SDK works in a bundle.
+
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, join } from 'node:path'
+
+import type * as Zstd from '@bokuweb/zstd-wasm'
+
+/** The module that Emscripten made, as far as it is needed to start it. */
+interface EmscriptenModule {
+  /** Replaces the asynchronous instantiation that `init` does otherwise. */
+  instantiateWasm?: (imports: object, started: (instance: { readonly exports: object }) => void) => object
+  init(): void
+}
+
+export interface ZstdPackage extends Pick<typeof Zstd, 'compress' | 'decompress'> {
+  readonly emscripten: EmscriptenModule
+  readonly wasm: Uint8Array
+}
+
+export function loadZstdPackage(): ZstdPackage {
+  const require = createRequire(import.meta.url)
+  const entry = require.resolve('@bokuweb/zstd-wasm')
+  const { compress, decompress } = require(entry) as typeof Zstd
+  const { Module: emscripten } = require(join(dirname(entry), 'module.js')) as { readonly Module: EmscriptenModule }
+  return { compress, decompress, emscripten, wasm: readFileSync(join(dirname(entry), 'zstd.wasm')) }
+}
