@@ -1,5 +1,6 @@
 // The metadata with which a recovered quorum begins, and the first election of each partition after that.
 
+import { ANY_NAME, withDeletedNames } from '../../src/metadata/deleted-topic-names.ts'
 import { isActive, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
@@ -18,6 +19,8 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     leaderRecovering: old.isr.length > 0 || awaitsLogEnds(old) })
   return {
     ...image, offset: epoch, nextProducerId: epoch * PRODUCER_ID_BLOCK,
+    // The survivor may have missed topics of any name.
+    deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
     brokers: new Map([...image.brokers].map(([id, broker]) => [id, { ...broker, fenced: true }])),
     topics: new Map([...image.topics].map(([id, topic]) => (
       [id, { ...topic, partitions: topic.partitions.map(recovered) }])))

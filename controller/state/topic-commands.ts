@@ -2,6 +2,7 @@
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { checkTopicConfigs } from '../../src/config/admin-keys.ts'
+import { mayHaveExisted } from '../../src/metadata/deleted-topic-names.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
@@ -112,12 +113,13 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
   const full = batch.capacity.reserve(assignment)
   if (full !== undefined) return refuseWith(full)
   batch.takenNames.add(topic.name)
+  const start = { topicId: topic.topicId, leaderEpoch: firstLeaderEpoch(batch.image, topic.name, replaced) }
   return ok({
     assignment,
     records: [
       ...replaced === undefined ? [] : [{ kind: 'removeTopic', topicId: replaced.id } as const],
       { kind: 'topic', topicId: topic.topicId, name: topic.name },
-      ...assignment.map((replicas, partition) => newPartition(batch, topic.topicId, partition, replicas)),
+      ...assignment.map((replicas, partition) => newPartition(batch, start, partition, replicas)),
       ...[...configs].map(([key, value]) => (
         { kind: 'config', scope: 'topic', name: topic.topicId, key, value } as const))
     ]
@@ -125,15 +127,20 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
 }
 
 /**
- * The first leader epoch is the metadata offset of the creation. Clients ignore metadata with a lower epoch than they
- * know for a topic name, so a topic must begin above all epochs of a deleted topic with its name. It does, since no
- * entry of the metadata log raises an epoch by more than one.
+ * A partition begins at leader epoch 0, as in Kafka, unless its topic's name was used before. Some clients ignore
+ * metadata with a lower epoch than they know for a name, so it then begins at the metadata offset of its creation. That
+ * is above all earlier epochs, since no entry of the metadata log raises an epoch by more than one.
  */
+function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
+  return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0
+}
+
 function newPartition(
-  batch: CreationBatch, topicId: string, partition: number, replicas: readonly number[]): PartitionRecord {
+  batch: CreationBatch, { topicId, leaderEpoch }: Pick<PartitionRecord, 'topicId' | 'leaderEpoch'>, partition: number,
+  replicas: readonly number[]): PartitionRecord {
   const isr = replicas.filter(batch.active)
   return {
-    kind: 'partition', topicId, partition, replicas, isr, leader: isr[0] ?? -1, leaderEpoch: batch.image.offset + 1,
+    kind: 'partition', topicId, partition, replicas, isr, leader: isr[0] ?? -1, leaderEpoch,
     partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false
   }
 }
@@ -277,7 +284,8 @@ export function addPartitions(image: MetadataImage, command: AddPartitions): Com
       assignment[index] ?? batch.placement.next(factor)))
     const full = batch.capacity.reserve(added)
     if (full !== undefined) return { name, fault: full }
-    records.push(...added.map((replicas, index) => newPartition(batch, topic.id, first + index, replicas)))
+    const start = { topicId: topic.id, leaderEpoch: firstLeaderEpoch(image, name) }
+    records.push(...added.map((replicas, index) => newPartition(batch, start, first + index, replicas)))
     return { name, fault: undefined }
   })
   return accept(reply, command.validateOnly === true ? [] : records)

@@ -3,6 +3,7 @@
 
 import { assert, unreachable } from '../base/assert.ts'
 import { aclKey, type Acl } from './acl.ts'
+import { deletedNameRecords, withDeletedNames } from './deleted-topic-names.ts'
 import {
   NO_CONFIGS, brokerRecords, topicRecords, withChange,
   type BrokerImage, type ConfigEntries, type MetadataImage, type AnsweredRequest, type TopicImage,
@@ -35,6 +36,8 @@ export class MetadataDelta {
   readonly #drafts = new Map<string, TopicDraft>()
   readonly #deletedTopics = new Map<string, TopicImage>()
   readonly #removedNames = new Set<string>()
+  /** In the order of the records, and also of topics that were not in `base`. */
+  readonly #deletedNames: string[] = []
   readonly #brokers = new Map<number, BrokerImage | undefined>()
   readonly #topicConfigs = new Map<string, Map<string, string>>()
   readonly #brokerConfigs = new Map<number, Map<string, string>>()
@@ -147,6 +150,7 @@ export class MetadataDelta {
       offset, clusterId: this.#clusterId, brokers, topics, topicIdByName, configs: this.#applyConfigs(),
       users: patched(this.base.users, emptyIsGone(this.#users)), acls: patched(this.base.acls, this.#acls),
       quotas: patched(this.base.quotas, emptyIsGone(this.#quotas)),
+      deletedTopicNames: withDeletedNames(this.base.deletedTopicNames, this.#deletedNames),
       nextProducerId: this.#nextProducerId, requests: newest(this.#requests) ?? this.base.requests
     }
   }
@@ -200,6 +204,7 @@ export class MetadataDelta {
     const topic = this.#topic(topicId)
     assert(topic !== undefined, () => `topic id ${topicId} exists`)
     this.#drafts.delete(topicId)
+    this.#deletedNames.push(topic.name)
     const inBase = this.base.topics.get(topicId)
     if (inBase !== undefined) {
       this.#deletedTopics.set(topicId, inBase)
@@ -338,6 +343,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
     if (!next.topics.has(topicId)) yield { kind: 'removeTopic', topicId }
   }
   for (const topic of next.topics.values()) yield* topicDifference(base.topics.get(topic.id), topic)
+  yield* deletedNameRecords(next.deletedTopicNames)
   yield* configDifference('broker', '', base.configs.cluster, next.configs.cluster)
   for (const id of new Set([...base.configs.brokers.keys(), ...next.configs.brokers.keys()])) {
     yield* configDifference('broker', String(id), base.configs.brokers.get(id), next.configs.brokers.get(id))

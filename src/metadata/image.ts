@@ -2,6 +2,8 @@
 
 import type { Acl } from './acl.ts'
 import { encodeRecords } from './codec.ts'
+import { deletedNameRecords, type DeletedTopicNames } from './deleted-topic-names.ts'
+import { hashOf } from './hash.ts'
 import type { QuotaEntityKey } from './quota.ts'
 import type {
   MetadataRecord, PartitionChangeRecord, PartitionImage, ScramCredential, ScramMechanism
@@ -66,6 +68,7 @@ export interface MetadataImage {
   /** By topic id. */
   readonly topics: ReadonlyMap<string, TopicImage>
   readonly topicIdByName: ReadonlyMap<string, string>
+  readonly deletedTopicNames: DeletedTopicNames
   readonly configs: ConfigsImage
   /** By name. */
   readonly users: ReadonlyMap<string, UserCredentials>
@@ -84,7 +87,7 @@ export const NO_CONFIGS: ConfigEntries = new Map()
 export const EMPTY_IMAGE: MetadataImage = {
   offset: -1, clusterId: '', brokers: new Map(), topics: new Map(), topicIdByName: new Map(),
   configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS }, users: new Map(),
-  acls: new Map(), quotas: new Map(), nextProducerId: 0, requests: new Map()
+  acls: new Map(), quotas: new Map(), nextProducerId: 0, requests: new Map(), deletedTopicNames: new Set()
 }
 
 export function topicByName(image: MetadataImage, name: string): TopicImage | undefined {
@@ -123,7 +126,8 @@ export function isActive(broker: BrokerImage | undefined): broker is BrokerImage
  * records.
  */
 export function recordsOf(image: MetadataImage): MetadataRecord[] {
-  const records: MetadataRecord[] = []
+  // These come first, so that a snapshot that is cut short always lacks something that its hash covers.
+  const records = [...deletedNameRecords(image.deletedTopicNames)]
   if (image.clusterId !== '') records.push({ kind: 'clusterId', clusterId: image.clusterId })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })
   for (const [, broker] of sorted(image.brokers, byNumber)) records.push(...brokerRecords(broker))
@@ -170,19 +174,12 @@ function configRecords(scope: 'topic' | 'broker', name: string, entries: ConfigE
   return sorted(entries, byText).map(([key, value]) => ({ kind: 'config', scope, name, key, value }))
 }
 
-/** Hash of the metadata, without their offset, as 16 hex digits. Not safe against deliberate collisions. */
+/**
+ * Hash of the metadata as 16 hex digits. It covers neither the offset nor the deleted topic names: releases that do not
+ * keep those must compute the same hash for a snapshot.
+ */
 export function imageHash(image: MetadataImage): string {
-  // Two FNV-1a lanes of 32 bits with different seeds, over the canonical records.
-  let high = 0x811c9dc5
-  let low = 0x9747b28c
-  for (const record of encodeRecords(recordsOf(image))) {
-    for (const byte of record) {
-      high = Math.imul(high ^ byte, 0x01000193)
-      low = Math.imul(low ^ byte, 0x01000193) ^ (low >>> 15)
-    }
-  }
-  const hex = (word: number) => (word >>> 0).toString(16).padStart(8, '0')
-  return hex(high) + hex(low)
+  return hashOf(encodeRecords(recordsOf({ ...image, deletedTopicNames: new Set() })))
 }
 
 function sorted<K, V>(map: ReadonlyMap<K, V>, order: (a: K, b: K) => number): [K, V][] {

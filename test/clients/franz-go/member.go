@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -92,9 +93,13 @@ func (m *member) commit(ctx context.Context, c contract.Command) error {
 		request.Topics[0].Partitions[0].Metadata = &c.Metadata
 		return nil
 	})
+	position := kgo.EpochOffset{Offset: c.Offset}
+	if os.Getenv("COMMIT_ZERO_EPOCH") == "" {
+		position.Epoch = -1
+	}
 	var failure error
 	m.client.CommitOffsetsSync(withMetadata,
-		map[string]map[int32]kgo.EpochOffset{c.Topic: {c.Partition: {Epoch: -1, Offset: c.Offset}}},
+		map[string]map[int32]kgo.EpochOffset{c.Topic: {c.Partition: position}},
 		func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, response *kmsg.OffsetCommitResponse, err error) {
 			failure = err
 			if err == nil {

@@ -20,7 +20,7 @@ function start(): StateCluster {
   cluster.setIsr([2, 1])
   cluster.run({ kind: 'electLeaders', partitions: [], unclean: false })
   expect(cluster.partition()).to.deep.include({
-    leader: 1, leaderEpoch: cluster.leaderEpoch(2), partitionEpoch: 3, isr: [1, 2] })
+    leader: 1, leaderEpoch: 2, partitionEpoch: 3, isr: [1, 2] })
   return cluster
 }
 
@@ -30,7 +30,7 @@ describe('alter partition', () => {
     const [result] = cluster.run(cluster.proposal([3, 1]))
     expect(result).to.deep.include({ partition: 0, fault: undefined })
     expect(cluster.partition()).to.deep.include({
-      leader: 1, leaderEpoch: cluster.leaderEpoch(2), partitionEpoch: 4, isr: [1, 3] })
+      leader: 1, leaderEpoch: 2, partitionEpoch: 4, isr: [1, 3] })
     expect(result!.image).to.deep.equal(cluster.partition())
   })
 
@@ -55,14 +55,14 @@ describe('alter partition', () => {
     ['an unknown topic', 'UNKNOWN_TOPIC_ID', (c) => changed(c.proposal([1]), { topicId: 'none' })],
     ['an unknown partition', 'UNKNOWN_TOPIC_OR_PARTITION', (c) => changed(c.proposal([1]), { partition: 1 })],
     ['a leader epoch from the future', 'NOT_CONTROLLER',
-      (c) => changed(c.proposal([1]), { leaderEpoch: c.leaderEpoch(3) })],
+      (c) => changed(c.proposal([1]), { leaderEpoch: 3 })],
     ['a partition epoch from the future', 'NOT_CONTROLLER', (c) => changed(c.proposal([1]), { partitionEpoch: 4 })],
     ['a future partition epoch in a past leader epoch', 'NOT_CONTROLLER',
-      (c) => changed(c.proposal([1]), { leaderEpoch: c.leaderEpoch(1), partitionEpoch: 4 })],
-    ['a past leader epoch', 'FENCED_LEADER_EPOCH', (c) => changed(c.proposal([1]), { leaderEpoch: c.leaderEpoch(1) })],
+      (c) => changed(c.proposal([1]), { leaderEpoch: 1, partitionEpoch: 4 })],
+    ['a past leader epoch', 'FENCED_LEADER_EPOCH', (c) => changed(c.proposal([1]), { leaderEpoch: 1 })],
     ['a past leader epoch of another broker', 'FENCED_LEADER_EPOCH',
       (c) => ({
-        ...changed(c.proposal([1]), { leaderEpoch: c.leaderEpoch(1) }), brokerId: 2, brokerEpoch: c.epoch(2) })],
+        ...changed(c.proposal([1]), { leaderEpoch: 1 }), brokerId: 2, brokerEpoch: c.epoch(2) })],
     ['a broker that does not lead', 'INVALID_REQUEST',
       (c) => ({ ...changed(c.proposal([1]), { partitionEpoch: 2 }), brokerId: 2, brokerEpoch: c.epoch(2) })],
     ['a past partition epoch', 'INVALID_UPDATE_VERSION', (c) => changed(c.proposal([1]), { partitionEpoch: 2 })],

@@ -89,14 +89,6 @@ export class StateCluster {
 
   topicId(name = 't'): string { return topicByName(this.image, name)!.id }
   partition(name = 't', index = 0): PartitionImage { return topicByName(this.image, name)!.partitions[index]! }
-
-  /** The first leader epoch of a topic, followed by the epochs of `elections` more elections. */
-  leaderEpoch(elections: number, name = 't'): number {
-    const topicId = this.topicId(name)
-    const created = this.log.find(({ records }) => (
-      records.some((record) => record.kind === 'topic' && record.topicId === topicId)))
-    return created!.offset + elections
-  }
 }
 
 export function registration(id: number): CommandOf<'registerBroker'> {

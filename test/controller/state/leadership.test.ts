@@ -17,7 +17,7 @@ describe('requested elections', () => {
     expect(elect(cluster, false)).to.deep.equal(['PREFERRED_LEADER_NOT_AVAILABLE'])
     cluster.setIsr([1, 2])
     expect(elect(cluster, false)).to.deep.equal([''])
-    expect(cluster.partition()).to.deep.include({ leader: 1, leaderEpoch: cluster.leaderEpoch(2), isr: [1, 2] })
+    expect(cluster.partition()).to.deep.include({ leader: 1, leaderEpoch: 2, isr: [1, 2] })
     expect(elect(cluster, false, 5)).to.deep.equal(['UNKNOWN_TOPIC_OR_PARTITION'])
   })
 

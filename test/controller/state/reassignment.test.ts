@@ -23,31 +23,31 @@ describe('reassignment', () => {
     expect(move(cluster, 4, 5, 3)).to.equal('')
     expect(cluster.partition()).to.deep.include({
       replicas: [4, 5, 3, 1, 2], adding: [4, 5], removing: [1, 2], isr: [1, 2, 3], leader: 1,
-      leaderEpoch: cluster.leaderEpoch(0) })
+      leaderEpoch: 0 })
     cluster.setIsr([1, 2, 3, 4])
     expect(cluster.partition()).to.deep.include({ replicas: [4, 5, 3, 1, 2], adding: [4, 5], leader: 1 })
     cluster.setIsr([1, 2, 3, 4, 5])
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [4, 5, 3], isr: [4, 5, 3], leader: 4, leaderEpoch: cluster.leaderEpoch(1) })
+      ...NOWHERE, replicas: [4, 5, 3], isr: [4, 5, 3], leader: 4, leaderEpoch: 1 })
   })
 
   it('begins a new leader epoch when a replica is removed, although the leader stays', () => {
     const cluster = start()
     move(cluster, 1, 2)
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [1, 2], isr: [1, 2], leader: 1, leaderEpoch: cluster.leaderEpoch(1) })
+      ...NOWHERE, replicas: [1, 2], isr: [1, 2], leader: 1, leaderEpoch: 1 })
   })
 
   it('adds replicas and changes their order within the leader epoch', () => {
     const cluster = start()
     move(cluster, 3, 1, 2)
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [3, 1, 2], leader: 1, leaderEpoch: cluster.leaderEpoch(0) })
+      ...NOWHERE, replicas: [3, 1, 2], leader: 1, leaderEpoch: 0 })
     move(cluster, 3, 1, 2, 4)
     expect(cluster.partition()).to.deep.include({ adding: [4], removing: [] })
     cluster.setIsr([1, 2, 3, 4])
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [3, 1, 2, 4], leader: 1, leaderEpoch: cluster.leaderEpoch(0) })
+      ...NOWHERE, replicas: [3, 1, 2, 4], leader: 1, leaderEpoch: 0 })
   })
 
   it('removes no replica while one that stays is out of sync', () => {
@@ -66,7 +66,7 @@ describe('reassignment', () => {
     expect(cluster.partition()).to.deep.include({ replicas: [5, 1, 4, 2, 3], adding: [5, 4], removing: [4, 2, 3] })
     expect(move(cluster)).to.equal('')
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [1, 2, 3], isr: [1, 2, 3], leader: 1, leaderEpoch: cluster.leaderEpoch(1) })
+      ...NOWHERE, replicas: [1, 2, 3], isr: [1, 2, 3], leader: 1, leaderEpoch: 1 })
     expect(move(cluster)).to.equal('NO_REASSIGNMENT_IN_PROGRESS')
   })
 

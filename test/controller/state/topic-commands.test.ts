@@ -13,8 +13,7 @@ describe('create topics', () => {
       topicId: 'id', assignment: [[1, 2], [2, 1]], configs: [{ key: 'retention.ms', value: '5' }] })
     expect(result).to.deep.equal({
       name: 't', fault: undefined, topicId: 'id', partitions: 2, replicationFactor: 2 })
-    const state = {
-      leaderEpoch: cluster.image.offset, partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false }
+    const state = { leaderEpoch: 0, partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false }
     expect(cluster.records).to.deep.equal([
       { kind: 'topic', topicId: 'id', name: 't' },
       { kind: 'partition', topicId: 'id', partition: 0, replicas: [1, 2], isr: [1, 2], leader: 1, ...state },
