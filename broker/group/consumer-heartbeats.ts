@@ -81,7 +81,7 @@ async function leave(group: ConsumerGroup, request: ConsumerHeartbeat): Promise<
   const found = findMember(group, request)
   if (!found.ok) return found
   const written = await (memberEpoch === STATIC_LEAVE_EPOCH ? group.leaveForNow(found.value, memberEpoch)
-    : group.remove(memberId, 'left'))
+    : group.remove(memberId, request.leaveCause ?? 'left'))
   return written.ok ? ok({ memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }) : written
 }
 

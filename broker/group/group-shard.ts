@@ -178,7 +178,10 @@ export class GroupShard implements Shard<GroupRecord> {
     return undefined
   }
 
-  #checkOffset(image: MetadataImage, { metadata, partition, topic }: OffsetToCommit): Fault | undefined {
+  #checkOffset(image: MetadataImage, { metadata, partition, topic, topicId = '' }: OffsetToCommit): Fault | undefined {
+    if (topicId !== '' && topicId !== image.topicIdByName.get(topic)) {
+      return fault('UNKNOWN_TOPIC_ID', `there is no topic ${topic.slice(0, 249)} with id ${topicId.slice(0, 100)}`)
+    }
     const unknown = checkPartitionExists(image, { topic, partition })
     const { metadataBytesMax } = this.#settings
     if (unknown !== undefined || metadata.length <= metadataBytesMax) return unknown

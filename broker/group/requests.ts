@@ -104,6 +104,8 @@ export interface ConsumerHeartbeat {
   readonly subscribedTopicRegex: string | null
   readonly serverAssignor: string | null
   readonly topicPartitions: readonly TopicPartitions[] | null
+  /** Why the member leaves, when a listener leaves on its behalf. Default 'left'. */
+  readonly leaveCause?: RebalanceCause
 }
 
 export interface ConsumerHeartbeatAnswer {
@@ -118,6 +120,8 @@ export interface ConsumerHeartbeatAnswer {
 
 export interface OffsetToCommit {
   readonly topic: string
+  /** Unless absent or empty, the offset is rejected when `topic` no longer has this id. */
+  readonly topicId?: string | undefined
   readonly partition: number
   readonly offset: number
   /** -1 = unknown. */

@@ -19,8 +19,8 @@ export interface LookupNeeds {
 /** A partition as a client names it, with the leader epoch that the client knows; -1 = unchecked. */
 export interface Wanted {
   readonly topic: string
-  /** If given, the topic is looked up by it, and `topic` is only shown in messages. */
-  readonly topicId?: string
+  /** Unless absent or empty, the topic is looked up by it, and `topic` is only shown in messages. */
+  readonly topicId?: string | undefined
   readonly partition: number
   readonly leaderEpoch: number
 }
@@ -56,13 +56,14 @@ export function findReplica(
   if (image.offset < 0) {
     return refuse('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry')
   }
-  const topicId = wanted.topicId ?? image.topicIdByName.get(wanted.topic)
+  const { topicId: requestedId = '' } = wanted
+  const topicId = requestedId === '' ? image.topicIdByName.get(wanted.topic) : requestedId
   const topic = topicId === undefined ? undefined : image.topics.get(topicId)
-  const name = topic?.name ?? (wanted.topicId === undefined ? wanted.topic : undefined)
+  const name = topic?.name ?? (requestedId === '' ? wanted.topic : undefined)
   const refused = name === undefined ? undefined : needs.access.fault(who, action, name)
   if (refused !== undefined) return refuseWith(refused)
-  if (topic === undefined && wanted.topicId !== undefined) {
-    return refuse('UNKNOWN_TOPIC_ID', `there is no topic with id ${wanted.topicId}`,
+  if (topic === undefined && requestedId !== '') {
+    return refuse('UNKNOWN_TOPIC_ID', `there is no topic with id ${requestedId.slice(0, 100)}`,
       'it was deleted, or is not known here yet: look for its name again')
   }
   if (topic === undefined) {

@@ -213,7 +213,7 @@ async function serveFetch(needs: DataServiceNeeds, request: WireFetch, caller: C
     maxBytes: bytesMax,
     partitions: request.partitions.map((wanted) => ({
       topic: wanted.topic, partition: wanted.partition, offset: wanted.offset, leaderEpoch: wanted.leaderEpoch ?? -1,
-      maxBytes: wanted.maxBytes <= 0 ? PARTITION_FETCH_BYTES : wanted.maxBytes }))
+      topicId: wanted.topicId, maxBytes: wanted.maxBytes <= 0 ? PARTITION_FETCH_BYTES : wanted.maxBytes }))
   }, caller)
   await new Promise<void>((resolve) => { afterWait(needs, caller.principal, 'consumer_byte_rate', resolve) })
   return { partitions: outcomes.map((outcome, index) => fetchResult(request, index, outcome)) }

@@ -4,7 +4,12 @@
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { TopicPartitions } from '../../group/records.ts'
 
-export interface GroupPartition { readonly topic: string; readonly partition: number }
+export interface GroupPartition {
+  readonly topic: string
+  /** Absent or empty when the client identifies the topic by its name only. */
+  readonly topicId?: string | undefined
+  readonly partition: number
+}
 
 export interface HandoverStep {
   /** The client confirms with this number that it gave up `revoked`. */
@@ -32,8 +37,8 @@ export class GroupHandover {
 
   /** The client still reads these partitions, from before it lost its stream. */
   resume(partitions: readonly GroupPartition[], image: MetadataImage): void {
-    for (const { partition, topic } of partitions) {
-      const topicId = topicByName(image, topic)?.id ?? ''
+    for (const { partition, topic, topicId: heldId = '' } of partitions) {
+      const topicId = heldId === '' ? topicByName(image, topic)?.id ?? '' : heldId
       this.#owned.set(keyOf(topicId, partition), { topicId, topic, partition, revokedIn: undefined })
     }
   }
@@ -80,8 +85,13 @@ export class GroupHandover {
     }
   }
 
-  owns({ partition, topic }: GroupPartition): boolean {
-    return [...this.#owned.values()].some((one) => one.topic === topic && one.partition === partition)
+  /**
+   * The id of the topic in which the client owns this partition; undefined when it does not own it. During the handover
+   * from a deleted topic to a new one of the same name, the name alone refers to the deleted one.
+   */
+  ownedTopicId({ partition, topic, topicId = '' }: GroupPartition): string | undefined {
+    if (topicId !== '') return this.#owned.has(keyOf(topicId, partition)) ? topicId : undefined
+    return [...this.#owned.values()].find((one) => one.topic === topic && one.partition === partition)?.topicId
   }
 
   get owned(): readonly TopicPartitions[] {
@@ -97,4 +107,4 @@ export class GroupHandover {
 
 function keyOf(topicId: string, partition: number): string { return `${topicId}-${partition}` }
 
-function nameOf({ partition, topic }: GroupPartition): GroupPartition { return { topic, partition } }
+function nameOf({ partition, topic, topicId }: Owned): GroupPartition { return { topic, topicId, partition } }

@@ -15,6 +15,7 @@ import type {
   CommitAnswer, ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient, OffsetToCommit
 } from '../../group/requests.ts'
 import { GroupHandover, type GroupPartition } from './group-handover.ts'
+import { checkSessionTimeout, StreamSession } from './group-stream-session.ts'
 import type { CoordinatorRouting } from './coordinator-routing.ts'
 
 const REBALANCE_TIMEOUT_MS = 60_000
@@ -57,6 +58,12 @@ export class GroupMembership {
   readonly #options: MembershipOptions
   readonly #client: GroupClient
   readonly #handover = new GroupHandover()
+  /** Undefined for a client that sends no heartbeats. */
+  #session: StreamSession | undefined
+  /** Set when the session has expired. */
+  #expired: Fault | undefined
+  /** The stream is closed, and the member is kept until its session expires. */
+  #isDetached = false
   #memberEpoch = JOIN_EPOCH
   #heartbeatIntervalMs = 0
   /** The heartbeat that has no answer yet. */
@@ -73,14 +80,21 @@ export class GroupMembership {
     const { caller, join } = options
     this.#client = {
       principal: caller.principal, clientId: join.clientId, host: hostOf(caller.peer), signal: caller.signal,
-      protocol: 'grpc', hasReturned: () => options.hasReturned() }
+      protocol: 'grpc', hasReturned: () => this.#isDetached || options.hasReturned() }
   }
 
   // ---- events of the stream ---------------------------------------------------------------------------------
 
   confirm(number: number): void {
+    this.#session?.renew()
     this.#handover.confirm(number)
     this.#wakeUp.resolve()
+  }
+
+  heartbeat(number: number): void {
+    if (this.#session === undefined) return
+    this.#session.renew(number)
+    if (!this.#writeBlocked) this.#send({ status: okStatus, number: 0, revoked: [], assigned: [] })
   }
 
   drained(): void {
@@ -98,6 +112,10 @@ export class GroupMembership {
    * back as another member, which has to find its place free.
    */
   closed(): void {
+    if (this.#state === 'joined' && this.#session?.isUnresponsive === true) {
+      this.#isDetached = true
+      return this.drained()
+    }
     if (this.#state === 'joined' && this.#options.join.instanceId !== '') return this.leave()
     this.#state = 'over'
     this.#wakeUp.resolve()
@@ -112,8 +130,24 @@ export class GroupMembership {
 
   /** Resolves when the membership is over. */
   async run(): Promise<void> {
+    const { sessionTimeoutMs } = this.#options.join
+    if (sessionTimeoutMs !== undefined) {
+      const invalid = checkSessionTimeout(sessionTimeoutMs)
+      if (invalid !== undefined) return this.#end(invalid)
+      this.#session = new StreamSession(this.#needs, sessionTimeoutMs, (expired) => {
+        this.#expired = expired
+        this.leave()
+      })
+    }
+    const failure = await this.#serve()
+    this.#session?.stop()
+    this.#end(failure ?? this.#expired)
+  }
+
+  async #serve(): Promise<Fault | undefined> {
     const { join: { group, instanceId }, memberId } = this.#options
     let failure = await this.#join()
+    this.#session?.renew()
     const wakeUp = () => { this.#wakeUp.resolve() }
     const unwatch = this.#needs.groups.watchMember(group, memberId, wakeUp)
     // The next heartbeat says whether it may still be a member.
@@ -126,10 +160,11 @@ export class GroupMembership {
     unwatch()
     unwatchAccess()
     if (failure === undefined && this.#state === 'leaving') {
-      const memberEpoch = instanceId === '' ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH
-      await this.#beat(() => ({ ...this.#regularHeartbeat(), memberEpoch }))
+      const leaveCause = this.#expired === undefined ? 'left' : 'timed out'
+      const memberEpoch = instanceId === '' || leaveCause === 'timed out' ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH
+      await this.#beat(() => ({ ...this.#regularHeartbeat(), memberEpoch, leaveCause }))
     }
-    this.#end(failure)
+    return failure
   }
 
   /** Only what the member reads: a late commit must not take back what the next reader has committed. */
@@ -138,15 +173,20 @@ export class GroupMembership {
     while (this.#heartbeat !== undefined) await this.#heartbeat
     if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
     const { join: { group: groupId, instanceId }, memberId } = this.#options
-    const isOwned = (one: OffsetToCommit) => this.#handover.owns(one)
+    const topicIds = offsets.map((one) => this.#handover.ownedTopicId(one))
     const committed = await this.#needs.groups.commit({
       groupId, memberId, groupInstanceId: orNull(instanceId), generationIdOrMemberEpoch: this.#memberEpoch,
-      retentionTimeMs: -1, offsets: offsets.filter(isOwned) }, who, transaction)
+      retentionTimeMs: -1, offsets: offsets.map((one, index) => ({ ...one, topicId: topicIds[index] }))
+        .filter(({ topicId }) => topicId !== undefined) }, who, transaction)
     if (!committed.ok) return committed
-    const answers = new Map(committed.value.map((answer) => [`${answer.topic}-${answer.partition}`, answer]))
-    return ok(offsets.map(({ partition, topic }) => answers.get(`${topic}-${partition}`) ?? {
-      topic, partition, fault: fault('STALE_MEMBER_EPOCH',
-        `${topic.slice(0, 249)}-${partition} is not assigned to this member`, 'another one may read it') }))
+    let next = 0
+    return ok(offsets.map(({ partition, topic, topicId = '' }, index) => {
+      const answer = topicIds[index] === undefined ? undefined : committed.value[next++]!
+      // A client that sends no topic id would retry UNKNOWN_TOPIC_ID in vain.
+      const isDeleted = topicId === '' && answer?.fault?.code === ErrorCode.UNKNOWN_TOPIC_ID
+      return answer !== undefined && !isDeleted ? answer : { topic, partition, fault: fault('STALE_MEMBER_EPOCH',
+        `${topic.slice(0, 249)}-${partition} is not assigned to this member`, 'another one may read it') }
+    }))
   }
 
   /**
@@ -225,9 +265,8 @@ export class GroupMembership {
     if (step === undefined) return undefined
     const offsets = await this.#offsetsOf(step.assigned)
     if (!offsets.ok) return offsets.fault
-    this.#send({
-      status: okStatus, number: step.number, memberId: this.#options.memberId, revoked: step.revoked,
-      assigned: offsets.value })
+    const assigned = offsets.value.map((one, index) => ({ ...one, topicId: step.assigned[index]!.topicId }))
+    this.#send({ status: okStatus, number: step.number, revoked: step.revoked, assigned })
     return undefined
   }
 
@@ -282,16 +321,15 @@ export class GroupMembership {
     } while (this.#writeBlocked && this.#state === 'joined')
   }
 
-  #send(response: JoinResponse): void {
-    if (this.#state !== 'over' && !this.#options.incoming.send(response)) this.#writeBlocked = true
+  #send(response: Omit<JoinResponse, 'heartbeat' | 'memberId'>): void {
+    if (this.#state === 'over' || this.#isDetached) return
+    const { incoming, memberId } = this.#options
+    if (!incoming.send({ ...response, memberId, heartbeat: this.#session?.lastHeartbeat })) this.#writeBlocked = true
   }
 
   #end(failure: Fault | undefined): void {
     if (this.#state === 'over') return
-    if (failure !== undefined) {
-      this.#send({
-        status: statusOf(failure), number: 0, memberId: this.#options.memberId, revoked: [], assigned: [] })
-    }
+    if (failure !== undefined) this.#send({ status: statusOf(failure), number: 0, revoked: [], assigned: [] })
     this.#state = 'over'
     this.#options.incoming.end()
     this.#wakeUp.resolve()

@@ -25,7 +25,7 @@ export class GroupMemberships {
   serve(incoming: JoinStream, caller: Caller): void {
     let member: GroupMembership | undefined
     incoming.handle({
-      message: ({ confirm, join }) => {
+      message: ({ confirm, heartbeat, join }) => {
         if (member === undefined && join !== null && join !== undefined) {
           const memberId = join.memberId === '' ? this.#needs.random.id() : join.memberId
           const name = nameOf(join.group, memberId)
@@ -38,8 +38,10 @@ export class GroupMemberships {
           void joined.run().finally(() => { if (this.#members.get(name) === joined) this.#members.delete(name) })
         } else if (member !== undefined && typeof confirm === 'number') {
           member.confirm(confirm)
+        } else if (member !== undefined && typeof heartbeat === 'number') {
+          member.heartbeat(heartbeat)
         } else {
-          incoming.destroy('the first message must be `join`, every other one `confirm`')
+          incoming.destroy('the first message must be `join`, every other one `confirm` or `heartbeat`')
         }
       },
       drain: () => { member?.drained() },

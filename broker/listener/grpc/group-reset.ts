@@ -31,9 +31,10 @@ export async function resetOffsets(
   if (execute && members.length > 0) throw nonEmpty(groupId, members)
   const committed = valueOf(await needs.groups.fetchOffsets(
     { groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal))
-  const places = selected(needs.image(), request, committed)
+  const image = needs.image()
+  const places = selected(image, request, committed)
   const planned = await plan(needs, places, request, callFor)
-  const partitions = execute ? await carryOut(needs, groupId, planned, callFor) : planned
+  const partitions = execute ? await carryOut(needs, { groupId, image }, planned, callFor) : planned
   return { partitions, members: members.map(wireMember) }
 }
 
@@ -97,15 +98,18 @@ function target({ offset, shift, timestamp }: ResetOffsetsRequest, { oldOffset, 
   return fault('INVALID_REQUEST', 'the request does not say where to', 'set timestamp, offset or shift')
 }
 
+/** `image` is the one that the plan was based on: a topic that was re-created since then gets no offsets. */
 async function carryOut(
-  needs: GroupResetNeeds, groupId: string, planned: readonly ResetPartition[], { principal }: CallFor
+  needs: GroupResetNeeds, { groupId, image }: { readonly groupId: string; readonly image: MetadataImage },
+  planned: readonly ResetPartition[], { principal }: CallFor
 ): Promise<readonly ResetPartition[]> {
   const ready = planned.filter(({ status }) => status?.code === 0)
   if (ready.length === 0) return planned
   const committed = valueOf(await needs.groups.commit({
     groupId, memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-    offsets: ready.map(({ newOffset, partition, topic }) => (
-      { topic, partition, offset: newOffset, leaderEpoch: -1, metadata: '' })) }, principal))
+    offsets: ready.map(({ newOffset, partition, topic }) => ({
+      topic, topicId: image.topicIdByName.get(topic), partition, offset: newOffset, leaderEpoch: -1, metadata: '' }))
+  }, principal))
   let next = 0
   return planned.map((one) => {
     const refused = one.status?.code === 0 ? committed[next++]!.fault : undefined

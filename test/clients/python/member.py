@@ -68,18 +68,20 @@ def start_of(partition):
     return answer.partitions[0].offset
 
 
-def read(partition, offset):
+def read(topic_id, partition, offset):
     [result] = leader_of(partition).Fetch(data_pb2.FetchRequest(max_wait_ms=20, min_bytes=1, partitions=[
-        data_pb2.FetchPartition(topic=TOPIC, partition=partition, offset=offset)]), timeout=TIMEOUT_S).partitions
+        data_pb2.FetchPartition(topic=TOPIC, topic_id=topic_id, partition=partition, offset=offset)]),
+        timeout=TIMEOUT_S).partitions
     for record in result.records:
         print(partition, record.offset, record.value.decode(), flush=True)
     return result.next_offset
 
 
-def commit(member_id, partition, offset):
+def commit(member_id, topic_id, partition, offset):
     groups_pb2_grpc.GroupsStub(channel(BOOTSTRAP)).CommitOffsets(groups_pb2.CommitOffsetsRequest(
         group=GROUP, member_id=member_id,
-        partitions=[groups_pb2.OffsetToCommit(topic=TOPIC, partition=partition, offset=offset)]), timeout=TIMEOUT_S)
+        partitions=[groups_pb2.OffsetToCommit(topic=TOPIC, topic_id=topic_id, partition=partition, offset=offset)]),
+        timeout=TIMEOUT_S)
 
 
 def main():
@@ -90,10 +92,10 @@ def main():
         try:
             event = membership.events.get(block=not offsets)
         except queue.Empty:
-            for partition, offset in offsets.items():
-                offsets[partition] = read(partition, offset)
-                if offsets[partition] != offset:
-                    commit(member_id, partition, offsets[partition])
+            for key, offset in offsets.items():
+                offsets[key] = read(*key, offset)
+                if offsets[key] != offset:
+                    commit(member_id, *key, offsets[key])
             continue
         if event is None:
             break
@@ -104,10 +106,10 @@ def main():
             raise RuntimeError(event.status.message)
         member_id = event.member_id
         for revoked in event.revoked:
-            offsets.pop(revoked.partition, None)
+            offsets.pop((revoked.topic_id, revoked.partition), None)
         for assigned in event.assigned:
             start = assigned.offset if assigned.offset >= 0 else start_of(assigned.partition)
-            offsets[assigned.partition] = start
+            offsets[assigned.topic_id, assigned.partition] = start
         membership.confirm(event.number)
     membership.leave()
     # Waits until the coordinator has ended the stream.

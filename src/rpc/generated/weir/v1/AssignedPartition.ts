@@ -6,10 +6,14 @@ export interface AssignedPartition {
   'topic'?: (string);
   'partition'?: (number);
   'offset'?: (number | string | Long);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }
 
 export interface AssignedPartition__Output {
   'topic': (string);
   'partition': (number);
   'offset': (number);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }

@@ -8,7 +8,9 @@ export interface FetchPartition {
   'offset'?: (number | string | Long);
   'leaderEpoch'?: (number);
   'maxBytes'?: (number);
+  'topicId'?: (string);
   '_leaderEpoch'?: "leaderEpoch";
+  '_topicId'?: "topicId";
 }
 
 export interface FetchPartition__Output {
@@ -17,5 +19,7 @@ export interface FetchPartition__Output {
   'offset': (number);
   'leaderEpoch'?: (number);
   'maxBytes': (number);
+  'topicId'?: (string);
   '_leaderEpoch'?: "leaderEpoch";
+  '_topicId'?: "topicId";
 }

@@ -4,9 +4,13 @@
 export interface GroupPartition {
   'topic'?: (string);
   'partition'?: (number);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }
 
 export interface GroupPartition__Output {
   'topic': (string);
   'partition': (number);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }

@@ -12,6 +12,8 @@ export interface JoinGroup {
   'rack'?: (string);
   'rebalanceTimeoutMs'?: (number);
   'clientId'?: (string);
+  'sessionTimeoutMs'?: (number);
+  '_sessionTimeoutMs'?: "sessionTimeoutMs";
 }
 
 export interface JoinGroup__Output {
@@ -24,4 +26,6 @@ export interface JoinGroup__Output {
   'rack': (string);
   'rebalanceTimeoutMs': (number);
   'clientId': (string);
+  'sessionTimeoutMs'?: (number);
+  '_sessionTimeoutMs'?: "sessionTimeoutMs";
 }

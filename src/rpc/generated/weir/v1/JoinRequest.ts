@@ -5,11 +5,13 @@ import type { JoinGroup as _weir_v1_JoinGroup, JoinGroup__Output as _weir_v1_Joi
 export interface JoinRequest {
   'join'?: (_weir_v1_JoinGroup | null);
   'confirm'?: (number);
-  'request'?: "join"|"confirm";
+  'heartbeat'?: (number);
+  'request'?: "join"|"confirm"|"heartbeat";
 }
 
 export interface JoinRequest__Output {
   'join'?: (_weir_v1_JoinGroup__Output | null);
   'confirm'?: (number);
-  'request'?: "join"|"confirm";
+  'heartbeat'?: (number);
+  'request'?: "join"|"confirm"|"heartbeat";
 }

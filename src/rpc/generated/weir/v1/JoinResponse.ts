@@ -10,6 +10,8 @@ export interface JoinResponse {
   'memberId'?: (string);
   'revoked'?: (_weir_v1_GroupPartition)[];
   'assigned'?: (_weir_v1_AssignedPartition)[];
+  'heartbeat'?: (number);
+  '_heartbeat'?: "heartbeat";
 }
 
 export interface JoinResponse__Output {
@@ -18,4 +20,6 @@ export interface JoinResponse__Output {
   'memberId': (string);
   'revoked': (_weir_v1_GroupPartition__Output)[];
   'assigned': (_weir_v1_AssignedPartition__Output)[];
+  'heartbeat'?: (number);
+  '_heartbeat'?: "heartbeat";
 }

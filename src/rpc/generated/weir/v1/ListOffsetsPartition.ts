@@ -7,7 +7,9 @@ export interface ListOffsetsPartition {
   'partition'?: (number);
   'leaderEpoch'?: (number);
   'timestamp'?: (number | string | Long);
+  'topicId'?: (string);
   '_leaderEpoch'?: "leaderEpoch";
+  '_topicId'?: "topicId";
 }
 
 export interface ListOffsetsPartition__Output {
@@ -15,5 +17,7 @@ export interface ListOffsetsPartition__Output {
   'partition': (number);
   'leaderEpoch'?: (number);
   'timestamp': (number);
+  'topicId'?: (string);
   '_leaderEpoch'?: "leaderEpoch";
+  '_topicId'?: "topicId";
 }

@@ -7,6 +7,8 @@ export interface OffsetToCommit {
   'partition'?: (number);
   'offset'?: (number | string | Long);
   'metadata'?: (string);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }
 
 export interface OffsetToCommit__Output {
@@ -14,4 +16,6 @@ export interface OffsetToCommit__Output {
   'partition': (number);
   'offset': (number);
   'metadata': (string);
+  'topicId'?: (string);
+  '_topicId'?: "topicId";
 }

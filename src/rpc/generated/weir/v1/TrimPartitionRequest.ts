@@ -7,7 +7,9 @@ export interface TrimPartitionRequest {
   'partition'?: (number);
   'leaderEpoch'?: (number);
   'beforeOffset'?: (number | string | Long);
+  'topicId'?: (string);
   '_leaderEpoch'?: "leaderEpoch";
+  '_topicId'?: "topicId";
 }
 
 export interface TrimPartitionRequest__Output {
@@ -15,5 +17,7 @@ export interface TrimPartitionRequest__Output {
   'partition': (number);
   'leaderEpoch'?: (number);
   'beforeOffset': (number);
+  'topicId'?: (string);
   '_leaderEpoch'?: "leaderEpoch";
+  '_topicId'?: "topicId";
 }

@@ -1,0 +1,59 @@
+// The session of a gRPC group member that sends heartbeats. It tells a client that has stopped responding, for example
+// because its event loop is blocked, from one that has exited: only the first keeps its partitions without a stream.
+
+import { fault, type Fault } from '../../../src/base/error-code.ts'
+import type { Clock, Timer, Timers } from '../../../src/ports.ts'
+
+const TIMEOUT_MS_MIN = 6_000
+const TIMEOUT_MS_MAX = 1_800_000
+/** Just below the time after which an unanswered HTTP/2 ping closes a connection, ms. */
+const UNRESPONSIVE_MS = 9_000
+
+export interface StreamSessionNeeds { readonly clock: Clock; readonly timers: Timers }
+
+export function checkSessionTimeout(timeoutMs: number): Fault | undefined {
+  if (timeoutMs >= TIMEOUT_MS_MIN && timeoutMs <= TIMEOUT_MS_MAX) return undefined
+  return fault('INVALID_SESSION_TIMEOUT',
+    `session_timeout_ms=${timeoutMs}: expected ${TIMEOUT_MS_MIN} to ${TIMEOUT_MS_MAX}`)
+}
+
+export class StreamSession {
+  /** The number of the latest heartbeat; 0 before the first. */
+  lastHeartbeat = 0
+  readonly #needs: StreamSessionNeeds
+  readonly #timeoutMs: number
+  readonly #onExpired: (expired: Fault) => void
+  #renewedMs: number
+  #timer: Timer
+
+  constructor(needs: StreamSessionNeeds, timeoutMs: number, onExpired: (expired: Fault) => void) {
+    this.#needs = needs
+    this.#timeoutMs = timeoutMs
+    this.#onExpired = onExpired
+    this.#renewedMs = needs.clock.monotonicMs()
+    this.#timer = this.#checkAfter(timeoutMs)
+  }
+
+  /** True when the client has been silent for so long that a ping timeout may have closed its connection. */
+  get isUnresponsive(): boolean { return this.#silentMs >= UNRESPONSIVE_MS }
+
+  renew(heartbeat = this.lastHeartbeat): void {
+    this.lastHeartbeat = heartbeat
+    this.#renewedMs = this.#needs.clock.monotonicMs()
+  }
+
+  stop(): void { this.#needs.timers.cancel(this.#timer) }
+
+  get #silentMs(): number { return this.#needs.clock.monotonicMs() - this.#renewedMs }
+
+  #checkAfter(delayMs: number): Timer {
+    return this.#needs.timers.after(delayMs, () => {
+      const leftMs = Math.ceil(this.#timeoutMs - this.#silentMs)
+      if (leftMs > 0) this.#timer = this.#checkAfter(leftMs)
+      else {
+        this.#onExpired(
+          fault('UNKNOWN_MEMBER_ID', `no heartbeat within session_timeout_ms=${this.#timeoutMs}`, 'join again'))
+      }
+    })
+  }
+}
