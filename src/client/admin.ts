@@ -223,8 +223,10 @@ export class WeirAdmin implements Admin {
     Promise<{ readonly logStartOffset: number }> {
     const deadlineMs = this.#deadlineMs
     const [place] = await resolvePositions(this.#cluster, [{ topic, partition, position: before }], deadlineMs)
+    // An offset that was looked up must not be applied to a later topic of the same name.
+    const topicId = typeof before === 'number' ? undefined : this.#cluster.topic(topic)?.topicId
     const { logStartOffset } = await callLeader(this.#cluster, { topic, partition }, methods.data.trimPartition,
-      (leaderEpoch) => ({ topic, partition, leaderEpoch, beforeOffset: place!.offset }), deadlineMs)
+      (leaderEpoch) => ({ topic, topicId, partition, leaderEpoch, beforeOffset: place!.offset }), deadlineMs)
     return { logStartOffset }
   }
 

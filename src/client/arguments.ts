@@ -163,7 +163,9 @@ const GROUP_CONSUMER = shape<GroupConsumerOptions & Pick<ConsumerOptions, 'parti
   commitIntervalMs: TUNING,
   onAssigned: FUNCTION,
   onRevoked: FUNCTION,
+  onCommitError: FUNCTION,
   rebalanceTimeoutMs: TUNING,
+  sessionTimeoutMs: TUNING,
   instanceId: STRING,
   clientId: TUNING
 }, {
@@ -175,7 +177,7 @@ const GROUP_CONSUMER = shape<GroupConsumerOptions & Pick<ConsumerOptions, 'parti
     readUncommitted: { key: 'isolation', harmless: [false] },
     enableAutoCommit: { key: 'autoCommit', harmless: [true] },
     groupInstanceId: 'instanceId', onPartitionsAssigned: 'onAssigned', onPartitionsRevoked: 'onRevoked',
-    autoCommitInterval: 'commitIntervalMs', rebalanceTimeout: 'rebalanceTimeoutMs'
+    autoCommitInterval: 'commitIntervalMs', rebalanceTimeout: 'rebalanceTimeoutMs', sessionTimeout: 'sessionTimeoutMs'
   }
 })
 

@@ -85,7 +85,9 @@ export class ConsumerFetcher {
   update(partition: FetchedPartition): void {
     // A retry may come after the partition has gone to another member.
     if (this.#lifetime.over !== undefined || !this.#partitions.has(partition)) return
-    const view = this.#cluster.partition(partition.topic, partition.partition)
+    // The metadata may describe another topic of the same name. The consumer replaces the partition if that is newer.
+    const topic = this.#cluster.topic(partition.topic)
+    const view = topic?.topicId === partition.topicId ? topic.partitions[partition.partition] : undefined
     const { subscription } = partition
     if (subscription !== undefined) {
       // Keep the subscription while no other leader is known: the stream itself notices a leader that is gone.
@@ -192,6 +194,7 @@ export class ConsumerFetcher {
   }
 
   #tick(): void {
+    for (const stream of this.#streams.values()) stream.adjustCredit()
     const nowMs = this.#cluster.nowMs
     const silent = [...this.#streams.values()].filter(({ silentMs }) => silentMs >= SILENT_MS)
     for (const { address } of silent) this.#cluster.suspect(address)

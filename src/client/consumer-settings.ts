@@ -68,7 +68,7 @@ function bufferedBytes({ maxBufferedBytes }: Pick<ConsumerOptions, 'maxBufferedB
 }
 
 export interface GroupSettings extends Omit<ConsumerSettings, 'partitions' | 'resetTo'>,
-  Pick<GroupConsumerOptions, 'onAssigned' | 'onRevoked'> {
+  Pick<GroupConsumerOptions, 'onAssigned' | 'onCommitError' | 'onRevoked'> {
   readonly atMostOnce: boolean
   readonly autoCommit: boolean
   readonly commitIntervalMs: number
@@ -96,11 +96,14 @@ export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptio
       { name: 'commitIntervalMs', min: 10, max: 3_600_000, byDefault: 1_000 }),
     ...(options.onAssigned === undefined ? {} : { onAssigned: options.onAssigned }),
     ...(options.onRevoked === undefined ? {} : { onRevoked: options.onRevoked }),
+    ...(options.onCommitError === undefined ? {} : { onCommitError: options.onCommitError }),
     join: {
       group, topics, topicRegex: '', instanceId: options.instanceId ?? '', rack: '',
       clientId: options.clientId ?? 'weir',
       rebalanceTimeoutMs: integerOption(options.rebalanceTimeoutMs,
-        { name: 'rebalanceTimeoutMs', min: 1, max: 86_400_000, byDefault: 60_000 })
+        { name: 'rebalanceTimeoutMs', min: 1, max: 86_400_000, byDefault: 60_000 }),
+      sessionTimeoutMs: integerOption(options.sessionTimeoutMs,
+        { name: 'sessionTimeoutMs', min: 6_000, max: 1_800_000, byDefault: 60_000 })
     }
   }
 }

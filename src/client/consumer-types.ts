@@ -1,5 +1,6 @@
 // The public types of the SDK for consumers, on their own and in groups.
 
+import type { WeirError } from '../base/error-code.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
 /**
@@ -46,8 +47,8 @@ export interface GroupConsumerOptions {
   /** As in `ConsumerOptions`, for the partitions of this member. */
   readonly until?: Position
   /**
-   * 'at-most-once' commits records before they are handed out: none comes twice, and those at hand are lost in a crash.
-   * Default 'at-least-once'.
+   * 'at-most-once' commits up to 500 records before it delivers them: none is delivered twice, and a crash loses those
+   * that were not processed yet. `close` and rebalances lose none. Default 'at-least-once'.
    */
   readonly delivery?: 'at-least-once' | 'at-most-once'
   /** Default true. With false only `commit` commits: for records that are processed many at a time. */
@@ -58,8 +59,18 @@ export interface GroupConsumerOptions {
   readonly onAssigned?: (partitions: readonly TopicPartition[]) => void | Promise<void>
   /** Called between two records, before others get these partitions: the last moment to `commit`. */
   readonly onRevoked?: (partitions: readonly TopicPartition[]) => void | Promise<void>
+  /**
+   * Called when an automatic commit fails. The next one tries again; if this throws, the consumer fails instead.
+   * Default: a process warning with code WEIR_COMMIT_FAILED, once until a commit succeeds.
+   */
+  readonly onCommitError?: (error: WeirError) => void | Promise<void>
   /** How long one record may take while others wait for partitions, ms; then they get them. Default 60000. */
   readonly rebalanceTimeoutMs?: number
+  /**
+   * How long this member may be silent, because its event loop is blocked or the network is down, before it loses its
+   * partitions, ms, 6000 to 1800000. A process that exits loses them at once. Default 60000.
+   */
+  readonly sessionTimeoutMs?: number
   /** A name that this member keeps when it restarts: it then finds its partitions as it left them. */
   readonly instanceId?: string
   /** Shown to people who look at the group. Default 'weir'. */

@@ -39,6 +39,13 @@ export class CreditPool {
     return bytes
   }
 
+  /** Takes up to `bytes` for a stream that is already open. Returns the number taken. */
+  takeMore(bytes: number): number {
+    const taken = Math.max(Math.min(bytes, this.#freeBytes), 0)
+    this.#freeBytes -= taken
+    return taken
+  }
+
   /** `bytes` may be negative, since a broker sends a whole batch even when that exceeds the grant. */
   giveBack(bytes: number): void {
     this.#freeBytes += bytes

@@ -94,6 +94,24 @@ export class FetchStream {
     grant.owedBytes = 0
   }
 
+  /**
+   * Adjusts the credit to the stream's share, which changes with the number of brokers. A broker cannot return credit,
+   * so a stream that has too much is reopened.
+   */
+  adjustCredit(): void {
+    const grant = this.#grant
+    if (grant === undefined) return
+    const unusedBytes = grant.outstandingBytes + grant.owedBytes
+    if (this.#subscriptions.size === 0 || unusedBytes > this.#pool.shareBytes) {
+      this.#endStream('its credit is needed for other streams')
+      return this.#openIfWanted()
+    }
+    const addedBytes = this.#pool.takeMore(this.#pool.shareBytes - unusedBytes - grant.bufferedBytes)
+    if (addedBytes === 0) return
+    grant.outstandingBytes += addedBytes
+    this.#stream?.send({ creditBytes: addedBytes })
+  }
+
   /** Drops the stream, which ends every subscription. */
   reset(why: string): void { this.#stream?.destroy(why) }
 
@@ -127,7 +145,7 @@ export class FetchStream {
 
   #sendSubscribe(stream: Stream, subscription: number, partition: FetchedPartition): void {
     stream.send({ subscribe: { subscription, partition: {
-      topic: partition.topic, partition: partition.partition, offset: partition.fetchOffset,
+      topic: partition.topic, topicId: partition.topicId, partition: partition.partition, offset: partition.fetchOffset,
       leaderEpoch: partition.leaderEpoch, maxBytes: 0 } } })
   }
 

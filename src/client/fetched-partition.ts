@@ -1,7 +1,11 @@
 // State of one partition of a consumer: what was handed out, what was fetched, and whether it is paused or failed.
 
 import type { WeirError } from '../base/error-code.ts'
+import type { TopicPartition } from './topic-partition.ts'
 import type { Position } from './types.ts'
+
+/** A partition of one particular topic, as opposed to a deleted or later topic of the same name. */
+export interface TopicIdPartition extends TopicPartition { readonly topicId: string }
 
 /** A subscription at one broker. */
 export interface Subscription {
@@ -11,6 +15,8 @@ export interface Subscription {
 
 export class FetchedPartition {
   readonly topic: string
+  /** All offsets here belong to the topic with this id. */
+  readonly topicId: string
   readonly partition: number
   /**
    * Where to continue when the position no longer exists: `nearest` to it is the start or the end. Undefined: fail with
@@ -37,9 +43,10 @@ export class FetchedPartition {
   /** An error that stops this partition until a seek. */
   error: WeirError | undefined
 
-  constructor(
-    topic: string, partition: number, start: number, until: number, resetTo: FetchedPartition['resetTo']) {
+  constructor({ partition, topic, topicId }: TopicIdPartition, start: number, until: number,
+    resetTo: FetchedPartition['resetTo']) {
     this.topic = topic
+    this.topicId = topicId
     this.partition = partition
     this.position = start
     this.fetchOffset = start

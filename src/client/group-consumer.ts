@@ -1,86 +1,71 @@
 // A consumer that shares topics with the other members of its group.
 //
-// A record is done when the next one is asked for. Only what is done is committed, so that another member, or this one
-// after a restart, begins with what was not. Partitions change hands between two records, never while one is in hand.
+// A record counts as processed when the next one is requested, and only processed records are committed. Partitions are
+// revoked only while no record is being processed and no transaction includes the offsets of this member.
 
-import { deferred } from '../base/async.ts'
-import { weirError, WeirError } from '../base/error-code.ts'
-import type { AssignedPartition, OffsetToCommit, Transaction } from '../rpc/messages.ts'
-import { methods } from '../rpc/protos.ts'
+import { noop } from '../base/async.ts'
+import { weirError } from '../base/error-code.ts'
+import type { AssignedPartition, GroupPartition } from '../rpc/messages.ts'
+import { AutoCommit } from './auto-commit.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import { POLL_RECORDS_MAX } from './consumer.ts'
 import { groupSettings, type GroupSettings } from './consumer-settings.ts'
 import { FetchedPartition } from './fetched-partition.ts'
 import { GroupMembership } from './group-membership.ts'
-import { resolvePositions } from './offsets.ts'
+import { GroupOffsets } from './group-offsets.ts'
+import { PrecommittedRecords } from './precommitted-records.ts'
 import { RecordReader } from './record-reader.ts'
+import { StartLookup, type FoundStart, type StartRequest } from './start-lookup.ts'
 import type { TopicPartition } from './topic-partition.ts'
+import { MemberTransactions, type TransactionOffsets } from './transaction-offsets.ts'
 import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Position } from './consumer-types.ts'
 
-/** Records committed at once before they are handed out at most once. */
-const AHEAD_RECORDS_MAX = 500
-/** Longest time for an automatic commit, for which a rebalance waits, ms. */
-const AUTO_COMMIT_MS = 5_000
-
-/** Records that a transaction commits as read. */
-export interface HandedOut {
-  /** True when more records were asked for while earlier ones were not committed. */
-  readonly hasEarlier: boolean
-  /** Resolves with false when there was nothing new. Rejects when they cannot be a part of the transaction. */
-  commit(transaction: Transaction, deadlineMs: number): Promise<boolean>
-  /** Call it once the transaction is over. After an abort the records come again. */
-  settle(isCommitted: boolean): Promise<void>
-}
+/** An assigned partition whose start offset is not known yet. */
+interface PendingPartition extends AssignedPartition, StartRequest { readonly memberId: string }
 
 export class WeirGroupConsumer implements GroupConsumer {
   readonly #cluster: ClusterClient
   readonly #settings: GroupSettings
   readonly #reader: RecordReader
+  readonly #lookup: StartLookup<PendingPartition>
   readonly #membership: GroupMembership
-  /** Offset of the first record of each partition that was handed out and is not done. */
-  readonly #inHand = new Map<FetchedPartition, number>()
-  readonly #committed = new WeakMap<FetchedPartition, number>()
-  /** Where this member has begun to read, and which member it was. */
-  readonly #starts = new WeakMap<FetchedPartition, { readonly offset: number; readonly memberId: string }>()
-  /** Transactions that commit what was handed out. */
-  #transactions = 0
-  /** See `HandedOut.hasEarlier`. */
-  #hasEarlier = false
-  /** Partitions whose start is being looked up. */
-  #assigning: readonly TopicPartition[] = []
-  /** With at-most-once: committed, not handed out yet. */
-  #ahead: ConsumedRecord[] = []
-  /** Settles when the partitions that are changing hands have done so. */
-  #rebalance: Promise<void> | undefined
-  #handsFree = deferred<void>()
-  #hasJoined = false
-  #closing: Promise<void> | undefined
+  readonly #offsets: GroupOffsets
+  readonly #autoCommit: AutoCommit
+  readonly #transactions: MemberTransactions
+  /** Stays empty unless delivery is at most once. */
+  readonly #precommitted: PrecommittedRecords
+  /** A revocation that waits for the program. Once it is overdue, it no longer waits for transactions. */
+  #revocation: { isOverdue: boolean; start(): void } | undefined
+  /** Pending while partitions are revoked or assigned, which includes the callbacks. Polls wait for it. */
+  #handover: Promise<void> | undefined
+  /** True while the member renews its session after the event loop was blocked. */
+  #isCatchingUp = false
+  /** Set by `close`, and after a fatal error. */
+  #leaving: Promise<void> | undefined
+  #isClosed = false
 
   constructor(cluster: ClusterClient, options: GroupConsumerOptions) {
     this.#cluster = cluster
     this.#settings = groupSettings(options)
-    this.#reader = new RecordReader(cluster, this.#settings, options.signal, () => { /* the group sees to it */ })
+    const { join, topics } = this.#settings
+    const failed = (error: unknown) => { this.#fail(error) }
+    // The coordinator reacts to changes of topics.
+    this.#reader = new RecordReader(cluster, this.#settings, options.signal, noop)
     const { lifetime } = this.#reader
-    lifetime.onEnd(() => { this.#done() })
-    for (const topic of this.#settings.topics) {
-      lifetime.within(cluster.follow(topic, cluster.nowMs + cluster.timeoutMs))
-        .catch((error: unknown) => { if (lifetime.over === undefined) this.#reader.fail(error) })
-    }
-    this.#membership = new GroupMembership(cluster, lifetime, this.#settings.join, {
-      held: () => [...this.#reader.partitions, ...this.#assigning],
-      rebalance: (revoked, assigned) => {
-        this.#rebalance = this.#change(revoked, assigned).finally(() => {
-          this.#rebalance = undefined
-          this.#reader.wake()
-        })
-        return this.#rebalance
-      },
-      failed: (error) => { this.#reader.fail(error) }
-    })
-    this.#commitLater()
+    for (const topic of topics) lifetime.within(cluster.follow(topic, cluster.nowMs + cluster.timeoutMs)).catch(failed)
+    this.#lookup = new StartLookup(cluster, lifetime, this.#settings, {
+      found: (starts) => { this.#membership.runStep(() => this.#runHandover(() => this.#assign(starts))) }, failed })
+    this.#membership = new GroupMembership(cluster, lifetime, join, {
+      held: () => [...this.#reader.partitions, ...this.#lookup.pending],
+      rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned), failed })
+    this.#offsets = new GroupOffsets(cluster, join.group, this.#reader, this.#membership)
+    this.#autoCommit = new AutoCommit(lifetime, this.#settings, this.#offsets, failed)
+    this.#transactions = new MemberTransactions(this.#offsets, { ended: () => { this.#checkIdle() }, failed })
+    this.#precommitted = new PrecommittedRecords(this.#reader, this.#offsets)
+    lifetime.onEnd(() => { this.#markProcessed() })
   }
 
-  // ---- handing out ------------------------------------------------------------------------------------------
+  // ---- delivery ---------------------------------------------------------------------------------------------
 
   async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
     return this.#take(POLL_RECORDS_MAX, this.#cluster.nowMs + maxWaitMs)
@@ -94,240 +79,184 @@ export class WeirGroupConsumer implements GroupConsumer {
         yield record
       }
     } finally {
-      this.#takeBack()
+      this.#offsets.rewindUnprocessed()
+      this.#checkIdle()
     }
   }
 
   async #take(max: number, deadlineMs: number | undefined): Promise<readonly ConsumedRecord[]> {
-    this.#hasEarlier ||= this.#inHand.size > 0
-    this.#done()
+    this.#transactions.notePoll()
+    this.#markProcessed()
+    if (!this.#isCatchingUp && this.#membership.heartbeats.hasStalled) void this.#catchUp()
     for (;;) {
-      if (this.#rebalance !== undefined) await this.#rebalance
-      // Offsets are committed for the last time: whatever came out now would come to the next member again.
-      if (this.#closing !== undefined) return []
-      const records = this.#settings.atMostOnce ? await this.#takeCommitted(max) : this.#takeNext(max)
-      if (records.length > 0) return records
+      while (this.#handover !== undefined) await this.#handover
+      // The last commit is under way: the next member would get any further record again.
+      if (this.#isClosed) return []
+      if (!this.#isCatchingUp) {
+        const commit = this.#settings.atMostOnce ? this.#precommitted.prepare() : undefined
+        if (commit !== undefined) {
+          await commit.catch((error: unknown) => { if (!this.#isClosed) throw error })
+          continue
+        }
+        const records = this.#settings.atMostOnce ? this.#precommitted.take(max) : this.#takeFetched(max)
+        if (records.length > 0) return records
+      }
       if (this.#reader.isOver || this.finished || this.#cluster.nowMs >= (deadlineMs ?? Infinity)) return []
       await this.#reader.arrival(deadlineMs)
     }
   }
 
-  #takeNext(max: number): ConsumedRecord[] {
+  #takeFetched(max: number): ConsumedRecord[] {
     const records: ConsumedRecord[] = []
     while (records.length < max) {
       const next = this.#reader.next()
       if (next === undefined) break
-      if (!this.#inHand.has(next.partition)) this.#inHand.set(next.partition, next.record.offset)
+      this.#offsets.markDelivered(next)
       records.push(next.record)
     }
     return records
   }
 
-  async #takeCommitted(max: number): Promise<readonly ConsumedRecord[]> {
-    if (this.#ahead.length === 0) {
-      const records = this.#takeNext(AHEAD_RECORDS_MAX)
-      const taken = new Map(this.#inHand)
-      if (records.length > 0) {
-        try {
-          await this.commit()
-        } catch (error) {
-          for (const [partition, offset] of taken) this.#reader.moveTo(partition, offset)
-          throw error
-        }
-      }
-      this.#ahead = records
-    }
-    return this.#ahead.splice(0, max)
+  /** Renews the session and commits, before the next record blocks the event loop again. */
+  async #catchUp(): Promise<void> {
+    this.#isCatchingUp = true
+    await this.#membership.heartbeats.catchUp().then(() => this.#autoCommit.commit(), noop)
+    this.#isCatchingUp = false
+    this.#reader.wake()
   }
 
-  #done(): void {
-    this.#inHand.clear()
-    this.#freeHands()
+  #markProcessed(): void {
+    this.#offsets.markProcessed()
+    this.#checkIdle()
   }
 
-  #freeHands(): void {
-    this.#handsFree.resolve()
-    this.#handsFree = deferred<void>()
-  }
-
-  /** What is in hand was not done: it comes again. */
-  #takeBack(): void {
-    for (const [partition, offset] of this.#inHand) {
-      if (this.#reader.find(partition.topic, partition.partition) === partition) this.#reader.moveTo(partition, offset)
-    }
-    this.#done()
+  /** Starts whatever had to wait for the end of a record or transaction. */
+  #checkIdle(): void {
+    if (this.#offsets.isProcessing) return
+    if (!this.#transactions.isOpen || this.#revocation?.isOverdue === true) this.#revocation?.start()
+    if (this.#reader.failure === undefined || this.#transactions.isOpen || this.#handover !== undefined) return
+    this.#leaving ??= this.#leave().catch(noop)
   }
 
   // ---- partitions -------------------------------------------------------------------------------------------
 
-  async #change(revoked: readonly TopicPartition[], assigned: () => readonly AssignedPartition[]): Promise<void> {
-    const gone = revoked.flatMap(({ partition, topic }) => this.#reader.find(topic, partition) ?? [])
-    if (gone.length > 0) await this.#giveUp(gone)
-    const added = assigned().filter(({ partition, topic }) => this.#reader.find(topic, partition) === undefined)
-    this.#assigning = added
-    try {
-      if (added.length > 0) await this.#begin(added)
-    } finally {
-      this.#assigning = []
-    }
-    this.#hasJoined = true
-  }
-
-  async #giveUp(partitions: readonly FetchedPartition[]): Promise<void> {
-    while (this.#inHand.size > 0 || this.#transactions > 0) await this.#handsFree.promise
-    await this.#settings.onRevoked?.(partitions.map(nameOf))
-    await this.#commitDone(partitions)
-    for (const partition of partitions) this.#reader.unassign(partition)
-  }
-
-  async #begin(added: readonly AssignedPartition[]): Promise<void> {
-    const { from, isolation, until } = this.#settings
+  async #rebalance(revoked: readonly GroupPartition[], assigned: () => readonly AssignedPartition[]): Promise<void> {
+    const held = revoked.flatMap(({ partition, topic }) => {
+      const pending = this.#lookup.find(topic, partition)
+      if (pending !== undefined) this.#lookup.remove(pending)
+      return this.#reader.find(topic, partition) ?? []
+    })
+    if (held.length > 0) await this.#revokeWhenIdle(held)
     const { memberId } = this.#membership
-    const { lifetime } = this.#reader
-    const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
-    for (const topic of new Set(added.map((one) => one.topic))) {
-      await lifetime.within(this.#cluster.follow(topic, deadlineMs))
+    this.#lookup.add(assigned()
+      .filter(({ partition, topic }) => !(this.#reader.find(topic, partition) ?? this.#lookup.find(topic, partition)))
+      .map((one) => ({ ...one, memberId, from: one.offset < 0 ? this.#settings.from : one.offset })), Infinity)
+    this.#reader.wake()
+  }
+
+  /** Until the revocation starts, polls continue to deliver the records of these partitions. */
+  #revokeWhenIdle(partitions: readonly FetchedPartition[]): Promise<void> {
+    return new Promise((resolve) => {
+      const revocation = {
+        isOverdue: false,
+        start: () => {
+          cancel()
+          this.#revocation = undefined
+          resolve(this.#runHandover(() => this.#revoke(partitions)))
+        }
+      }
+      const cancel = this.#reader.lifetime.after(this.#settings.join.rebalanceTimeoutMs, () => {
+        revocation.isOverdue = true
+        this.#checkIdle()
+      })
+      this.#revocation = revocation
+      this.#checkIdle()
+    })
+  }
+
+  /** Blocks polls at once. A failure of `change` is fatal. */
+  #runHandover(change: () => Promise<void>): Promise<void> {
+    const changed = Promise.resolve().then(change)
+    this.#handover = changed.catch((error: unknown) => { this.#fail(error) }).finally(() => {
+      this.#handover = undefined
+      this.#reader.wake()
+      this.#checkIdle()
+    })
+    return this.#handover.then(() => changed)
+  }
+
+  async #revoke(partitions: readonly FetchedPartition[]): Promise<void> {
+    // Let a transaction that has just ended return first: `onRevoked` may start the next one.
+    await new Promise<void>((resolve) => { this.#cluster.ports.timers.soon(resolve) })
+    // Leaving gives up all partitions.
+    if (this.#leaving !== undefined) return this.#leaving.catch(noop)
+    this.#precommitted.putBack(partitions)
+    await this.#settings.onRevoked?.(partitions.map(nameOf))
+    await this.#autoCommit.commit(partitions)
+    await this.#membership.commitsSettled()
+    for (const partition of partitions) {
+      this.#transactions.noteRevoked(partition)
+      this.#reader.unassign(partition)
     }
-    const places = (position: (one: AssignedPartition) => Position) => lifetime.within(resolvePositions(this.#cluster,
-      added.map((one) => ({ topic: one.topic, partition: one.partition, position: position(one), isolation })),
-      deadlineMs))
-    const ends = until === undefined ? undefined : await places(() => until)
-    const starts = await places(({ offset }) => (offset < 0 ? from : offset))
-    for (const [index, { offset, partition, topic }] of added.entries()) {
-      const one = new FetchedPartition(
-        topic, partition, starts[index]!.offset, ends?.[index]!.offset ?? Infinity, 'nearest')
-      if (offset >= 0) this.#committed.set(one, offset)
-      this.#starts.set(one, { offset: one.position, memberId })
-      this.#reader.assign(one)
+  }
+
+  async #assign(starts: readonly FoundStart<PendingPartition>[]): Promise<void> {
+    if (this.#leaving !== undefined) return
+    const added = starts.filter(({ request }) => this.#lookup.remove(request))
+    for (const { end, request, start, topicId } of added) {
+      const partition = new FetchedPartition({ ...request, topicId }, start, end, 'nearest')
+      this.#offsets.track(partition, request.memberId, request.offset)
+      this.#reader.assign(partition)
     }
-    await this.#settings.onAssigned?.(added.map(nameOf))
+    if (added.length > 0) await this.#settings.onAssigned?.(added.map(({ request }) => nameOf(request)))
   }
 
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   async commit(): Promise<void> {
-    this.#done()
-    const wanted = this.#reader.partitions.map((partition) => ({ partition, offset: partition.position }))
-    await this.#commit(undefined, this.#cluster.nowMs + this.#cluster.timeoutMs)
-    const lost = wanted.find(({ offset, partition }) => (
-      !this.#reader.partitions.includes(partition) && (this.#committed.get(partition) ?? -1) < offset))
-    if (lost === undefined) return
-    throw weirError('STALE_MEMBER_EPOCH', `${lost.partition.topic}-${lost.partition.partition} has gone to another `
-      + 'member, to which the records that were not committed come again')
+    // After a failure the positions may be past records that were to be redelivered.
+    if (this.#reader.failure !== undefined) throw this.#reader.failure
+    this.#markProcessed()
+    await this.#offsets.commitPositions()
   }
 
-  /** Commits what is done and not committed yet of these partitions, or of all. */
-  async #commit(only: readonly FetchedPartition[] | undefined, deadlineMs: number): Promise<void> {
-    const partitions = new Map<OffsetToCommit, FetchedPartition>()
-    const committed = await this.#membership.commit(() => {
-      partitions.clear()
-      for (const partition of only ?? this.#reader.partitions) {
-        const offset = this.#inHand.get(partition) ?? partition.position
-        if (this.#committed.get(partition) === offset) continue
-        partitions.set({ ...nameOf(partition), offset, metadata: '' }, partition)
-      }
-      return [...partitions.keys()]
-    }, deadlineMs)
-    for (const one of committed) this.#committed.set(partitions.get(one)!, one.offset)
-  }
-
-  /** What cannot be committed comes again, which is what a member promises. */
-  async #commitDone(only?: readonly FetchedPartition[]): Promise<void> {
-    if (!this.#settings.autoCommit) return
-    try {
-      await this.#commit(only, this.#cluster.nowMs + AUTO_COMMIT_MS)
-    } catch (error) {
-      if (!(error instanceof WeirError)) throw error
-    }
-  }
-
-  #commitLater(): void {
-    this.#reader.lifetime.after(this.#settings.commitIntervalMs, () => {
-      void this.#commitDone().finally(() => { this.#commitLater() })
-    })
-  }
-
-  /**
-   * What was handed out until now, for a transaction that commits it; no partition is given up before that is over.
-   * `before`: what the same transaction had taken already.
-   */
-  takeHandedOut(before: HandedOut | undefined): HandedOut {
+  /** The current positions, for a transaction that commits them. See `MemberTransactions.take`. */
+  offsetsForTransaction(earlier: TransactionOffsets | undefined): TransactionOffsets {
     if (this.#settings.autoCommit || this.#settings.atMostOnce) {
       throw weirError('INVALID_REQUEST', 'this consumer commits by itself, not with a transaction',
         'give it autoCommit: false, and no delivery')
     }
-    // Its positions may be behind records that were to come again.
     if (this.#reader.failure !== undefined) throw this.#reader.failure
-    const positions = new Map(this.#reader.partitions.map((partition) => [partition, partition.position]))
-    if (before === undefined) this.#transactions++
-    const hasEarlier = this.#hasEarlier
-    this.#hasEarlier = false
-    return {
-      hasEarlier,
-      commit: async (transaction, deadlineMs) => {
-        const read = [...positions].filter(([partition, offset]) => this.#committed.get(partition) !== offset)
-        for (const memberId of new Set(read.map(([partition]) => this.#starts.get(partition)!.memberId))) {
-          const offsets = read.filter(([partition]) => this.#starts.get(partition)!.memberId === memberId)
-            .map(([partition, offset]) => ({ ...nameOf(partition), offset, metadata: '' }))
-          await this.#membership.commitIn(transaction, memberId, offsets, deadlineMs)
-        }
-        return read.length > 0
-      },
-      settle: async (isCommitted) => {
-        if (isCommitted) this.#settled(positions)
-        else await this.#goBack([...positions.keys()])
-        this.#transactions--
-        this.#freeHands()
-      }
-    }
-  }
-
-  #settled(positions: ReadonlyMap<FetchedPartition, number>): void {
-    for (const [partition, offset] of positions) {
-      this.#committed.set(partition, offset)
-      if (partition.position <= offset) this.#inHand.delete(partition)
-      else if (this.#inHand.has(partition)) this.#inHand.set(partition, offset)
-    }
-  }
-
-  /** Asks for what is committed, since nobody may know how a transaction ended. */
-  async #goBack(partitions: readonly FetchedPartition[]): Promise<void> {
-    const { lifetime } = this.#reader
-    const held = partitions.filter((one) => this.#reader.partitions.includes(one))
-    if (held.length === 0 || lifetime.over !== undefined) return
-    try {
-      const found = await lifetime.within(this.#cluster.callBroker(methods.groups.fetchOffsets,
-        { group: this.#settings.join.group, partitions: held.map(nameOf) },
-        this.#cluster.nowMs + this.#cluster.timeoutMs))
-      for (const [index, { offset }] of found.partitions.entries()) {
-        this.#inHand.delete(held[index]!)
-        this.#reader.moveTo(held[index]!, offset >= 0 ? offset : this.#starts.get(held[index]!)!.offset)
-      }
-    } catch (error) {
-      if (lifetime.over === undefined) this.#reader.fail(error)
-    }
+    return this.#transactions.take(earlier)
   }
 
   // ---- the rest of a consumer -------------------------------------------------------------------------------
 
   get finished(): boolean {
+    if (this.#settings.until === undefined || this.#handover !== undefined) return false
     const { partitions } = this.#reader
-    return this.#settings.until !== undefined && this.#hasJoined && partitions.length > 0
+    return this.#lookup.isEmpty && this.#precommitted.isEmpty && partitions.length > 0
       && partitions.every(({ finished }) => finished)
   }
 
   async seek(topic: string, partition: number, position: Position): Promise<void> {
     const found = this.#known(topic, partition)
-    this.#inHand.delete(found)
+    this.#offsets.markProcessed(found)
+    this.#precommitted.putBack([found])
     await this.#reader.seek(found, position)
   }
 
-  pause(topic: string, partition: number): void { this.#reader.pause(this.#known(topic, partition)) }
+  pause(topic: string, partition: number): void {
+    const found = this.#known(topic, partition)
+    this.#reader.pause(found)
+    this.#precommitted.putBack([found])
+  }
 
   resume(topic: string, partition: number): void { this.#reader.resume(this.#known(topic, partition)) }
 
   position(topic: string, partition: number): number | undefined {
-    return this.#reader.find(topic, partition)?.position
+    const found = this.#reader.find(topic, partition)
+    return this.#precommitted.nextOffset(found) ?? found?.position
   }
 
   highWatermark(topic: string, partition: number): number | undefined {
@@ -337,20 +266,30 @@ export class WeirGroupConsumer implements GroupConsumer {
   get assignment(): readonly TopicPartition[] { return this.#reader.partitions.map(nameOf) }
 
   close(): Promise<void> {
-    this.#closing ??= this.#close()
-    return this.#closing
+    this.#isClosed = true
+    this.#leaving ??= this.#leave()
+    return this.#leaving
   }
 
-  async #close(): Promise<void> {
+  /** Polls reject from now on, and the member leaves its group as soon as the program is idle. */
+  #fail(error: unknown): void {
     if (this.#reader.lifetime.over !== undefined) return
-    this.#reader.wake()
+    this.#reader.fail(error)
+    this.#checkIdle()
+  }
+
+  async #leave(): Promise<void> {
+    if (this.#reader.lifetime.over !== undefined) return
     const { partitions } = this.#reader
+    this.#offsets.rewindUnprocessed()
+    this.#precommitted.putBack(partitions)
+    this.#reader.wake()
+    // Lets the caller set `#leaving` before the callback runs.
+    await Promise.resolve()
     try {
-      // What is in hand now was not done.
-      this.#takeBack()
       if (partitions.length > 0) {
         await this.#settings.onRevoked?.(partitions.map(nameOf))
-        await this.#commitDone()
+        await this.#autoCommit.commit()
       }
       await this.#membership.leave()
     } finally {

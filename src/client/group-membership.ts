@@ -1,18 +1,19 @@
 // The client's side of Groups.Join: finds the coordinator of the group, keeps a stream to it, and tells the consumer
 // what to read and what to give up. After a lost stream it comes back as the same member.
 
-import { backoffMs, deferred, SerialQueue } from '../base/async.ts'
+import { backoffMs, deferred, noop, SerialQueue } from '../base/async.ts'
 import { ErrorCode, weirError, type WeirError } from '../base/error-code.ts'
 import type { MessageStream } from '../ports.ts'
 import type {
-  AssignedPartition, CommitOffsetsResponse, JoinGroup, JoinRequest, JoinResponse, OffsetToCommit, Transaction
+  AssignedPartition, CommitOffsetsResponse, GroupPartition, JoinGroup, JoinRequest, JoinResponse, OffsetToCommit,
+  Transaction
 } from '../rpc/messages.ts'
 import { methods } from '../rpc/protos.ts'
 import { errorOf } from '../rpc/status-codec.ts'
 import { asWeirError, worthRetrying } from './errors.ts'
 import type { ClusterClient } from './cluster-client.ts'
+import { GroupHeartbeats } from './group-heartbeats.ts'
 import type { Lifetime } from './lifetime.ts'
-import type { TopicPartition } from './topic-partition.ts'
 
 const RETRY_FIRST_MS = 10
 /** Low, since a new coordinator is there within a fraction of a second. */
@@ -28,21 +29,33 @@ const NO_MEMBER: ReadonlySet<number> = new Set([
 
 type Stream = MessageStream<JoinRequest, JoinResponse>
 
+interface CommitOptions { readonly transaction?: Transaction }
+
+export interface OffsetSource {
+  /** The offsets to commit now. */
+  pending(): readonly OffsetToCommit[]
+  /** The coordinator has stored what `pending` returned last. */
+  committed(): void
+}
+
 export interface GroupMembershipEvents {
   /** What this client reads, or is about to read. */
-  held(): readonly TopicPartition[]
-  /** Resolves when `revoked` is given up, and what `assigned` names after that is being read. */
-  rebalance(revoked: readonly TopicPartition[], assigned: () => readonly AssignedPartition[]): Promise<void>
+  held(): readonly GroupPartition[]
+  /** Resolves when `revoked` is given up, and what `assigned` returns after that is held. */
+  rebalance(revoked: readonly GroupPartition[], assigned: () => readonly AssignedPartition[]): Promise<void>
   /** The group will not have this client. */
   failed(error: unknown): void
 }
 
 export class GroupMembership {
+  readonly heartbeats: GroupHeartbeats
   readonly #cluster: ClusterClient
   readonly #lifetime: Lifetime
   readonly #join: Omit<JoinGroup, 'memberId' | 'partitions'>
   readonly #events: GroupMembershipEvents
   readonly #steps = new SerialQueue()
+  /** One request at a time, so that an earlier offset cannot overtake a later one. */
+  readonly #commits = new SerialQueue()
   readonly #left = deferred<void>()
   #memberId: string
   #stream: Stream | undefined
@@ -52,6 +65,8 @@ export class GroupMembership {
   #accepted = deferred<void>()
   /** What is held was assigned to this member id. */
   #holder: string
+  /** False until the coordinator has responded, and for earlier releases, which close the stream on a heartbeat. */
+  #acceptsHeartbeats = false
   #failures = 0
   #leaving = false
 
@@ -63,6 +78,10 @@ export class GroupMembership {
     this.#events = events
     this.#memberId = cluster.ports.random.id()
     this.#holder = this.#memberId
+    this.heartbeats = new GroupHeartbeats(lifetime, (heartbeat) => {
+      if (this.#acceptsHeartbeats) this.#stream?.send({ heartbeat })
+      else if (this.#coordinator !== '') this.heartbeats.acknowledge()
+    })
     lifetime.onEnd(() => { this.#stream?.end() })
     this.#connect(cluster.healthiestBroker ?? '')
   }
@@ -98,27 +117,30 @@ export class GroupMembership {
       close: (error) => {
         answered()
         if (stream !== this.#stream) return
+        // Only the connection may be lost. Asking another broker first could take longer than the grace period.
+        const coordinator = this.#coordinator === '' ? undefined : this.#coordinator
         this.#lostCoordinator()
         this.#left.resolve()
         if (error !== undefined) this.#cluster.suspect(address)
-        this.#connectLater()
+        this.#connectLater(coordinator)
       }
     })
     const held = this.#holder === this.#memberId ? this.#events.held() : []
     stream.send({ join: {
       ...this.#join, memberId: this.#memberId,
-      partitions: held.map(({ partition, topic }) => ({ topic, partition })) } })
+      partitions: held.map(({ partition, topic, topicId }) => ({ topic, topicId, partition })) } })
   }
 
-  #connectLater(): void {
+  #connectLater(address?: string): void {
     const waitMs = backoffMs({
       attempt: this.#failures++, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS,
       unit: this.#cluster.ports.random.uint32() / 2 ** 32 })
-    this.#lifetime.after(waitMs, () => { this.#connect(this.#cluster.healthiestBroker ?? '') })
+    this.#lifetime.after(waitMs, () => { this.#connect(address ?? this.#cluster.healthiestBroker ?? '') })
   }
 
   #lostCoordinator(): void {
     this.#stream = undefined
+    this.#acceptsHeartbeats = false
     if (this.#coordinator === '') return
     this.#coordinator = ''
     this.#accepted = deferred<void>()
@@ -127,11 +149,14 @@ export class GroupMembership {
   #take(stream: Stream, address: string, response: JoinResponse): void {
     const error = errorOf(response.status)
     if (error !== undefined) return this.#refused(stream, error)
+    const { assigned, heartbeat, number, revoked } = response
+    if (number === 0) return this.heartbeats.acknowledge(heartbeat)
+    if (this.#coordinator === '') this.heartbeats.acknowledge()
+    this.#acceptsHeartbeats = heartbeat !== undefined
     this.#failures = 0
     this.#coordinator = address
     this.#accepted.resolve()
-    const { assigned, number, revoked } = response
-    this.#runStep(async () => {
+    this.runStep(async () => {
       // After a lost stream the coordinator says all this again.
       if (stream !== this.#stream) return
       // The offsets of a lost stream may be out of date.
@@ -140,7 +165,8 @@ export class GroupMembership {
     })
   }
 
-  #runStep(step: () => Promise<void>): void {
+  /** Runs a change of the assignment after the earlier ones. The member fails when `step` rejects. */
+  runStep(step: () => Promise<void>): void {
     this.#steps.run(step).catch((error: unknown) => {
       if (this.#lifetime.over === undefined) this.#events.failed(asWeirError(error))
     })
@@ -155,7 +181,7 @@ export class GroupMembership {
     if (NO_MEMBER.has(error.code)) {
       const memberId = this.#cluster.ports.random.id()
       this.#memberId = memberId
-      this.#runStep(async () => {
+      this.runStep(async () => {
         await this.#events.rebalance(this.#events.held(), () => [])
         this.#holder = memberId
       })
@@ -168,50 +194,57 @@ export class GroupMembership {
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   /**
-   * Commits what `offsets` says at each attempt, until the coordinator has it. Rejects with what it says about one of
+   * Commits what `source` has pending at each attempt, until the coordinator has it. Rejects with the error of one of
    * the partitions, after all others are committed.
    */
-  async commit(offsets: () => readonly OffsetToCommit[], deadlineMs: number): Promise<readonly OffsetToCommit[]> {
-    return this.#commit(offsets, deadlineMs, {})
-  }
+  commit(source: OffsetSource, deadlineMs: number): Promise<void> { return this.#commit(source, deadlineMs, {}) }
 
   /**
    * As `commit`, in a transaction. Rejects when this client is no longer the member that it was when it got the
    * partitions: another one may have read them since.
    */
-  async commitIn(transaction: Transaction, memberId: string, offsets: readonly OffsetToCommit[], deadlineMs: number):
+  commitIn(transaction: Transaction, memberId: string, offsets: readonly OffsetToCommit[], deadlineMs: number):
     Promise<void> {
-    await this.#commit(() => {
+    const pending = () => {
       if (memberId === this.#memberId) return offsets
       throw weirError('STALE_MEMBER_EPOCH', `this consumer has lost its place in group ${this.#join.group}`,
         'what was not committed comes again')
-    }, deadlineMs, { transaction })
+    }
+    return this.#commit({ pending, committed: noop }, deadlineMs, { transaction })
   }
 
-  async #commit(offsets: () => readonly OffsetToCommit[], deadlineMs: number,
-    options: { readonly transaction?: Transaction }): Promise<readonly OffsetToCommit[]> {
+  /** Resolves when the commit requests that are in flight or queued have their responses. */
+  commitsSettled(): Promise<void> { return this.#commits.idle() }
+
+  async #commit(source: OffsetSource, deadlineMs: number, options: CommitOptions): Promise<void> {
     let failure: unknown = weirError('COORDINATOR_NOT_AVAILABLE', `no coordinator of group ${this.#join.group} answers`)
-    for (;;) {
-      const partitions = offsets()
-      if (partitions.length === 0) return []
+    while (source.pending().length > 0) {
+      this.#lifetime.check()
       if (this.#cluster.nowMs >= deadlineMs) throw asWeirError(failure)
-      if (this.#coordinator === '') {
+      const coordinator = this.#coordinator
+      if (coordinator === '') {
         await this.#lifetime.within(
           this.#accepted.promise, { atMs: deadlineMs, error: () => asWeirError(failure) as Error })
         continue
       }
       try {
-        const answer = await this.#cluster.callAt(this.#coordinator, methods.groups.commitOffsets,
-          { group: this.#join.group, memberId: this.#memberId, partitions, ...options },
-          Math.min(deadlineMs - this.#cluster.nowMs, COMMIT_TIMEOUT_MS))
-        throwFirst(answer)
-        return partitions
+        return await this.#commits.run(() => this.#sendCommit(coordinator, source, deadlineMs, options))
       } catch (error) {
         failure = error
         if (!worthRetrying(error) && !isComingBack(error)) throw asWeirError(error)
       }
       await this.#lifetime.sleep(RETRY_FIRST_MS)
     }
+  }
+
+  async #sendCommit(coordinator: string, source: OffsetSource, deadlineMs: number, options: CommitOptions):
+    Promise<void> {
+    const partitions = source.pending()
+    if (partitions.length === 0) return
+    throwFirst(await this.#cluster.callAt(coordinator, methods.groups.commitOffsets,
+      { group: this.#join.group, memberId: this.#memberId, partitions, ...options },
+      Math.min(deadlineMs - this.#cluster.nowMs, COMMIT_TIMEOUT_MS)))
+    source.committed()
   }
 }
 
@@ -220,9 +253,10 @@ function isComingBack(error: unknown): boolean {
   return (error as Partial<WeirError>).code === ErrorCode.UNKNOWN_MEMBER_ID
 }
 
+/** A deleted topic is no error: its offsets are deleted with it, and nobody can read its records again. */
 function throwFirst({ partitions }: CommitOffsetsResponse): void {
   for (const { status } of partitions) {
     const error = errorOf(status)
-    if (error !== undefined) throw error
+    if (error !== undefined && error.code !== ErrorCode.UNKNOWN_TOPIC_ID) throw error
   }
 }

@@ -6,6 +6,7 @@ import { methods } from '../rpc/protos.ts'
 import { errorOf } from '../rpc/status-codec.ts'
 import { asWeirError, worthRetrying } from './errors.ts'
 import type { ClusterClient } from './cluster-client.ts'
+import type { TopicIdPartition } from './fetched-partition.ts'
 import type { Position, TopicPartition } from './types.ts'
 
 /** As in ListOffsetsPartition.timestamp. */
@@ -14,13 +15,15 @@ const START = -2
 const CALL_TIMEOUT_MS = 2_000
 
 export interface PlaceWanted extends TopicPartition {
+  /** If given, the lookup fails with UNKNOWN_TOPIC_ID when the metadata has another topic of this name. */
+  readonly topicId?: string | undefined
   readonly position: Position
   /** As in a request, where all places have the same. Default: of all records. */
   readonly isolation?: Isolation
 }
 export interface Place { readonly offset: number; readonly timestamp: number }
 
-interface Query extends TopicPartition { readonly timestamp: number; readonly isolation: Isolation }
+interface Query extends Omit<PlaceWanted, 'position'> { readonly timestamp: number; readonly isolation: Isolation }
 
 /** Returns one place for each of `wanted`, in the same order. Throws INVALID_REQUEST on a malformed position. */
 export async function resolvePositions(
@@ -45,7 +48,7 @@ export async function resolvePositions(
 
 /** `offset`, or what is nearest to it of the offsets that exist. */
 export async function nearestOffset(
-  cluster: ClusterClient, place: TopicPartition, offset: number, deadlineMs: number): Promise<number> {
+  cluster: ClusterClient, place: TopicIdPartition, offset: number, deadlineMs: number): Promise<number> {
   const nearest = async () => {
     const [start, end] = await resolvePositions(
       cluster, [{ ...place, position: 'start' }, { ...place, position: 'end' }], deadlineMs)
@@ -91,8 +94,8 @@ async function listOffsets(cluster: ClusterClient,
 ): Promise<readonly Place[]> {
   const places = queries.map((): Place => ({ offset: -1, timestamp: -1 }))
   const open = new Map<number, Query>()
-  for (const [index, { topic, partition, timestamp, isolation = 0 }] of queries.entries()) {
-    if (timestamp !== undefined) open.set(index, { topic, partition, timestamp, isolation })
+  for (const [index, { topic, topicId, partition, timestamp, isolation = 0 }] of queries.entries()) {
+    if (timestamp !== undefined) open.set(index, { topic, topicId, partition, timestamp, isolation })
   }
   let failure: unknown
   for (let attempt = 0; open.size > 0; attempt++) {
@@ -112,8 +115,12 @@ async function listOffsets(cluster: ClusterClient,
 
 function byLeader(cluster: ClusterClient, open: ReadonlyMap<number, Query>): Map<string, number[]> {
   const groups = new Map<string, number[]>()
-  for (const [index, { topic, partition }] of open) {
-    const count = cluster.topic(topic)?.partitions.length ?? Infinity
+  for (const [index, { topic, topicId, partition }] of open) {
+    const view = cluster.topic(topic)
+    if (topicId !== undefined && view !== undefined && view.topicId !== topicId) {
+      throw weirError('UNKNOWN_TOPIC_ID', `topic ${topic} was deleted and re-created`, 'poll, then try again')
+    }
+    const count = view?.partitions.length ?? Infinity
     if (partition < 0 || partition >= count) {
       throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} has partitions 0 to ${count - 1}, not ${partition}`)
     }

@@ -76,8 +76,14 @@ export class RecordReader {
     return [...this.#partitions.values()].flatMap((partitions) => [...partitions.values()])
   }
 
+  partitionsOf(topic: string): FetchedPartition[] { return [...this.#partitions.get(topic)?.values() ?? []] }
+
   find(topic: string, partition: number): FetchedPartition | undefined {
     return this.#partitions.get(topic)?.get(partition)
+  }
+
+  isAssigned(partition: FetchedPartition): boolean {
+    return this.find(partition.topic, partition.partition) === partition
   }
 
   assign(partition: FetchedPartition): void {
@@ -112,11 +118,11 @@ export class RecordReader {
   }
 
   async seek(partition: FetchedPartition, position: Position): Promise<void> {
-    const { topic, partition: index } = partition
+    const { topic, topicId, partition: index } = partition
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
     const [place] = await this.lifetime.within(
       resolvePositions(
-        this.#cluster, [{ topic, partition: index, position, isolation: this.#isolation }], deadlineMs))
+        this.#cluster, [{ topic, topicId, partition: index, position, isolation: this.#isolation }], deadlineMs))
     this.moveTo(partition, place!.offset)
   }
 
@@ -222,18 +228,20 @@ export class RecordReader {
       const offset = await this.lifetime.within(this.#offsetAfterReset(partition, resetTo))
       if (isAsItWas()) this.#continue(partition, offset)
     } catch (failure) {
-      if (isAsItWas()) this.#failPartition(partition, failure instanceof WeirError ? failure : error)
+      // The consumer drops the partitions of a deleted topic.
+      if (!isAsItWas() || (failure as Partial<WeirError>).code === ErrorCode.UNKNOWN_TOPIC_ID) return
+      this.#failPartition(partition, failure instanceof WeirError ? failure : error)
     }
   }
 
   async #offsetAfterReset(fetched: FetchedPartition, resetTo: Position | 'nearest'): Promise<number> {
-    const { fetchOffset, partition, topic } = fetched
+    const { fetchOffset, partition, topic, topicId } = fetched
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
-    const nearest = await nearestOffset(this.#cluster, { topic, partition }, fetchOffset, deadlineMs)
+    const nearest = await nearestOffset(this.#cluster, { topic, topicId, partition }, fetchOffset, deadlineMs)
     // Only a former leader did not have it.
     if (nearest === fetchOffset) return nearest
     if (resetTo === 'nearest') return nearest > fetchOffset ? nearest : Math.min(nearest, fetched.position)
-    const wanted = { topic, partition, position: resetTo, isolation: this.#isolation }
+    const wanted = { topic, topicId, partition, position: resetTo, isolation: this.#isolation }
     return (await resolvePositions(this.#cluster, [wanted], deadlineMs))[0]!.offset
   }
 

@@ -23,6 +23,9 @@ export interface Transaction {
   /**
    * Commits what `consumer` has handed out until now, together with the records. After a failure it comes again. The
    * consumer needs `autoCommit: false`.
+   *
+   * Call it after each poll: from the first call until the transaction ends, no partition is revoked. If a partition
+   * with uncommitted records was revoked earlier, the transaction fails with STALE_MEMBER_EPOCH.
    */
   commitOffsets(consumer: GroupConsumer): void
 }

@@ -11,12 +11,13 @@ import { methods } from '../rpc/protos.ts'
 import type { ProducerIdAndEpoch } from './batches.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import { asWeirError } from './errors.ts'
-import { WeirGroupConsumer, type HandedOut } from './group-consumer.ts'
+import { WeirGroupConsumer } from './group-consumer.ts'
 import { Lifetime } from './lifetime.ts'
 import { integerOption } from './options.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 import { WeirProducer } from './producer.ts'
 import type { ProducerIdSource } from './producer-ids.ts'
+import type { TransactionOffsets } from './transaction-offsets.ts'
 import type {
   Delivery, GroupConsumer, OutgoingRecord, Transaction, TransactionalProducer, TransactionalProducerOptions
 } from './types.ts'
@@ -57,7 +58,7 @@ function refusedError({ partition, topic }: PartitionQueue): WeirError {
 class OpenTransaction implements Transaction {
   readonly #producer: WeirProducer
   readonly #isInDoubt: (consumer: WeirGroupConsumer) => boolean
-  readonly handedOut = new Map<WeirGroupConsumer, HandedOut>()
+  readonly offsets = new Map<WeirGroupConsumer, TransactionOffsets>()
   failure: WeirError | undefined
   hasSent = false
   #isOver = false
@@ -81,15 +82,16 @@ class OpenTransaction implements Transaction {
     if (!(consumer instanceof WeirGroupConsumer)) {
       throw weirError('INVALID_REQUEST', 'offsets are committed for a group', 'give a consumer with `group`')
     }
-    const handedOut = consumer.takeHandedOut(this.handedOut.get(consumer))
-    this.handedOut.set(consumer, handedOut)
-    if (!handedOut.hasEarlier || !this.#isInDoubt(consumer)) return
+    const earlier = this.offsets.get(consumer)
+    const offsets = consumer.offsetsForTransaction(earlier)
+    this.offsets.set(consumer, offsets)
+    if (earlier !== undefined || !offsets.includesEarlierPolls || !this.#isInDoubt(consumer)) return
     this.fail(weirError('TRANSACTION_ABORTABLE',
       'a transaction failed before its `commitOffsets`, and this one would commit its records as read',
       'poll again: all records that are not committed come again'))
   }
 
-  get isEmpty(): boolean { return !this.hasSent && this.handedOut.size === 0 }
+  get isEmpty(): boolean { return !this.hasSent && this.offsets.size === 0 }
 
   /** Records that were sent already need no more attempts. */
   fail(error: unknown): void {
@@ -181,8 +183,8 @@ export class WeirTransactionalProducer implements TransactionalProducer {
       if (!transaction.isEmpty) await this.#abort(transaction, error)
       throw this.#fenced ?? asWeirError(error)
     } finally {
-      for (const [consumer, handedOut] of transaction.handedOut) {
-        await handedOut.settle(isCommitted)
+      for (const [consumer, offsets] of transaction.offsets) {
+        await offsets.settle(isCommitted)
         this.#namedSinceFailure?.add(consumer)
       }
     }
@@ -205,8 +207,8 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     if (transaction.failure !== undefined) throw transaction.failure
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
     let hasBegun = transaction.hasSent
-    for (const handedOut of transaction.handedOut.values()) {
-      const hasCommitted = await handedOut.commit(wire, deadlineMs)
+    for (const offsets of transaction.offsets.values()) {
+      const hasCommitted = await offsets.commit(wire, deadlineMs)
       hasBegun ||= hasCommitted
     }
     // The coordinator knows of no transaction, and the next one can have its epoch.

@@ -8,7 +8,7 @@ import type { ConsumedRecord, Consumer, ConsumerOptions, Weir, WeirError } from 
 import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { codecByName } from '../../src/records/compression.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { FakeCluster, text } from './fake-cluster.ts'
+import { FakeCluster, FakePartition, text } from './fake-cluster.ts'
 
 const TOPIC = 'flights'
 
@@ -127,6 +127,16 @@ describe('Consumer', () => {
     expect(consumer.highWatermark(TOPIC, 0)).to.equal(2)
   })
 
+  it('looks up the end of a cached topic in its first round trip', async () => {
+    await time.result(weir.admin.offsets(TOPIC, 'end'))
+    cluster.network.latencyMs = 10
+    const consumer = weir.consumer({ topics: [TOPIC] })
+    await time.advance(15)
+    put(['next'])
+    expect(values(await time.result(consumer.poll(1_000)))).to.deep.equal(['next'])
+    cluster.network.latencyMs = 0
+  })
+
   it('poll answers with nothing after maxWaitMs', async () => {
     const consumer = only('start')
     const before = time.monotonicMs()
@@ -148,6 +158,33 @@ describe('Consumer', () => {
       expect(fetcher.creditBytes).to.be.lessThan(maxBufferedBytes)
     }
     expect(taken).to.equal(40)
+  })
+
+  it('reads from a broker that is added while the streams to the others are quiet', async () => {
+    const before = cluster.metadata([TOPIC])
+    for (const broker of cluster.brokers) broker.stale = { ...before, brokers: before.brokers.slice(0, 2) }
+    const consumer = weir.consumer({ topics: [TOPIC] })
+    await time.advance(1_000)
+    for (const broker of cluster.brokers) broker.stale = undefined
+    cluster.topics.get(TOPIC)!.push(new FakePartition(3))
+    put(['new'], 2)
+    expect(values(await time.result(consumer.poll(10_000)))).to.deep.equal(['new'])
+    put(['old'], 0)
+    expect(values(await time.result(consumer.poll(1_000)))).to.deep.equal(['old'])
+    await time.advance(1_000)
+    const credits = cluster.brokers.flatMap(({ fetchers }) => [...fetchers].map(({ creditBytes }) => creditBytes))
+    expect(credits.reduce((sum, bytes) => sum + bytes)).to.be.within(15 * 2 ** 20, 16 * 2 ** 20)
+  })
+
+  it('resumes after batches larger than maxBufferedBytes when a broker was added meanwhile', async () => {
+    const before = cluster.metadata([TOPIC])
+    for (const broker of cluster.brokers) broker.stale = { ...before, brokers: before.brokers.slice(0, 2) }
+    for (let index = 0; index < 3; index++) put(['x'.repeat(100_000)])
+    const consumer = only('start', { maxBufferedBytes: 64 * 1024 })
+    await time.advance(1_000)
+    for (const broker of cluster.brokers) broker.stale = undefined
+    await time.advance(6_000)
+    for (let index = 0; index < 3; index++) expect(await time.result(consumer.poll(1_000))).to.have.length(1)
   })
 
   it('goes on at the next offset after a broken stream', async () => {

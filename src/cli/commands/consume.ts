@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 
-import { weirError } from '../../base/error-code.ts'
+import { weirError, type WeirError } from '../../base/error-code.ts'
 import type { WeirConsumer } from '../../client/consumer.ts'
 import type { ConsumedRecord, Consumer, GroupConsumer, Position } from '../../client/types.ts'
 import { integer, oneOf, parseEndPosition, parsePosition, unescaped } from '../parse.ts'
@@ -54,7 +54,9 @@ export function addConsume(program: Command, cli: CommandLine): void {
 async function consume(run: CommandRun, topics: readonly string[], options: Options): Promise<void> {
   const weir = await run.connect()
   const selection = await selectRecords(weir, topics, options, (text) => { run.note(text) })
-  const consumer = weir.consumer({ ...selection.consumer, isolation: options.isolation })
+  const onCommitError = ({ message }: WeirError) => { run.note(`failed to commit offsets: ${message}`) }
+  const consumer = weir.consumer({
+    ...selection.consumer, isolation: options.isolation, ...(options.group === undefined ? {} : { onCommitError }) })
   const stop = new AbortController()
   const forget = run.io.onInterrupt(() => {
     stop.abort()

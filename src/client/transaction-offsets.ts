@@ -1,0 +1,76 @@
+// Lets transactions commit the offsets of a group member.
+//
+// A transaction may contain the results of any record that was delivered and is not committed. It must therefore fail
+// when the partition of such a record was revoked: the next owner reads that record again.
+
+import { weirError } from '../base/error-code.ts'
+import type { Transaction } from '../rpc/messages.ts'
+import type { FetchedPartition } from './fetched-partition.ts'
+import type { GroupOffsets } from './group-offsets.ts'
+
+/** The offsets of one consumer in one transaction. */
+export interface TransactionOffsets {
+  /** True when they also cover uncommitted records from before the latest poll. */
+  readonly includesEarlierPolls: boolean
+  /** Resolves with false when there was nothing to commit. Rejects when they cannot be a part of the transaction. */
+  commit(transaction: Transaction, deadlineMs: number): Promise<boolean>
+  /** Call it once when the transaction has ended. After an abort the records are redelivered. */
+  settle(isCommitted: boolean): Promise<void>
+}
+
+export interface MemberTransactionsEvents {
+  /** A transaction has ended. */
+  ended(): void
+  /** The committed offsets could not be fetched after an abort, so the positions of the member are unknown. */
+  failed(error: unknown): void
+}
+
+export class MemberTransactions {
+  readonly #offsets: GroupOffsets
+  readonly #events: MemberTransactionsEvents
+  #open = 0
+  #hasEarlierPolls = false
+  /** A partition that was revoked with uncommitted records since the last abort. */
+  #revoked: FetchedPartition | undefined
+
+  constructor(offsets: GroupOffsets, events: MemberTransactionsEvents) {
+    this.#offsets = offsets
+    this.#events = events
+  }
+
+  /** True while a transaction includes offsets of this member. */
+  get isOpen(): boolean { return this.#open > 0 }
+
+  /** Call it at the start of each poll. */
+  notePoll(): void { this.#hasEarlierPolls ||= this.#offsets.isProcessing }
+
+  noteRevoked(partition: FetchedPartition): void {
+    if (this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition
+  }
+
+  /** Takes the current positions for a transaction. The result replaces `earlier`, from the same transaction. */
+  take(earlier: TransactionOffsets | undefined): TransactionOffsets {
+    const { positions } = this.#offsets
+    if (earlier === undefined) this.#open++
+    const includesEarlierPolls = this.#hasEarlierPolls
+    this.#hasEarlierPolls = false
+    return {
+      includesEarlierPolls,
+      commit: async (transaction, deadlineMs) => {
+        if (this.#revoked === undefined) return this.#offsets.commitIn(transaction, positions, deadlineMs)
+        throw weirError('STALE_MEMBER_EPOCH',
+          `${this.#revoked.topic}-${this.#revoked.partition} was revoked before its delivered records were committed`,
+          'poll again to get all uncommitted records; call `commitOffsets` after each poll to avoid this')
+      },
+      settle: async (isCommitted) => {
+        if (isCommitted) this.#offsets.markCommitted(positions)
+        else {
+          await this.#offsets.rewindToCommitted().catch((error: unknown) => { this.#events.failed(error) })
+          this.#revoked = undefined
+        }
+        this.#open--
+        this.#events.ended()
+      }
+    }
+  }
+}

@@ -1,0 +1,34 @@
+// A member whose handler blocks the event loop for longer than the brokers wait for the response to an HTTP/2 ping.
+
+import { expect } from 'chai'
+
+import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { connect } from '../../src/client/index.ts'
+
+const BLOCK_MS = 23_000
+
+describe('a member that blocks its event loop', function () {
+  this.timeout(150_000)
+  let cluster: LocalCluster
+
+  before(async () => { cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' }) })
+  after(() => cluster.close())
+
+  it('keeps its partition when each record, but not their sum, takes less than sessionTimeoutMs', async () => {
+    await using weir = await connect({ bootstrap: cluster.brokers.map(({ grpc }) => grpc) })
+    await weir.admin.createTopic({ name: 'jobs', partitions: 1, replicationFactor: 1 })
+    const producer = weir.producer()
+    await Promise.all(['slow', 'slow', 'fast'].map((value) => producer.send({ topic: 'jobs', value })))
+    let revocations = 0
+    const consumer = weir.consumer({
+      group: 'workers', topics: ['jobs'], sessionTimeoutMs: 40_000, onRevoked: () => { revocations++ } })
+    const offsets: number[] = []
+    for await (const { offset } of consumer) {
+      if (offsets.push(offset) === 3) break
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCK_MS)
+    }
+    await consumer.commit()
+    expect({ offsets, revocations }).to.deep.equal({ offsets: [0, 1, 2], revocations: 0 })
+    expect((await weir.admin.describeGroup('workers')).partitions[0]).to.include({ offset: 2 })
+  })
+})
