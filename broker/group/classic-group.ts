@@ -420,10 +420,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   // ---- for offsets and administration -----------------------------------------------------------------------
 
-  subscribesTo(topic: string): boolean {
-    const topics = subscribedTopics(this)
-    return topics === undefined || topics.has(topic)
-  }
+  subscribedTopics(): ReadonlySet<string> | undefined { return subscribedTopics(this) }
 
   checkCommit(request: Omit<CommitRequest, 'offsets'>): Fault | undefined {
     const { generationIdOrMemberEpoch: generationId, groupInstanceId, memberId } = request

@@ -312,10 +312,7 @@ export class ConsumerGroup implements Group {
 
   // ---- for offsets and administration -----------------------------------------------------------------------
 
-  subscribesTo(topic: string): boolean {
-    for (const member of this.#state.members.values()) if (subscribedTopics(this.#state, member).has(topic)) return true
-    return false
-  }
+  subscribedTopics(): ReadonlySet<string> { return subscribedTopics(this.#state) }
 
   checkCommit({ generationIdOrMemberEpoch: memberEpoch, memberId, offsets }: CommitRequest): Fault | undefined {
     if (memberEpoch < 0 && this.#state.members.size === 0) return undefined

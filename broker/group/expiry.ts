@@ -10,8 +10,9 @@ export function expiredOffsets(
   const hasMembers = group.state !== 'Empty' && group.state !== 'Dead'
   // While members join, nobody knows yet what they will read.
   if (hasMembers && group.state !== 'Stable') return []
+  const subscribed = group.subscribedTopics()
   return offsets.filter(({ committed: { commitTimestamp, expireTimestamp }, topic }) => {
-    if (hasMembers && group.subscribesTo(topic)) return false
+    if (hasMembers && (subscribed?.has(topic) ?? true)) return false
     if (expireTimestamp >= 0) return nowMs >= expireTimestamp
     return nowMs - Math.max(commitTimestamp, group.emptySinceMs ?? 0) >= retentionMs
   })

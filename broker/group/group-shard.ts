@@ -216,8 +216,10 @@ export class GroupShard implements Shard<GroupRecord> {
         'stop them first')
     }
     const image = this.#context.image()
+    const subscribed = group.subscribedTopics()
+    const isUnused = (topic: string) => subscribed?.has(topic) === false
     const answers = partitions.map((one): CommitAnswer => ({
-      ...one, fault: checkPartitionExists(image, one) ?? (!group.subscribesTo(one.topic) ? undefined
+      ...one, fault: checkPartitionExists(image, one) ?? (isUnused(one.topic) ? undefined
         : fault('GROUP_SUBSCRIBED_TO_TOPIC', `members of group ${groupId} read ${one.topic}`, 'stop them first')) }))
     const written = await this.#context.write(answers
       .filter((one) => one.fault === undefined

@@ -12,8 +12,8 @@ export interface Group {
   readonly protocolType: string
   /** When the last member left, wall clock; undefined while there are members, or when there never was one. */
   readonly emptySinceMs: number | undefined
-  /** Whether a member reads `topic`, as far as the coordinator can know: then its committed offsets stay. */
-  subscribesTo(topic: string): boolean
+  /** Undefined when the subscriptions cannot be read, so that any topic may be in use. */
+  subscribedTopics(): ReadonlySet<string> | undefined
   /** Why this request may not commit offsets. A member that may is alive. */
   checkCommit(request: CommitRequest): Fault | undefined
   /** Why this request may not read committed offsets. */

@@ -1,16 +1,23 @@
 // What the members of a consumer group shall have: the topics they subscribe to, divided by the assignor that most of
 // them ask for.
 
+import { getOrCreate } from '../../src/base/maps.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { ASSIGNORS, DEFAULT_ASSIGNOR } from './assignors.ts'
-import type { ConsumerMember, ConsumerState } from './consumer-state.ts'
+import type { ConsumerState } from './consumer-state.ts'
 import type { Partitions } from './partitions.ts'
 
 /** By member id. */
 export function assignPartitions(state: ConsumerState, image: MetadataImage): ReadonlyMap<string, Partitions> {
-  const members = [...state.members.values()].map((member) => ({
-    id: member.id, instanceId: member.metadata.instanceId, previous: member.target,
-    topicIds: [...subscribedTopics(state, member)].flatMap((name) => image.topicIdByName.get(name) ?? []) }))
+  const topicIdsBySubscription = new Map<string, readonly string[]>()
+  const members = [...state.members.values()].map(({ id, metadata, target }) => {
+    const { instanceId, subscribedTopicNames: names, subscribedTopicRegex: expression } = metadata
+    const topicIds = getOrCreate(topicIdsBySubscription, JSON.stringify([expression, names]), () => {
+      const matching = expression === null ? undefined : state.expressions.get(expression)?.topics
+      return [...new Set([...names, ...matching ?? []])].flatMap((name) => image.topicIdByName.get(name) ?? [])
+    })
+    return { id, instanceId, topicIds, previous: target }
+  })
   return ASSIGNORS.get(chosenAssignor(state))!(members, (topicId) => image.topics.get(topicId)?.partitions.length ?? 0)
 }
 
@@ -23,19 +30,24 @@ export function chosenAssignor({ members }: ConsumerState): string {
   return [...votes].filter(([name]) => ASSIGNORS.has(name)).sort(([, a], [, b]) => b - a)[0]?.[0] ?? DEFAULT_ASSIGNOR
 }
 
-/** Names of topics, which may not exist. */
-export function subscribedTopics(
-  { expressions }: ConsumerState, { metadata }: Pick<ConsumerMember, 'metadata'>): ReadonlySet<string> {
-  const { subscribedTopicNames, subscribedTopicRegex } = metadata
-  const matching = subscribedTopicRegex === null ? undefined : expressions.get(subscribedTopicRegex)
-  return new Set([...subscribedTopicNames, ...matching?.topics ?? []])
+/** The names of all topics to which a member subscribes. The topics may not exist. */
+export function subscribedTopics({ expressions, members }: ConsumerState): ReadonlySet<string> {
+  const names = new Set<string>()
+  const usedExpressions = new Set<string | null>()
+  for (const { metadata } of members.values()) {
+    for (const name of metadata.subscribedTopicNames) names.add(name)
+    usedExpressions.add(metadata.subscribedTopicRegex)
+  }
+  for (const [expression, { topics }] of expressions) {
+    if (usedExpressions.has(expression)) for (const name of topics) names.add(name)
+  }
+  return names
 }
 
 /** Differs when a subscribed topic was created, deleted or has grown. 32 bits, never 0. */
 export function subscriptionHash(state: ConsumerState, image: MetadataImage): number {
-  const names = new Set([...state.members.values()].flatMap((member) => [...subscribedTopics(state, member)]))
   let hash = 0x811c9dc5
-  for (const name of [...names].sort()) {
+  for (const name of [...subscribedTopics(state)].sort()) {
     const topic = topicByName(image, name)
     if (topic === undefined) continue
     for (const char of `${topic.id}:${topic.partitions.length};`) {

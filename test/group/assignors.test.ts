@@ -3,7 +3,8 @@
 import { expect } from 'chai'
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
-import { ASSIGNORS, type AssignorMember } from '../../broker/group/assignors.ts'
+import type { AssignorMember } from '../../broker/group/assignor.ts'
+import { ASSIGNORS } from '../../broker/group/assignors.ts'
 import { countOf, intersection, type Partitions } from '../../broker/group/partitions.ts'
 
 function member(id: string, topicIds: readonly string[], previous: Partitions = []): AssignorMember {
@@ -68,6 +69,31 @@ describe('assignors', () => {
       }
     })
   }
+
+  it('uniform: with any subscriptions, no move could improve the balance, and a second run changes nothing', () => {
+    for (let seed = 1; seed <= 200; seed++) {
+      const random = seededRandom(seed)
+      const sizes = { t: random.below(40), u: random.below(9), v: random.below(60), w: 1, x: random.below(20) }
+      let members: AssignorMember[] = []
+      for (let round = 0; round < 4; round++) {
+        members = Array.from({ length: 1 + random.below(12) }, (_, index) => (
+          member(`m${index}`, Object.keys(sizes).filter(() => random.below(2) > 0), members[index]?.previous)))
+        const assigned = assign('uniform', members, sizes)
+        members = members.map((one) => ({ ...one, previous: assigned.get(one.id)! }))
+        const improving = members.flatMap((from) => members.filter((to) => (
+          countOf(from.previous) > countOf(to.previous) + 1
+          && from.previous.some(({ topicId }) => to.topicIds.includes(topicId)))))
+        expect(improving, `seed ${seed}`).to.deep.equal([])
+        expect(assign('uniform', members, sizes)).to.deep.equal(assigned)
+      }
+    }
+  })
+
+  it('uniform: a new member gets some partitions of each topic', () => {
+    const all = ['t', 'u'].map((topicId) => ({ topicId, partitions: [0, 1, 2, 3] }))
+    const assigned = assign('uniform', [member('a', ['t', 'u'], all), member('b', ['t', 'u'])], { t: 4, u: 4 })
+    expect(assigned.get('b')).to.have.deep.members(['t', 'u'].map((topicId) => ({ topicId, partitions: [2, 3] })))
+  })
 
   it('uniform: members that read the same differ by one partition at most, and nothing moves without need', () => {
     for (let seed = 1; seed <= 50; seed++) {

@@ -1,0 +1,24 @@
+// Assignment and reconciliation run on the broker's event loop, so their work must not grow with the square of the
+// number of partitions, nor with partitions times members.
+
+import { once } from 'node:events'
+import { Worker } from 'node:worker_threads'
+
+import { expect } from 'chai'
+
+import { builtPath } from '../support/paths.ts'
+import type { StepsPerPartition } from './assignment-steps.ts'
+
+const STEPS_PER_PARTITION_MAX = 400
+
+describe('a consumer group with 10,000 partitions', function () {
+  this.timeout(300_000)
+
+  it(`takes at most ${STEPS_PER_PARTITION_MAX} steps per partition in each scenario`, async () => {
+    const worker = new Worker(builtPath('test/group/assignment-steps.ts'))
+    const [steps] = await once(worker, 'message') as [StepsPerPartition]
+    await worker.terminate()
+    expect(Math.min(...Object.values(steps)), 'steps are counted').to.be.above(0)
+    expect(Object.entries(steps).filter(([, count]) => count > STEPS_PER_PARTITION_MAX)).to.deep.equal([])
+  })
+})
