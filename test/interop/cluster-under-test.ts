@@ -15,6 +15,8 @@ import { until } from '../support/ledger.ts'
 
 const REPLICAS = 3
 const CREATE_MS = 10_000
+/** Checks that kill a member of the new group protocol wait for its session, whose length only the broker sets. */
+const BROKER_CONFIG = { 'group.consumer.session.timeout.ms': '20000' }
 /** The lower byte of a batch's attributes, and what it has of the codec. */
 const ATTRIBUTES_AT = 22
 const CODEC_BITS = 0b111
@@ -43,7 +45,7 @@ export class ClusterUnderTest implements AsyncDisposable {
 
   static async open(): Promise<ClusterUnderTest> {
     const given = process.env['BOOTSTRAP'] ?? ''
-    const ours = given === '' ? await startCluster() : undefined
+    const ours = given === '' ? await startCluster({ brokerConfig: BROKER_CONFIG }) : undefined
     try {
       const bootstrap = ours?.kafkaBootstrap.join(',') ?? given
       const admin = await KafkaClient.connect(bootstrap.split(',')[0]!)
