@@ -1,7 +1,7 @@
 // Calls functions in a thread of their own, so that long work does not hold up the event loop. Caller and functions are
 // in one module, which the thread loads again: `CalledThread` in the one, `serveThread` in the other.
 
-import { constants, platform, setPriority } from 'node:os'
+import { constants, getPriority, platform, setPriority } from 'node:os'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
 
 import { DiskError } from '../ports.ts'
@@ -95,10 +95,11 @@ export function serveThread<Name extends string>(module: string, functions: () =
 
 /**
  * Lets the other threads go first when they need the same core. Call it in the thread. Linux only: elsewhere a priority
- * is that of the whole process.
+ * is that of the whole process. A priority that is lower already stays, since only root may raise it.
  */
 export function lowerThreadPriority(): void {
-  if (platform() === 'linux') setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL)
+  const niceness = constants.priority.PRIORITY_BELOW_NORMAL
+  if (platform() === 'linux' && getPriority(0) < niceness) setPriority(0, niceness)
 }
 
 function toFailure(error: unknown): Failure {

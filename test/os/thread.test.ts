@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 import { readdirSync, readFileSync } from 'node:fs'
-import { platform } from 'node:os'
+import { getPriority, platform, setPriority } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { CalledThread, lowerThreadPriority, serveThread } from '../../src/os/thread.ts'
@@ -18,6 +18,11 @@ serveThread(import.meta.url, () => ({
   niceness: () => {
     lowerThreadPriority()
     return Promise.resolve(nicenesses())
+  },
+  alreadyLow: () => {
+    setPriority(0, 15)
+    lowerThreadPriority()
+    return Promise.resolve(getPriority(0))
   },
   exit: () => { process.exit(1) }
 }))
@@ -76,6 +81,13 @@ if (typeof describe === 'function') {
       const after = await thread.call('niceness', undefined) as readonly number[]
       expect(after.filter((value) => value === 10)).to.have.length(1)
       expect(after[0]).to.equal(before[0])
+      thread.end()
+    })
+
+    it('keeps a priority that is lower already, which only root could raise', async function () {
+      if (platform() !== 'linux') this.skip()
+      const thread = new CalledThread(import.meta.url)
+      expect(await thread.call('alreadyLow', undefined)).to.equal(15)
       thread.end()
     })
 
