@@ -2,9 +2,9 @@
 // last one of a round, which frees all its memory.
 
 import { nodeDisk } from '../src/os/node-disk.ts'
-import { systemClock, systemTimers } from '../src/os/system.ts'
+import { systemClock, systemRandom, systemTimers } from '../src/os/system.ts'
 import { CalledThread, lowerThreadPriority, serveThread } from '../src/os/thread.ts'
-import { SegmentCleaner, type SegmentCleaning } from './log/segment-cleaner.ts'
+import { SegmentCleaner, type RewriteResult, type SegmentCleaning } from './log/segment-cleaner.ts'
 
 export function cleaningThread(): SegmentCleaning {
   let thread: CalledThread | undefined
@@ -14,7 +14,7 @@ export function cleaningThread(): SegmentCleaning {
   }
   return {
     readKeys: async (request, signal) => await call('readKeys', request, signal) as number,
-    rewrite: async (request, signal) => { await call('rewrite', request, signal) },
+    rewrite: async (request, signal) => await call('rewrite', request, signal) as RewriteResult,
     end: () => {
       thread?.end()
       thread = undefined
@@ -24,7 +24,8 @@ export function cleaningThread(): SegmentCleaning {
 
 serveThread(import.meta.url, () => {
   lowerThreadPriority()
-  const cleaner = new SegmentCleaner({ disk: nodeDisk(), clock: systemClock(), timers: systemTimers() })
+  const cleaner = new SegmentCleaner({
+    disk: nodeDisk(), clock: systemClock(), timers: systemTimers(), random: systemRandom() })
   return {
     readKeys: (request: Parameters<SegmentCleaning['readKeys']>[0], signal) => cleaner.readKeys(request, signal),
     rewrite: (request: Parameters<SegmentCleaning['rewrite']>[0], signal) => cleaner.rewrite(request, signal)

@@ -15,12 +15,14 @@ export class AbortedBatches {
     }
   }
 
-  /** Markers belong to no transaction. */
-  has(bytes: Uint8Array, at: number): boolean {
-    if (this.#ranges.size === 0 || !isTransactional(bytes, at) || isControl(bytes, at)) return false
+  has(bytes: Uint8Array, at: number): boolean { return this.find(bytes, at) !== undefined }
+
+  /** The aborted transaction of the batch at `at`. Markers belong to none. */
+  find(bytes: Uint8Array, at: number): AbortedTransaction | undefined {
+    if (this.#ranges.size === 0 || !isTransactional(bytes, at) || isControl(bytes, at)) return undefined
     const offset = baseOffset(bytes, at)
     const ranges = this.#ranges.get(producerId(bytes, at)) ?? []
     while ((ranges[0]?.lastOffset ?? Infinity) < offset) ranges.shift()
-    return (ranges[0]?.firstOffset ?? Infinity) <= offset
+    return (ranges[0]?.firstOffset ?? Infinity) <= offset ? ranges[0] : undefined
   }
 }

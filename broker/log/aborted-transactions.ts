@@ -15,6 +15,10 @@ export interface DamagedIndex { readonly path: string; readonly reason: string }
 export class AbortedTransactions {
   /** By the offset of their markers. */
   #all: AbortedTransaction[] = []
+  #generation = 0
+
+  /** Changes when retention or compaction removes entries: batches that were read before may have needed them. */
+  get generation(): number { return this.#generation }
 
   /** What is there already is left out: batches are replayed from an offset before it. */
   add(aborted: AbortedTransaction): void {
@@ -96,9 +100,22 @@ export class AbortedTransactions {
   async deleteBefore(place: AbortedPlace, start: number): Promise<void> {
     if (this.#all.length === 0) return
     this.#all = this.#all.slice(this.#firstAt(start))
-    for (const base of await basesOf(place)) {
-      if (base < start) await place.disk.remove(pathOf(place, base))
-    }
+    this.#generation++
+    await removeFiles(place, 0, start)
+  }
+
+  /**
+   * The segments with the offsets [base, end) have durably become one, which has only these abort `markers`. A crash
+   * leaves entries without a marker, or the same entry twice. Neither does harm.
+   */
+  async compacted(place: AbortedPlace, base: number, end: number, markers: ReadonlySet<number>): Promise<void> {
+    const [from, to] = [this.#firstAt(base), this.#firstAt(end)]
+    if (from === to) return
+    const kept = this.#all.slice(from, to).filter(({ lastOffset }) => markers.has(lastOffset))
+    this.#all = this.#all.slice(0, from).concat(kept, this.#all.slice(to))
+    this.#generation++
+    await this.save(place, base, end)
+    await removeFiles(place, kept.length === 0 ? base : base + 1, end)
   }
 }
 
@@ -109,6 +126,13 @@ function contradiction(entries: readonly AbortedTransaction[], base: number): st
     firstOffset >= lastOffset || lastStableOffset > lastOffset + 1
     || lastOffset <= (entries[index - 1]?.lastOffset ?? base - 1)))
   return wrong < 0 ? undefined : `the offsets of entry ${wrong} are out of order`
+}
+
+/** Removes the files of the segments with a base offset in [from, end). */
+async function removeFiles(place: AbortedPlace, from: number, end: number): Promise<void> {
+  for (const base of await basesOf(place)) {
+    if (base >= from && base < end) await place.disk.remove(pathOf(place, base))
+  }
 }
 
 function pathOf({ dir }: AbortedPlace, base: number): string {

@@ -1,5 +1,5 @@
 // The checkpoint files of a data directory: the recovery point, log start offset and high watermark of every log, and
-// how far it is compacted. Kafka keeps a file for each of them; this module reads and writes them together.
+// how far it is compacted and purged. Each has a file of its own; this module reads and writes them together.
 //
 // A recovery point on disk must never be above what is durable, or recovery would trust unsynced segments. So this
 // module knows an upper bound of the recovery points on disk, and a log that is truncated waits until they are lower.
@@ -7,7 +7,8 @@
 import type { Disk, Logger } from '../../src/ports.ts'
 import { decodeOffsets, encodeOffsets, type OffsetEntry } from '../../src/storage/checkpoint-format.ts'
 import {
-  CLEANED_OFFSETS_FILE, HIGH_WATERMARKS_FILE, LOG_STARTS_FILE, partitionDirName, RECOVERY_POINTS_FILE
+  CLEANED_OFFSETS_FILE, HIGH_WATERMARKS_FILE, LOG_STARTS_FILE, partitionDirName, PURGED_OFFSETS_FILE,
+  RECOVERY_POINTS_FILE
 } from '../../src/storage/file-names.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
 
@@ -17,17 +18,20 @@ export interface LogOffsets {
   readonly highWatermark: number
   /** -1 = the topic was never compacted: no offsets are missing within the log. */
   readonly cleanedOffset: number
+  /** See `LogCompaction.purgedOffset`. */
+  readonly purgedOffset: number
 }
 
 export interface PartitionOffsets extends LogOffsets { readonly topic: string; readonly partition: number }
 
 const NO_OFFSETS: LogOffsets = {
-  recoveryPoint: 0, logStartOffset: 0, highWatermark: 0, cleanedOffset: -1 }
+  recoveryPoint: 0, logStartOffset: 0, highWatermark: 0, cleanedOffset: -1, purgedOffset: -1 }
 
 /** In the order in which they are written. */
 const FILES = [
   ['logStartOffset', LOG_STARTS_FILE], ['recoveryPoint', RECOVERY_POINTS_FILE],
-  ['highWatermark', HIGH_WATERMARKS_FILE], ['cleanedOffset', CLEANED_OFFSETS_FILE]] as const
+  ['highWatermark', HIGH_WATERMARKS_FILE], ['purgedOffset', PURGED_OFFSETS_FILE],
+  ['cleanedOffset', CLEANED_OFFSETS_FILE]] as const
 
 export class Checkpoints {
   readonly #disk: Disk
@@ -58,6 +62,8 @@ export class Checkpoints {
         offsets.set(name, entry)
       }
     }
+    // Format v2 (commit 4932578) has no purged offsets. Anything that was compacted may have been purged.
+    for (const entry of offsets.values()) if (entry.purgedOffset < 0) entry.purgedOffset = entry.cleanedOffset
     return new Checkpoints(disk, dir, offsets)
   }
 

@@ -3,6 +3,7 @@
 
 import type { Clock, Logger } from '../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../src/storage/file-names.ts'
+import type { LogOffsets } from './checkpoints.ts'
 import { cleanableRange, groupSegments, type CleanableRange } from './cleanable.ts'
 import type { FilePool } from './file-pool.ts'
 import type { LogConfig } from './log-config.ts'
@@ -20,6 +21,8 @@ export interface LogCompactionNeeds extends SegmentListNeeds {
   readonly files: FilePool
   /** The offsets, segments or configuration of the log have changed. */
   onChange(): void
+  /** Makes the offsets durable that `onChange` has announced. Rejects with DiskError. */
+  saveCheckpoints(): Promise<void>
 }
 
 /** What compaction sees of the log. */
@@ -27,6 +30,8 @@ interface CompactedLog {
   config(): LogConfig
   /** What lies behind it may still be truncated, or be lost in a crash. */
   stableEnd(): number
+  /** No read may return a cached batch before `offset` any more. */
+  evictBefore(offset: number): void
   /** Runs `act` between flushes, truncations and retention; not at all when the log is closed or offline. */
   runExclusive(act: () => Promise<void>): Promise<void>
 }
@@ -59,27 +64,38 @@ export interface PassResult {
 /** When each segment was first looked at, monotonic ms. */
 const firstSeenMs = new WeakMap<Segment, number>()
 
+function noLimit(): number { return Infinity }
+
 export class LogCompaction {
   readonly #needs: LogCompactionNeeds
   readonly #log: CompactedLog
   readonly #segments: SegmentList
   readonly #producers: ProducerState
   #cleanedOffset: number
+  #purgedOffset: number
   #pass: AbortController | undefined
   #failure = ''
+  /** The offset from which a follower may still need tombstones and markers. The partition sets this. */
+  purgeLimit: () => number = noLimit
 
   constructor(needs: LogCompactionNeeds, log: CompactedLog, segments: SegmentList, producers: ProducerState,
-    cleanedOffset: number) {
+    offsets: Pick<LogOffsets, 'cleanedOffset' | 'purgedOffset'>) {
     this.#needs = needs
     this.#log = log
     this.#segments = segments
     this.#producers = producers
-    this.#cleanedOffset = cleanedOffset
+    this.#cleanedOffset = offsets.cleanedOffset
+    this.#purgedOffset = offsets.purgedOffset
     this.configChanged()
   }
 
   /** Everything before it is compacted; -1 as long as the topic never was. */
   get cleanedOffset(): number { return this.#cleanedOffset }
+  /**
+   * Tombstones and markers before it may have been purged, here or on the replica that this log was copied from; -1 as
+   * long as the topic was never compacted. A replica whose log ends earlier cannot continue from this one.
+   */
+  get purgedOffset(): number { return this.#purgedOffset }
   /** True while a pass is under way. */
   get isRunning(): boolean { return this.#pass !== undefined }
 
@@ -131,10 +147,21 @@ export class LogCompaction {
 
   /** The log has another configuration. */
   configChanged(): void {
-    if (this.#log.config().compaction === undefined) this.abort()
+    if (this.#log.config().compaction === undefined) return this.abort()
     // Its leader may be compacted, which leaves gaps in this log, too.
-    else this.#cleanedOffset = Math.max(this.#cleanedOffset, 0)
+    this.#cleanedOffset = Math.max(this.#cleanedOffset, 0)
+    this.#purgedOffset = Math.max(this.#purgedOffset, 0)
   }
+
+  /** Raises `purgedOffset` in this turn. It is durable when the call resolves. Rejects with DiskError. */
+  raisePurgedOffset(offset: number): Promise<void> {
+    this.#purgedOffset = Math.max(this.#purgedOffset, offset)
+    this.#needs.onChange()
+    return this.#needs.saveCheckpoints()
+  }
+
+  /** For a new leader. After an unclean election its log may end before the offset that it took over from another. */
+  capPurgedOffset(logEndOffset: number): void { this.#purgedOffset = Math.min(this.#purgedOffset, logEndOffset) }
 
   /** Ends the pass under way; `run` resolves soon. */
   abort(): void { this.#pass?.abort() }
@@ -201,13 +228,18 @@ export class LogCompaction {
     const { clock, dir } = this.#needs
     const { compaction, indexIntervalBytes } = this.#log.config()
     const endOffset = group.at(-1)!.nextOffset
-    await cleaning.rewrite({
+    const { aborted, lastOffsets, markerEpochs } = this.#producers
+    const { abortMarkers, purgedOffset } = await cleaning.rewrite({
       dir, segments: group.map((segment) => segment.baseOffset), endOffset, indexIntervalBytes, ...limits,
-      aborted: this.#producers.aborted.within(0, endOffset),
-      producerEnds: this.#producers.lastOffsets.filter((offset) => offset < endOffset),
-      deleteRetentionMs: compaction?.deleteRetentionMs ?? 0, nowMs: clock.wallMs()
+      aborted: aborted.within(0, endOffset), producerEnds: lastOffsets.filter((offset) => offset < endOffset),
+      markerEpochs, purgeLimit: this.purgeLimit(), deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,
+      nowMs: clock.wallMs()
     }, signal)
-    const sizeBytes = await this.replace(group, () => !signal.aborted)
+    // A follower that needs what was purged may have subscribed meanwhile. Later ones see the new offset.
+    if (purgedOffset > this.purgeLimit()) this.abort()
+    if (purgedOffset > 0 && !signal.aborted) await this.raisePurgedOffset(purgedOffset)
+    const sizeBytes = await this.replace(group, () => !signal.aborted,
+      () => aborted.compacted(this.#needs, group[0]!.baseOffset, endOffset, abortMarkers))
     signal.throwIfAborted()
     return sizeBytes
   }
@@ -224,7 +256,7 @@ export class LogCompaction {
   }
 
   /** Puts a `CleanedSegment` in the place of the group if it `isWanted`, else removes it. Resolves with its size. */
-  async replace(group: readonly Segment[], isWanted: () => boolean): Promise<number> {
+  async replace(group: readonly Segment[], isWanted: () => boolean, onReplaced?: () => Promise<void>): Promise<number> {
     const { dir, files } = this.#needs
     const { fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
     const cleaned = await Segment.open({
@@ -234,7 +266,9 @@ export class LogCompaction {
       // Retention may have removed some of the old segments meanwhile.
       if (!isWanted() || !this.#segments.includes(group)) return
       isReplaced = true
+      this.#log.evictBefore(cleaned.nextOffset)
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)
+      await onReplaced?.()
     })
     if (!isReplaced) await cleaned.remove()
     return cleaned.sizeBytes

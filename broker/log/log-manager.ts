@@ -212,6 +212,7 @@ export class LogManager {
       flusher: this.#flusher, tailBudget: this.#tailBudget, space: this.#opened.space, files: this.#files,
       lowerRecoveryPoint: () => this.#lowerRecoveryPoint(hosted),
       saveLogStart: () => this.#saveLogStart(hosted),
+      saveCheckpoints: () => this.#checkpointing.run(() => this.#writeCheckpoints()),
       onChange: () => { this.#changed(hosted) },
       onDamage: () => { this.onDamage?.(hosted) } }
     const log = new PartitionLog(needs, of.config, failed?.log.isLost === false
@@ -310,7 +311,8 @@ export class LogManager {
       if (!log.needsPreparation) this.#unsaved.delete(hosted)
       checkpoints.set(name, {
         topic, partition, recoveryPoint: log.recoveryPoint, logStartOffset: log.logStartOffset,
-        highWatermark: log.highWatermark, cleanedOffset: log.compaction.cleanedOffset })
+        highWatermark: log.highWatermark, cleanedOffset: log.compaction.cleanedOffset,
+        purgedOffset: log.compaction.purgedOffset })
     }
     try {
       await checkpoints.write()
@@ -394,5 +396,5 @@ function durableOffsets(log: PartitionLog): LoadHints {
   const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : log.highWatermark
   return {
     clean: false, recoveryPoint: log.recoveryPoint, logStartOffset: log.savedLogStart,
-    highWatermark, cleanedOffset: log.compaction.cleanedOffset }
+    highWatermark, cleanedOffset: log.compaction.cleanedOffset, purgedOffset: log.compaction.purgedOffset }
 }

@@ -1,6 +1,7 @@
 // The last offset of each key in a part of a log: a hash table of fixed size. It keeps no keys but 96 bits of their
 // hashes, so that each takes 16 bytes. Two of ten million keys share these bits with a probability of 10^-15.
 
+import type { Random } from '../../src/ports.ts'
 import { hashKey } from './key-hash.ts'
 
 /** Three words of the key's hash and one for the offset. */
@@ -15,11 +16,15 @@ export class OffsetMap {
   readonly #firstOffset: number
   readonly #slots: number
   readonly #words: Uint32Array
+  readonly #secret: Uint32Array
   readonly #hash = new Uint32Array(4)
   #keys = 0
 
   /** For offsets in [`firstOffset`, `endOffset`). Takes at most `bytesMax` (>= 64), and no more than these need. */
-  constructor(of: { readonly firstOffset: number; readonly endOffset: number; readonly bytesMax: number }) {
+  constructor(
+    of: { readonly firstOffset: number; readonly endOffset: number; readonly bytesMax: number }, random: Random) {
+    const hex = random.id()
+    this.#secret = Uint32Array.from([0, 8, 16, 24], (at) => Number.parseInt(hex.slice(at, at + 8), 16))
     this.#firstOffset = of.firstOffset
     const needed = Math.ceil((of.endOffset - of.firstOffset) / LOAD_MAX) + 1
     this.#slots = Math.min(needed, Math.floor(of.bytesMax / SLOT_BYTES))
@@ -58,7 +63,7 @@ export class OffsetMap {
   #find(bytes: Uint8Array, from: number, length: number): number {
     const hash = this.#hash
     const words = this.#words
-    hashKey(bytes, from, length, hash)
+    hashKey(this.#secret, bytes, from, length, hash)
     const second = hash[1]!
     const third = hash[2]!
     const fourth = hash[3]!

@@ -106,7 +106,8 @@ export class PartitionLog {
     this.#reader = new LogReader(needs, this, this.#state, this.#segments, this.#tail)
     this.compaction = new LogCompaction(needs, {
       config: () => this.#config, stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
-      runExclusive: (act) => this.#runExclusive(act) }, this.#segments, this.#producers, loaded.cleanedOffset)
+      evictBefore: (offset) => { this.#tail.dropBefore(offset) },
+      runExclusive: (act) => this.#runExclusive(act) }, this.#segments, this.#producers, loaded)
     this.#logStartOffset = loaded.logStartOffset
     this.#logEndOffset = this.#segments.active.nextOffset
     this.#highWatermark = Math.min(Math.max(loaded.highWatermark, this.#logStartOffset), this.#logEndOffset)
@@ -122,8 +123,10 @@ export class PartitionLog {
   /** Everything before it is on disk with its leader epochs: recovery need not read it. */
   get recoveryPoint(): number { return Math.min(this.flushedOffset, this.#epochFile.savedEnd) }
   get highWatermark(): number { return this.#highWatermark }
-  /** Every transaction with a record before it is over: at most the high watermark. */
-  get lastStableOffset(): number { return this.#producers.stableBefore(this.#highWatermark) }
+  /** Every transaction with a record before it is over. It lies in [logStartOffset, highWatermark]. */
+  get lastStableOffset(): number {
+    return Math.max(this.#producers.stableBefore(this.#highWatermark), this.#logStartOffset)
+  }
   /** Leader epoch of the last batch or of the current leadership; -1 with an empty history. */
   get lastLeaderEpoch(): number { return this.#epochs.latest?.epoch ?? -1 }
   get offline(): boolean { return this.#state.isOffline }
@@ -141,7 +144,7 @@ export class PartitionLog {
   get activeProducers(): readonly ActiveProducer[] { return this.#producers.active }
   /** For readers of committed records, and whoever wants to know what they wait for. */
   get transactions(): Pick<OpenTransactions, 'has' | 'firstOffset'> { return this.#producers.transactions }
-  get aborted(): Pick<AbortedTransactions, 'within'> { return this.#producers.aborted }
+  get aborted(): Pick<AbortedTransactions, 'within' | 'generation'> { return this.#producers.aborted }
   /** Undefined when the producer has not written here, or long ago. */
   producer(id: number): ProducerView | undefined { return this.#producers.find(id) }
 
@@ -316,7 +319,10 @@ export class PartitionLog {
   // ---- leader epochs --------------------------------------------------------------------------------------
 
   /** Starts a leader epoch at the log end offset. It need not be durable: a restarted broker leads in a later one. */
-  beginEpoch(epoch: number): void { if (this.#state.isOpen) this.#epochs.assign(epoch, this.#logEndOffset) }
+  beginEpoch(epoch: number): void {
+    if (this.#state.isOpen) this.#epochs.assign(epoch, this.#logEndOffset)
+    this.compaction.capPurgedOffset(this.#logEndOffset)
+  }
 
   /** The leader epoch of the record at `offset`; -1 when it is not known. */
   epochAt(offset: number): number { return this.#epochs.epochAt(offset) }
@@ -368,27 +374,44 @@ export class PartitionLog {
 
   /** Removes everything and starts again at `offset`, which is after the log end: the leader's log starts there. */
   truncateFullyAndStartAt(offset: number): Promise<void> {
-    return this.#runExclusive(async () => {
+    return this.#runExclusive(() => {
       assert(offset > this.#logEndOffset, () => `new start ${offset} is after log end ${this.#logEndOffset}`)
-      // Epochs first: without a file recovery reads them from whatever batches a crash leaves.
-      this.#epochs.clear()
-      this.#epochFile.changed()
-      await this.#saveEpochs()
-      this.#tail.clear()
-      const first = this.#createSegment(offset)
-      this.#logStartOffset = offset
-      this.#logEndOffset = offset
-      this.#highWatermark = offset
-      this.compaction.truncatedTo(0)
-      this.#producers.clear()
-      await this.#segments.restart(first)
-      this.#durability.segmentsRemoved()
-      await removeSnapshots(this.#needs, () => true)
-      await this.#producers.aborted.truncateTo(this.#needs, 0)
-      await this.#needs.disk.syncDir(this.#needs.dir)
-      this.#durability.restartedAt(offset)
-      this.#needs.onChange()
+      return this.#restartAt(offset)
     })
+  }
+
+  /** Removes everything, so that a follower can copy the log of a leader that has this purged offset. */
+  clearForCopy(purgedOffset: number): Promise<void> {
+    return this.#runExclusive(async () => {
+      const start = this.#logStartOffset
+      if (start < this.#logEndOffset) await this.#truncate(start)
+      await this.#restartAt(start)
+      await this.compaction.raisePurgedOffset(purgedOffset)
+    })
+  }
+
+  /** `offset` is the log end offset or later. */
+  async #restartAt(offset: number): Promise<void> {
+    // Epochs first: without a file recovery reads them from whatever batches a crash leaves.
+    this.#epochs.clear()
+    this.#epochFile.changed()
+    await this.#saveEpochs()
+    // Snapshots before segments: one that a crash leaves may have a transaction whose marker never arrives.
+    await removeSnapshots(this.#needs, () => true)
+    this.#tail.clear()
+    const { active } = this.#segments
+    const first = active.baseOffset === offset ? active : this.#createSegment(offset)
+    this.#logStartOffset = offset
+    this.#logEndOffset = offset
+    this.#highWatermark = offset
+    this.compaction.truncatedTo(0)
+    this.#producers.clear()
+    await this.#segments.restart(first)
+    this.#durability.segmentsRemoved()
+    await this.#producers.aborted.truncateTo(this.#needs, 0)
+    await this.#needs.disk.syncDir(this.#needs.dir)
+    this.#durability.restartedAt(offset)
+    this.#needs.onChange()
   }
 
   /** Runs `act` between flushes, unless the log is closed or offline. */

@@ -133,6 +133,12 @@ export class ProducerState {
     return [...this.#producers.values()].flatMap(({ batches }) => batches.at(-1)?.lastOffset ?? [])
   }
 
+  /** Epochs of the producers that have no batch in their epoch yet, by producer id: only a marker records these. */
+  get markerEpochs(): ReadonlyMap<number, number> {
+    const marked = [...this.#producers].filter(([, { batches }]) => batches.length === 0)
+    return new Map(marked.map(([id, { epoch }]) => [id, epoch]))
+  }
+
   /**
    * Undefined when a client's batch is to be appended. Refused with INVALID_PRODUCER_EPOCH (a newer instance is known)
    * or OUT_OF_ORDER_SEQUENCE_NUMBER (a batch before it is missing, or it is a retry older than five batches). A

@@ -51,6 +51,8 @@ export interface LoadedLog {
   readonly highWatermark: number
   /** Everything before it is compacted; -1 = never. */
   readonly cleanedOffset: number
+  /** See `LogCompaction.purgedOffset`. */
+  readonly purgedOffset: number
   /** True when nobody has looked at its files yet. */
   readonly isUnconfirmed?: boolean
   /** True when an empty active segment may have a name that is not durable: the first flush sees to it. */
@@ -79,13 +81,13 @@ export async function createLog(needs: LoadNeeds, config: LogConfig): Promise<Lo
   }
   return {
     segments: [segment], epochs: new LeaderEpochs(), producers: new ProducerState(), logStartOffset: 0,
-    highWatermark: 0, cleanedOffset: -1 }
+    highWatermark: 0, cleanedOffset: -1, purgedOffset: -1 }
 }
 
 /** The log as a clean shutdown left it, without I/O. Undefined when the summary does not fit the checkpoints. */
 export function summarizedLog(
   needs: LoadNeeds, config: LogConfig, offsets: LogOffsets, summary: LogSummary): LoadedLog | undefined {
-  const { cleanedOffset, highWatermark, logStartOffset, recoveryPoint: end } = offsets
+  const { cleanedOffset, highWatermark, logStartOffset, purgedOffset, recoveryPoint: end } = offsets
   const producers = new ProducerState()
   if (summary.segments.at(-1)?.nextOffset !== end || logStartOffset < summary.segments[0]!.baseOffset
     || logStartOffset > end || producers.load(summary.producers, needs.clock.wallMs()) !== undefined) return undefined
@@ -96,7 +98,7 @@ export function summarizedLog(
   const epochs = new LeaderEpochs(summary.epochs)
   epochs.truncateFromEnd(end)
   const segments = summary.segments.map((one) => Segment.summarized(segmentPlace(needs, config, one.baseOffset), one))
-  return { segments, epochs, producers, logStartOffset, highWatermark, cleanedOffset, isUnconfirmed: true }
+  return { segments, epochs, producers, logStartOffset, highWatermark, cleanedOffset, purgedOffset, isUnconfirmed: true }
 }
 
 export function segmentPlace({ files, dir }: LoadNeeds, config: LogConfig, offset: number): SegmentPlace {
@@ -144,7 +146,7 @@ async function load(
   const cleanedOffset = Math.min(hints.cleanedOffset, hints.recoveryPoint, logEndOffset)
   return {
     segments, epochs, producers, logStartOffset, highWatermark: hints.highWatermark, cleanedOffset,
-    isDirectoryDirty: !hints.clean && isAsCheckpointed }
+    purgedOffset: hints.purgedOffset, isDirectoryDirty: !hints.clean && isAsCheckpointed }
 }
 
 function isSnapshot(name: string): boolean { return name.endsWith(SNAPSHOT_SUFFIX) }

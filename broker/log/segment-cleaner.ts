@@ -5,14 +5,14 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { WeirError } from '../../src/base/error-code.ts'
-import { DiskError, type Clock, type Disk, type Timers } from '../../src/ports.ts'
+import { DiskError, type Clock, type Disk, type Random, type Timers } from '../../src/ports.ts'
 import { isControl, lastOffset } from '../../src/records/batch.ts'
 import { RecordWalk } from '../../src/records/record-walk.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../src/storage/file-names.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { AbortedBatches } from './aborted-batches.ts'
 import { scanBatches, type ScanRequest } from './batch-scan.ts'
-import { BatchRetention } from './batch-retention.ts'
+import { BatchRetention, type Pass, type RetentionRules } from './batch-retention.ts'
 import { CleanedSegment } from './cleaned-segment.ts'
 import { IoPace } from './io-pace.ts'
 import { OffsetMap } from './offset-map.ts'
@@ -32,23 +32,21 @@ export interface KeysRequest {
   readonly ioBytesPerSecond: number
 }
 
-export interface RewriteRequest {
+export interface RewriteRequest extends RetentionRules {
   readonly dir: string
   /** Base offsets of sealed segments, one after the other, which become one. */
   readonly segments: readonly number[]
-  /** Base offset of the segment after them. */
-  readonly endOffset: number
-  /** Last offset of the newest batch of each live producer: it stays, even without records. */
-  readonly producerEnds: readonly number[]
   readonly indexIntervalBytes: number
-  readonly deleteRetentionMs: number
-  /** All transactions of the log that were aborted before `endOffset`. */
-  readonly aborted: readonly AbortedTransaction[]
-  /** Wall clock. */
-  readonly nowMs: number
   /** Space that the new segment must leave on the volume. */
   readonly minFreeBytes: number
   readonly ioBytesPerSecond: number
+}
+
+export interface RewriteResult {
+  /** Offset after the last tombstone or marker that was purged; 0 when there is none. */
+  readonly purgedOffset: number
+  /** Offsets of the abort markers in the new segment. */
+  readonly abortMarkers: ReadonlySet<number>
 }
 
 /** The methods reject with DiskError, and with the reason of `signal` once that is aborted. */
@@ -60,30 +58,26 @@ export interface SegmentCleaning {
    * `readKeys` got. The files have the first base offset and the suffix `.cleaned`. They are durable and closed when it
    * resolves, and the last batch ends before `endOffset`.
    */
-  rewrite(request: RewriteRequest, signal: AbortSignal): Promise<void>
+  rewrite(request: RewriteRequest, signal: AbortSignal): Promise<RewriteResult>
   /** Frees the memory of the keys. */
   end(): void
 }
 
-export interface CleaningPorts { readonly disk: Disk; readonly clock: Clock; readonly timers: Timers }
+export interface CleaningPorts {
+  readonly disk: Disk; readonly clock: Clock; readonly timers: Timers; readonly random: Random }
 
 export class SegmentCleaner implements SegmentCleaning {
   readonly #ports: CleaningPorts
-  #map: OffsetMap | undefined
-  /** The map has the keys of all records before it. */
-  #mapEnd = 0
-  /** See `BatchRetention`. */
-  #marked = new Set<number>()
+  #pass: Pass | undefined
 
   constructor(ports: CleaningPorts) {
     this.#ports = ports
   }
 
   async readKeys(request: KeysRequest, signal: AbortSignal): Promise<number> {
-    const map = new OffsetMap({ ...request, bytesMax: request.mapBytesMax })
+    const map = new OffsetMap({ ...request, bytesMax: request.mapBytesMax }, this.#ports.random)
     const pace = new IoPace(this.#ports, request.ioBytesPerSecond, signal)
     const aborted = new AbortedBatches(request.aborted)
-    this.#marked = new Set()
     let end: number | undefined
     for (const segment of request.segments) {
       await this.#scan(request.dir, segment, {
@@ -97,14 +91,13 @@ export class SegmentCleaner implements SegmentCleaning {
       })
       if (end !== undefined) break
     }
-    this.#map = map
-    this.#mapEnd = end ?? request.endOffset
-    return this.#mapEnd
+    this.#pass = { map, mapStart: request.firstOffset, mapEnd: end ?? request.endOffset, keepsTransaction: new Map() }
+    return this.#pass.mapEnd
   }
 
-  async rewrite(request: RewriteRequest, signal: AbortSignal): Promise<void> {
-    assert(this.#map !== undefined, 'the keys are read first')
-    const retention = new BatchRetention(this.#map, this.#mapEnd, request, this.#marked)
+  async rewrite(request: RewriteRequest, signal: AbortSignal): Promise<RewriteResult> {
+    assert(this.#pass !== undefined, 'the keys are read first')
+    const retention = new BatchRetention(this.#pass, request)
     const pace = new IoPace(this.#ports, request.ioBytesPerSecond, signal)
     const cleaned = await CleanedSegment.create(this.#ports.disk, request)
     try {
@@ -125,9 +118,10 @@ export class SegmentCleaner implements SegmentCleaning {
       await cleaned.remove()
       throw error
     }
+    return { purgedOffset: retention.purgedOffset, abortMarkers: retention.abortMarkers }
   }
 
-  end(): void { this.#map = undefined }
+  end(): void { this.#pass = undefined }
 
   /** A batch that is damaged, or has records that cannot be read, rejects with EBADMSG. */
   async #scan(dir: string, segmentBase: number, on: ScanRequest): Promise<void> {

@@ -65,9 +65,9 @@ export class SegmentList {
     await this.active.truncateTo(end)
   }
 
-  /** Removes all segments and goes on with the empty segment `first`. Resolves before it is durable. */
+  /** Removes all other segments and continues with the empty segment `first`. Resolves before it is durable. */
   async restart(first: Segment): Promise<void> {
-    for (const segment of this.#segments.splice(0, Infinity, first)) await segment.remove()
+    for (const segment of this.#segments.splice(0, Infinity, first)) if (segment !== first) await segment.remove()
   }
 
   /** Retires the first `count` segments, not the active one. Their files are removed after `deleteDelayMs`. */

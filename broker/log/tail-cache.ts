@@ -126,6 +126,11 @@ export class TailCache {
     if ((this.#chunks.at(-1)?.nextOffsets.at(-1) ?? -1) > offset) this.clear()
   }
 
+  /** Drops every chunk that has a record before `offset`. */
+  dropBefore(offset: number): void {
+    while ((this.#chunks[0]?.baseOffset ?? Infinity) < offset) this.dropOldest()
+  }
+
   clear(): void {
     if (this.#chunks.length === 0) return
     for (const chunk of this.#chunks) this.#budget.forget(chunk)

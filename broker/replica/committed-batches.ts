@@ -1,6 +1,7 @@
-// Leaves out what aborted transactions have written, for readers that ask for committed records alone.
+// Hides the records of aborted transactions from `read_committed` consumers. The broker removes them for gRPC clients,
+// and gives Kafka clients the list by which they remove them.
 
-import { batchBytes } from '../../src/records/batch.ts'
+import { batchBytes, recordCount } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { AbortedBatches } from '../log/aborted-batches.ts'
@@ -22,4 +23,23 @@ export function withoutAborted(
     if (from < part.length) kept.push(part.subarray(from))
   }
   return kept
+}
+
+/**
+ * The aborted transactions that have records in `parts`, in the order of those records. A Kafka client drops the
+ * records of a listed producer up to its next abort marker, so the list must not name a transaction whose marker
+ * compaction has removed; format v2 (commit 4932578) kept such entries. kafkajs depends on the order.
+ */
+export function abortedIn(
+  parts: readonly Uint8Array[], aborted: readonly AbortedTransaction[]): readonly AbortedTransaction[] {
+  if (aborted.length === 0) return aborted
+  const batches = new AbortedBatches(aborted)
+  const found = new Set<AbortedTransaction>()
+  for (const part of parts) {
+    for (const at of batchesIn(part)) {
+      const transaction = batches.find(part, at)
+      if (transaction !== undefined && recordCount(part, at) > 0) found.add(transaction)
+    }
+  }
+  return [...found]
 }

@@ -47,6 +47,8 @@ export interface FollowRequest extends FollowerProgress {
   readonly fetchOffset: number
   /** Leader epoch of the follower's last batch; -1 when its log is empty. */
   readonly lastFetchedEpoch: number
+  /** See `LogCompaction.purgedOffset`. Undefined from a release that cannot rebuild a replica. */
+  readonly purgedOffset?: number | undefined
 }
 
 /** The follower has other records than this log, and has to truncate its own: `epoch` ends here at `endOffset`. */
@@ -81,6 +83,24 @@ export function checkPosition(
     return ok({ epoch: -1, endOffset: log.logEndOffset })
   }
   return ok(undefined)
+}
+
+/**
+ * True when a follower whose position is valid must clear its log and take over the purged offset of this one. Without
+ * the tombstones and markers that compaction has purged, it would keep deleted keys and open transactions for ever.
+ */
+export function mustRebuild(partition: Partition, replicaId: number, request: FollowRequest): Result<boolean> {
+  const { purgedOffset } = partition.log.compaction
+  const leader = partition.leader!
+  if (request.purgedOffset === undefined || request.fetchOffset >= purgedOffset) return ok(false)
+  const isEmpty = request.lastFetchedEpoch < 0
+  if (isEmpty ? request.purgedOffset >= purgedOffset : leader.hasKeptFor(replicaId, request.fetchOffset)) {
+    return ok(false)
+  }
+  // A member of the ISR may be elected at any time. It lags, so it will have left the ISR by a later attempt.
+  if (leader.otherMembers.includes(replicaId)) return refuseWith(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
+  leader.forgetProgress(replicaId)
+  return ok(true)
 }
 
 export class FollowerStream {

@@ -207,6 +207,22 @@ export class PartitionLeader {
 
   // ---- followers ------------------------------------------------------------------------------------------
 
+  /** Compaction keeps the tombstones and markers that a follower of this epoch lacks, in sync or not. */
+  get purgeLimit(): number {
+    return Math.min(...Array.from(this.#followers.values(), ({ ackOffset }) => (ackOffset < 0 ? Infinity : ackOffset)))
+  }
+
+  /** True when `purgeLimit` has not passed `offset` since this follower first subscribed. */
+  hasKeptFor(replicaId: number, offset: number): boolean {
+    const ackOffset = this.#followers.get(replicaId)?.ackOffset ?? -1
+    return ackOffset >= 0 && ackOffset <= offset
+  }
+
+  /** The follower, which is not in the ISR, is about to clear its log. */
+  forgetProgress(replicaId: number): void {
+    if (this.#followers.has(replicaId)) this.#followers.set(replicaId, newFollower(replicaId, 0))
+  }
+
   /** An acknowledgement of another leader epoch says nothing about this log (KAFKA-9338). */
   acknowledge(ack: FollowerAck): void {
     const { image, index, log, topic } = this.#partition

@@ -87,6 +87,7 @@ async function read(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promi
   if (!found.ok) return refused(from, found.fault)
   const partition = found.value
   const { leaderEpoch, log } = partition
+  const { generation } = log.aborted
   const range = checkRange(partition, from.offset)
   if (range !== undefined) return refused(from, range, partition)
   const endOffset = scope === 'log end' ? log.logEndOffset
@@ -116,6 +117,7 @@ async function read(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promi
   }
   // This replica may have lost the leadership during the read, and truncated what was read.
   if (hasWaited && !isUnchanged(needs, from, limits, { partition, leaderEpoch })) return read(needs, from, limits)
+  if (isolation === 'committed' && log.aborted.generation !== generation) return read(needs, from, limits)
   // Retention may have deleted the records meanwhile.
   const rangeNow = bytes === 0 ? checkRange(partition, from.offset) : undefined
   if (rangeNow !== undefined) return refused(from, rangeNow, partition)

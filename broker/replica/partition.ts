@@ -61,6 +61,7 @@ export class Partition {
       if (this.#leader === undefined) this.onAckable?.()
       else this.#leader.advanceHighWatermark()
     }
+    this.log.compaction.purgeLimit = () => this.#leader?.purgeLimit ?? Infinity
     this.log.onStartMoved = () => { this.watchers.logStartMoved() }
     this.log.onStartSaved = () => {
       if (this.#leader === undefined) this.onAckable?.()

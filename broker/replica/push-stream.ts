@@ -228,10 +228,12 @@ export class PushStream {
       borrows: true })
     if (!(read instanceof Promise)) return this.#pushOf(entry, read)
     entry.reading = true
+    const { generation } = partition.log.aborted
     read.then(
       (result) => {
         entry.reading = false
         if (entry.ended || this.#closed) return
+        if (partition.log.aborted.generation !== generation) return this.#readSoon(entry)
         const push = this.#pushOf(entry, result)
         if (push !== undefined) this.#emit([push])
       },

@@ -162,7 +162,7 @@ export class ReplicaFollower {
         subscription: followed.subscription, topicId: partition.topicId, partition: partition.index,
         leaderEpoch: followed.leaderEpoch, fetchOffset: partition.log.logEndOffset,
         lastFetchedEpoch: partition.log.lastLeaderEpoch, ackOffset: followed.ackedOffset,
-        logStartOffset: followed.ackedLogStart
+        logStartOffset: followed.ackedLogStart, purgedOffset: partition.log.compaction.purgedOffset
       }
     })
     const acks = [...this.#toAcknowledge].filter(canAcknowledgeMore).map((followed) => {
@@ -256,6 +256,7 @@ export class ReplicaFollower {
     if (followed === undefined || !this.#isCurrent(followed)) return
     const code = push.status?.code ?? 0
     if (push.diverging !== null && push.diverging !== undefined) this.#diverged(followed, push.diverging)
+    else if (push.rebuildPurgedOffset !== undefined) this.#rebuild(followed, push.rebuildPurgedOffset)
     else if (code !== 0) this.#refused(followed, code, push.logStartOffset)
     else this.#append(followed, push)
   }
@@ -341,7 +342,21 @@ export class ReplicaFollower {
       topic: followed.partition.topic, partition: followed.partition.index, leaderEpoch: followed.leaderEpoch,
       divergingEpoch: diverging.epoch, offset, logEndOffset: log.logEndOffset, highWatermark: log.highWatermark })
     if (offset < log.highWatermark) this.#needs.onTruncatedBelowHighWatermark(followed.partition, offset)
-    this.#rewrite(followed, () => log.truncateTo(offset))
+    // After a data loss: compaction has removed records here in favour of later ones that are now being truncated.
+    const lacksRecords = offset < log.compaction.cleanedOffset
+      && !followed.partition.image.isr.includes(this.#needs.brokerId)
+    if (lacksRecords) this.#rebuild(followed, 0)
+    else this.#rewrite(followed, () => log.truncateTo(offset))
+  }
+
+  /** Clears the log, and then copies the leader's from its start. */
+  #rebuild(followed: FollowedPartition, purgedOffset: number): void {
+    const { index, log, topic } = followed.partition
+    if (log.logStartOffset < log.logEndOffset) {
+      this.#needs.logger.warn('replica cannot continue from the compacted log of its leader, rebuilding it', {
+        topic, partition: index, logEndOffset: log.logEndOffset, purgedOffset })
+    }
+    this.#rewrite(followed, () => log.clearForCopy(purgedOffset))
   }
 
   #rewrite(followed: FollowedPartition, change: () => Promise<void>): void {

@@ -14,8 +14,8 @@ import { RecordWalk } from './record-walk.ts'
 export interface RecordFilter {
   /** Whether the current record of the walk stays. */
   keeps(walk: RecordWalk): boolean
-  /** For batches that have no delete horizon yet: when their records without a value may go, ms since the epoch. */
-  readonly nextHorizonMs: number
+  /** The delete horizon of the batch if it keeps a tombstone, ms since the epoch. */
+  readonly horizonMs: number
 }
 
 /** The records of a batch that stay. */
@@ -30,8 +30,8 @@ interface Kept {
 
 /**
  * Returns the batch at `at` with the records that the filter keeps, or undefined when it keeps none. The result is a
- * view of `bytes` when the batch does not change. A batch that keeps a record without a value gets a delete horizon if
- * it has none. Throws WeirError when the records cannot be read.
+ * view of `bytes` when the batch does not change. A batch that keeps a tombstone gets the delete horizon of the
+ * filter. Throws WeirError when the records cannot be read.
  */
 export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter): Uint8Array | undefined {
   const kept: Kept = { ranges: [], recordBytes: 0, largestDelta: -Infinity, hasTombstone: false }
@@ -45,11 +45,19 @@ export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter)
   }
   if (kept.ranges.length === 0) return undefined
   const horizonMs = deleteHorizonMs(bytes, at)
-  const getsHorizon = kept.hasTombstone && horizonMs === undefined
+  const getsHorizon = kept.hasTombstone && horizonMs !== filter.horizonMs
   if (!getsHorizon && kept.ranges.length === 2 * recordCount(bytes, at)) {
     return bytes.subarray(at, at + batchBytes(bytes, at))
   }
-  return rebuilt(bytes, at, walk.bytes, kept, getsHorizon ? filter.nextHorizonMs : horizonMs)
+  return rebuilt(bytes, at, walk.bytes, kept, getsHorizon ? filter.horizonMs : horizonMs)
+}
+
+/** Returns the control batch at `at` with this delete horizon: a view of `bytes` when it has that one already. */
+export function withDeleteHorizon(bytes: Uint8Array, at: number, horizonMs: number): Uint8Array {
+  const walk = new RecordWalk(bytes, at)
+  if (deleteHorizonMs(bytes, at) === horizonMs || !walk.next()) return bytes.subarray(at, at + batchBytes(bytes, at))
+  const marker = { ranges: [walk.from, walk.to], recordBytes: walk.to - walk.from, largestDelta: walk.timestampDelta }
+  return rebuilt(bytes, at, walk.bytes, { ...marker, hasTombstone: false }, horizonMs)
 }
 
 function rebuilt(

@@ -6,6 +6,8 @@ export const LOG_STARTS_FILE = 'log-start-offset-checkpoint'
 export const HIGH_WATERMARKS_FILE = 'replication-offset-checkpoint'
 /** Kafka writes it: the offset up to which each log is compacted. Logs that are never compacted are not in it. */
 export const CLEANED_OFFSETS_FILE = 'cleaner-offset-checkpoint'
+/** Ours: the offset before which each compacted log may lack tombstones and transaction markers. */
+export const PURGED_OFFSETS_FILE = 'purged-offset-checkpoint'
 /** Written by a clean shutdown, and removed by the next start. */
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 /** What a clean shutdown knew of all logs. It counts only beside the clean-shutdown file of the same process. */

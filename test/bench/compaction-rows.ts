@@ -68,6 +68,7 @@ async function measured(shape: LogShape): Promise<Measured> {
         if (base >= firstOffset) break
         await cleaning.rewrite({
           dir, segments: [base], endOffset: bases[index + 1] ?? endOffset, producerEnds: [], aborted: [],
+          markerEpochs: new Map(), purgeLimit: Infinity,
           indexIntervalBytes: 4_096, deleteRetentionMs: 0, nowMs: Date.now(), minFreeBytes: 0,
           ioBytesPerSecond: UNLIMITED }, signal)
       }

@@ -12,6 +12,7 @@ import { ErrorCode } from '../../src/base/error-code.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import { readWithKafkajs } from '../support/compacted-topics.ts'
 import { repoPath } from '../support/paths.ts'
 import { scratch } from '../support/scratch.ts'
 import { aclLines, leaderAddress, storedBatches, storedLines, type StoredBatch } from './stored.ts'
@@ -66,6 +67,11 @@ describe('data stored by earlier releases', function () {
           await new Promise((resolve) => { setTimeout(resolve, 20) })
         }
         expect(await weir.admin.listPartitions([], true)).to.deep.equal([])
+      })
+
+      if (version === 'v2') it('shows a Kafka client the commits in a log that lost an abort marker', async () => {
+        expect(await readWithKafkajs(cluster.kafkaBootstrap, weir, 'ledger'))
+          .to.deep.equal(Array.from({ length: 11 }, (_unset, index) => `k${index}=committed`))
       })
 
       it('knows what an idempotent producer sent last, and takes what follows', async () => {

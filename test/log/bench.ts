@@ -25,7 +25,7 @@ export const CONFIG: LogConfig = {
 }
 
 export const UNCLEAN: LoadHints = {
-  clean: false, recoveryPoint: 0, logStartOffset: 0, highWatermark: 0, cleanedOffset: -1 }
+  clean: false, recoveryPoint: 0, logStartOffset: 0, highWatermark: 0, cleanedOffset: -1, purgedOffset: -1 }
 export const CLEAN: LoadHints = { ...UNCLEAN, clean: true }
 
 class LogMetrics extends FakeMetrics {
@@ -60,7 +60,8 @@ export async function logBench(more: Partial<PartitionLogNeeds> = {}, disk = qui
     topic: 'orders', partition: 0, dir: DIR, disk, clock: time, timers: time, logger, metrics,
     flusher: new Flusher(1), tailBudget: new TailBudget(2 ** 20), space: ENDLESS,
     files: new FilePool(more.disk ?? disk), onChange: () => {}, onDamage: () => {},
-    lowerRecoveryPoint: () => Promise.resolve(), saveLogStart: () => Promise.resolve(), ...more }
+    lowerRecoveryPoint: () => Promise.resolve(), saveLogStart: () => Promise.resolve(),
+    saveCheckpoints: () => Promise.resolve(), ...more }
   return {
     disk, time, logger, metrics, needs,
     open: async (hints = {}, config = {}) => {
@@ -85,8 +86,9 @@ export interface DirBench {
 
 export const NO_SCRUB = { bytesPerSecond: 0, intervalMs: 10 ** 8 }
 
-export function cleanerOf(ports: CleaningPorts, mapBytesMax = 2 ** 20): LogManagerOptions['cleaner'] {
-  return { cleaning: new SegmentCleaner(ports), intervalMs: 15_000, mapBytesMax, ioBytesPerSecond: Infinity }
+export function cleanerOf(ports: Omit<CleaningPorts, 'random'>, mapBytesMax = 2 ** 20): LogManagerOptions['cleaner'] {
+  const cleaning = new SegmentCleaner({ ...ports, random: seededRandom(7) })
+  return { cleaning, intervalMs: 15_000, mapBytesMax, ioBytesPerSecond: Infinity }
 }
 
 export function dirBench(disk = quickDisk()): DirBench {

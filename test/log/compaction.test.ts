@@ -5,7 +5,6 @@ import { expect } from 'chai'
 
 import type { LogConfig } from '../../broker/log/log-config.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
-import { SegmentCleaner } from '../../broker/log/segment-cleaner.ts'
 import { isControl, isTransactional } from '../../src/records/batch.ts'
 import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { CODECS } from '../../src/records/compression.ts'
@@ -14,7 +13,7 @@ import { EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { CrashingDisk, NEVER, type CrashPoint } from '../support/crashing-disk.ts'
 import { seeded } from '../support/numbers.ts'
-import { endsOf, logBench, quickDisk, readAll, UNCLEAN, type Bench } from './bench.ts'
+import { cleanerOf, endsOf, logBench, quickDisk, readAll, UNCLEAN, type Bench } from './bench.ts'
 import { DIR } from './samples.ts'
 
 const EPOCHS = 6
@@ -81,8 +80,8 @@ function committedIn(bytes: Uint8Array): readonly StoredRecord[] {
 }
 
 async function compact(log: PartitionLog, bench: Bench, mapBytesMax = 2 ** 16): Promise<void> {
-  const cleaner = new SegmentCleaner({ disk: bench.needs.disk, clock: bench.time, timers: bench.time })
-  await log.compaction.run(cleaner, { mapBytesMax, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
+  const { cleaning } = cleanerOf(bench.needs)
+  await log.compaction.run(cleaning, { mapBytesMax, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
 }
 
 /** `cleanedOffset`: before it only the last record of each key is left. */

@@ -4,24 +4,29 @@ import { expect } from 'chai'
 
 import { hashKey } from '../../broker/log/key-hash.ts'
 import { OffsetMap } from '../../broker/log/offset-map.ts'
+import { seededRandom } from '../../src/base/seeded-random.ts'
 import { seeded } from '../support/numbers.ts'
 
 const utf8 = (text: string) => new TextEncoder().encode(text)
 
+const RANDOM = seededRandom(3)
+const SECRET = new Uint32Array(Uint8Array.from({ length: 16 }, (_unset, index) => index).buffer)
+
 function hexHash(text: string): string {
   const into = new Uint32Array(4)
-  hashKey(utf8(`..${text}..`), 2, utf8(text).length, into)
-  return [...into].map((word) => word.toString(16).padStart(8, '0')).join('')
+  hashKey(SECRET, utf8(`..${text}..`), 2, utf8(text).length, into)
+  return Buffer.from(into.buffer).toString('hex')
 }
 
 describe('key hash', () => {
-  it('is MurmurHash3 x86 128, whatever stands around the key', () => {
+  it('is SipHash-1-3 as `openssl mac` computes it, whatever surrounds the key', () => {
     for (const [key, hash] of [
-      ['', '00000000000000000000000000000000'],
-      ['0', '0ab2409ea5eb34f8a5eb34f8a5eb34f8'],
-      ['01234', '35c5b3ee7b3b211600ae108800ae1088'],
-      ['My hovercraft is full of eels.', 'e3a186aee169ba6c6a8bd9343c68fa9c'],
-      ['I will not buy this record, it is scratched.', 'a0a9683b25ac5e40d9af2895890dddf5']] as const) {
+      ['', 'e77ebcb22788a5befd62db6add303001'],
+      ['0', '3e6cfbf197618d1b4f44dc6435cf9542'],
+      ['0123456', 'd548798062584cea5b6c55f5aa4c7f87'],
+      ['01234567', 'a16e6fe8803195e1d0249ca8cf3a2dbc'],
+      ['order-0000012345', '0aa246e0897944440ae4ec8522f479ba'],
+      ['a key that is longer than four blocks, ü', 'e6f30b0ae93da52b406e60714f6e8be8']] as const) {
       expect(hexHash(key), key).to.equal(hash)
     }
   })
@@ -30,7 +35,7 @@ describe('key hash', () => {
 describe('offset map', () => {
   it('knows the last offset of every key', () => {
     const random = seeded(5)
-    const map = new OffsetMap({ firstOffset: 10, endOffset: 20_010, bytesMax: 2 ** 20 })
+    const map = new OffsetMap({ firstOffset: 10, endOffset: 20_010, bytesMax: 2 ** 20 }, RANDOM)
     const model = new Map<string, number>()
     for (let offset = 10; offset < 20_010; offset++) {
       const key = 'k'.repeat(Math.floor(random() * 20)) + Math.floor(random() * 3_000)
@@ -43,7 +48,7 @@ describe('offset map', () => {
   })
 
   it('refuses new keys when it is full, and still takes known ones', () => {
-    const map = new OffsetMap({ firstOffset: 0, endOffset: 10 ** 9, bytesMax: 1_600 })
+    const map = new OffsetMap({ firstOffset: 0, endOffset: 10 ** 9, bytesMax: 1_600 }, RANDOM)
     let taken = 0
     while (map.set(utf8(String(1_000 + taken)), 0, 4, taken)) taken++
     expect(taken, 'of 100 slots').to.equal(90)
@@ -52,7 +57,7 @@ describe('offset map', () => {
   })
 
   it('refuses offsets too far from the first one', () => {
-    const map = new OffsetMap({ firstOffset: 5, endOffset: 2 ** 40, bytesMax: 1_600 })
+    const map = new OffsetMap({ firstOffset: 5, endOffset: 2 ** 40, bytesMax: 1_600 }, RANDOM)
     expect(map.set(utf8('a'), 0, 1, 2 ** 32 + 3)).to.equal(true)
     expect(map.get(utf8('a'), 0, 1)).to.equal(2 ** 32 + 3)
     expect(map.set(utf8('a'), 0, 1, 2 ** 32 + 5)).to.equal(false)

@@ -260,9 +260,10 @@ class Life {
       .to.deep.equal(ended.filter(({ isAborted, marker }) => isAborted && marker >= from)
         .map(({ first, id, marker }) => [id, first, marker]))
     const stable = this.#log.lastStableOffset
-    expect(stable, this.#why).to.be.at.most(Math.min(highWatermark, oldest))
+    const limit = Math.max(Math.min(highWatermark, oldest), logStartOffset)
+    expect(stable, this.#why).to.be.within(logStartOffset, limit)
     if (ended.every(({ marker }) => marker < highWatermark)) {
-      expect(stable, this.#why).to.equal(Math.min(highWatermark, oldest))
+      expect(stable, this.#why).to.equal(limit)
     }
   }
 

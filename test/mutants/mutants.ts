@@ -186,8 +186,7 @@ export const MUTANTS: readonly Mutant[] = [
     id: 25, title: 'compaction drops deletions at once', breaks: 'K2', simulator: 'cluster', budget: 100,
     edits: [{
       file: 'broker/log/batch-retention.ts',
-      find: 'this.#keepsTombstones = horizonMs === undefined || this.#rules.nowMs < horizonMs',
-      replace: 'this.#keepsTombstones = false' }]
+      find: 'if (hasValue || !this.#canPurge) return true', replace: 'if (hasValue) return true' }]
   }, {
     id: 26, title: 'compaction goes beyond the high watermark', breaks: 'K3, K1', simulator: 'cluster', budget: 50,
     edits: [{

@@ -14,7 +14,7 @@ import { GOLDEN_RECORDS, NOW, record, resealed, text } from './samples.ts'
 const HORIZON = NOW + 86_400_000
 const OPTIONS = { baseOffset: 100, leaderEpoch: 3, producerId: 7, producerEpoch: 1, baseSequence: 40 }
 
-function keeping(keeps: (walk: RecordWalk) => boolean): RecordFilter { return { keeps, nextHorizonMs: HORIZON } }
+function keeping(keeps: (walk: RecordWalk) => boolean): RecordFilter { return { keeps, horizonMs: HORIZON } }
 
 /** Keeps the records at these offsets. */
 function only(...offsets: readonly number[]): RecordFilter { return keeping(({ offset }) => offsets.includes(offset)) }
@@ -69,8 +69,9 @@ describe('filter batch', () => {
     expect(batch.checkBatch(left, 0, left.length)).to.equal(undefined)
     expect(batch.deleteHorizonMs(left, 0)).to.equal(HORIZON)
     expect([...recordsIn(left)]).to.deep.equal([...recordsIn(bytes)])
-    const later = filterBatch(left, 0, { keeps: () => true, nextHorizonMs: HORIZON + 1 })
-    expect(later, 'the first horizon counts').to.deep.equal(left)
+    expect(filterBatch(left, 0, keeping(() => true))).to.deep.equal(left)
+    const later = filterBatch(left, 0, { keeps: () => true, horizonMs: HORIZON + 1 })!
+    expect([batch.deleteHorizonMs(later, 0), [...recordsIn(later)]]).to.deep.equal([HORIZON + 1, [...recordsIn(bytes)]])
     const fewer = filterBatch(left, 0, only(100, 103))!
     expect([...recordsIn(fewer)].map(({ offset, timestamp }) => [offset, timestamp]))
       .to.deep.equal([[100, NOW], [103, NOW - 5]])

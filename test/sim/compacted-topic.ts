@@ -93,7 +93,7 @@ export class CompactedTopic {
       new LogScanner(disk, `${dir}/${COMPACTED_TOPIC}-0`, false).advance(Infinity, ({ bytes }) => {
         for (const record of recordsIn(bytes)) see(reading, record)
       })
-      this.history.check(reading, false)
+      this.history.check(reading, true)
     }
   }
 

@@ -6,7 +6,7 @@ import { stream, unary, type Handler, type MessageStream, type Timers } from '..
 import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { Partition } from '../../replica/partition.ts'
-import { checkPosition, FollowerStream, subscriptionFault } from '../../replica/follower-stream.ts'
+import { checkPosition, FollowerStream, mustRebuild, subscriptionFault } from '../../replica/follower-stream.ts'
 import type { Push } from '../../replica/push-stream.ts'
 import { readCopy } from '../../replica/read-copy.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
@@ -89,6 +89,11 @@ function subscribe(
   const checked = checkPosition(partition, follower.replicaId, wanted)
   if (!checked.ok) return refusal(wanted, checked.fault, partition)
   if (checked.value !== undefined) return { ...refusal(wanted, undefined, partition), diverging: checked.value }
+  const rebuilds = mustRebuild(partition, follower.replicaId, wanted)
+  if (!rebuilds.ok) return refusal(wanted, rebuilds.fault, partition)
+  if (rebuilds.value) {
+    return { ...refusal(wanted, undefined, partition), rebuildPurgedOffset: partition.log.compaction.purgedOffset }
+  }
   follower.subscribe(partition, wanted)
   return undefined
 }

@@ -3,6 +3,7 @@
 import type { Principal } from '../../../src/base/principal.ts'
 import { fetch as fetchApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received, Sent } from '../../../src/kafka/schema.ts'
+import { abortedIn } from '../../replica/committed-batches.ts'
 import { findPreferredReadReplica } from '../../replica/preferred-read-replica.ts'
 import { fetch, release, type FetchNeeds, type FetchPartition } from '../../replica/fetch.ts'
 import { findReplica, type ReadScope } from '../../replica/lookup.ts'
@@ -152,7 +153,7 @@ class FetchResponseBuilder {
     this.#partitions.push({
       partitionIndex: partition, errorCode: fault?.code ?? 0,
       highWatermark, lastStableOffset, logStartOffset, records: parts, preferredReadReplica,
-      abortedTransactions: this.#committed ? outcome.aborted : null,
+      abortedTransactions: this.#committed ? abortedIn(parts, outcome.aborted) : null,
       ...(leader === undefined ? {} : { currentLeader: { leaderId: leader.id, leaderEpoch: leader.leaderEpoch } })
     })
   }

@@ -13,7 +13,8 @@ export interface ProducerBatch {
   readonly kind: 'idempotent' | 'transactional' | 'COMMIT' | 'ABORT'
 }
 
-export type ProducerKnowledge = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset' | 'aborted'> & {
+export type ProducerKnowledge = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset'> & {
+  readonly aborted: Pick<PartitionLog['aborted'], 'within'>
   readonly activeProducers: readonly Pick<PartitionLog['activeProducers'][number],
     'producerId' | 'producerEpoch' | 'lastSequence' | 'currentTxnStartOffset'>[] }
 

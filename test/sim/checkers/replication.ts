@@ -27,6 +27,7 @@ interface Seen {
 
 const LOST = 'durable records are lost on this disk'
 const CUT = 'committed records are cut from this replica'
+const REBUILT = 'replica cannot continue from the compacted log of its leader, rebuilding it'
 
 export class Replication implements GroundTruth {
   /** Logs (`topic-partition`) that may have lost acknowledged records. */
@@ -119,6 +120,9 @@ export class Replication implements GroundTruth {
     if (logStartOffset > highWatermark) {
       this.#fail(`${name}: the log begins at ${logStartOffset}, its high watermark is ${highWatermark}`)
     }
+    // `#checkCandidate` makes sure that such a replica is not in the ISR.
+    const isCleared = role === 'follower' && partition.topic === COMPACTED_TOPIC && logEndOffset === logStartOffset
+    if (isCleared && node.loggedProblems.has(REBUILT)) return
     if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(CUT))) {
       this.#fail(`${name}: the log was truncated to ${logEndOffset}, its high watermark was ${seen.highWatermark}`
         + (isLossy ? ', and logged no loss' : ''))

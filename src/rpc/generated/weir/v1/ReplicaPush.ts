@@ -12,6 +12,8 @@ export interface ReplicaPush {
   'logStartOffset'?: (number | string | Long);
   'batches'?: (Buffer | Uint8Array | string);
   'diverging'?: (_weir_v1_Divergence | null);
+  'rebuildPurgedOffset'?: (number | string | Long);
+  '_rebuildPurgedOffset'?: "rebuildPurgedOffset";
 }
 
 export interface ReplicaPush__Output {
@@ -22,4 +24,6 @@ export interface ReplicaPush__Output {
   'logStartOffset': (number);
   'batches': (Buffer);
   'diverging': (_weir_v1_Divergence__Output | null);
+  'rebuildPurgedOffset'?: (number);
+  '_rebuildPurgedOffset'?: "rebuildPurgedOffset";
 }

@@ -11,6 +11,8 @@ export interface ReplicaSubscribe {
   'lastFetchedEpoch'?: (number);
   'ackOffset'?: (number | string | Long);
   'logStartOffset'?: (number | string | Long);
+  'purgedOffset'?: (number | string | Long);
+  '_purgedOffset'?: "purgedOffset";
 }
 
 export interface ReplicaSubscribe__Output {
@@ -22,4 +24,6 @@ export interface ReplicaSubscribe__Output {
   'lastFetchedEpoch': (number);
   'ackOffset': (number);
   'logStartOffset': (number);
+  'purgedOffset'?: (number);
+  '_purgedOffset'?: "purgedOffset";
 }

@@ -1,0 +1,87 @@
+// Transactions in compacted and trimmed topics, as a Kafka client and the SDK read them.
+
+import { expect } from 'chai'
+
+import { fetch } from '../../src/kafka/messages/record-messages.ts'
+import { isControl } from '../../src/records/batch.ts'
+import { batchesIn } from '../../src/records/record.ts'
+import {
+  abortAfter, compact, EAGER_COMPACTION, FAST_CLEANER, readWithKafkajs, readWithSdk
+} from '../support/compacted-topics.ts'
+import { useCluster } from '../support/faults.ts'
+import { KafkaClient } from '../support/kafka-client.ts'
+import { logOf } from '../support/replicas.ts'
+
+describe('compaction and transactions', function () {
+  this.timeout(60_000)
+  const stage = useCluster({ controllers: 1, brokers: 1, brokerConfig: FAST_CLEANER })
+
+  async function create(name: string, configs: Record<string, string>): Promise<void> {
+    await stage.weir.admin.createTopic({ name, partitions: 1, replicationFactor: 1, configs })
+  }
+
+  /** Commits k0, aborts one record, and commits k1 and k2. Compaction starts afterwards, so that one pass sees all. */
+  async function fill(topic: string, configs: Record<string, string> = {}): Promise<void> {
+    await create(topic, {})
+    await using producer = stage.weir.producer({ transactionalId: topic })
+    await producer.transaction((transaction) => transaction.send({ topic, key: 'k0', value: 'committed' }))
+    await abortAfter(producer, (transaction) => transaction.send({ topic, key: 'k0', value: 'aborted' }))
+    for (const key of ['k1', 'k2']) {
+      await producer.transaction((transaction) => transaction.send({ topic, key, value: 'committed' }))
+    }
+    await stage.weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set: { ...EAGER_COMPACTION, ...configs } })
+  }
+
+  async function markersIn(topic: string): Promise<number> {
+    const bytes = await logOf(stage.cluster.broker(1), topic, 0)
+    return [...batchesIn(bytes)].filter((at) => isControl(bytes, at)).length
+  }
+
+  it('shows a Kafka client the commits that follow an abort whose marker is gone', async () => {
+    await fill('ledger')
+    await compact(stage.cluster, stage.weir, 'ledger', 3)
+    expect(await markersIn('ledger')).to.equal(3)
+    const broker = stage.cluster.broker(1)
+    await broker.restart()
+    const committed = ['k0=committed', 'k1=committed', 'k2=committed']
+    expect(await readWithKafkajs(stage.cluster.kafkaBootstrap, stage.weir, 'ledger')).to.deep.equal(committed)
+    expect(await readWithSdk(stage.weir, 'ledger')).to.deep.equal(committed)
+    const files = await broker.disk.list(`${broker.directory}/ledger-0`)
+    expect(files.filter((name) => name.endsWith('.txnindex'))).to.deep.equal([])
+  })
+
+  it('serves nothing from the tail cache that compaction has removed', async () => {
+    await create('secrets', EAGER_COMPACTION)
+    const producer = stage.weir.producer()
+    for (const value of ['old', 'new']) await producer.send({ topic: 'secrets', key: 'password', value })
+    await compact(stage.cluster, stage.weir, 'secrets')
+    expect(await readWithSdk(stage.weir, 'secrets')).to.deep.equal(['password=new'])
+  })
+
+  it('hides overlapping aborted transactions from kafkajs, which needs them in the order of their records', async () => {
+    const topic = 'overlap'
+    await create(topic, {})
+    await using outer = stage.weir.producer({ transactionalId: 'outer' })
+    await using inner = stage.weir.producer({ transactionalId: 'inner' })
+    await abortAfter(outer, async (transaction) => {
+      await transaction.send({ topic, key: 'outer', value: 'aborted' })
+      await abortAfter(inner, (nested) => nested.send({ topic, key: 'inner', value: 'aborted' }))
+      // The next transaction begins only when the marker of the previous one is written.
+      await inner.transaction((nested) => nested.send({ topic, key: 'inner', value: 'committed' }))
+    })
+    expect(await readWithKafkajs(stage.cluster.kafkaBootstrap, stage.weir, topic)).to.deep.equal(['inner=committed'])
+  })
+
+  it('never reports a last stable offset before the log start offset', async () => {
+    const topic = 'trimmed'
+    await create(topic, {})
+    const client = await KafkaClient.connect(stage.cluster.broker(1).kafkaAddress)
+    await stage.weir.producer({ transactionalId: topic }).transaction(async (transaction) => {
+      for (const value of 'abc') await transaction.send({ topic, value })
+      await stage.weir.admin.trimPartition({ topic, partition: 0 }, 2)
+      const { responses } = await client.send(fetch, 5, { maxWaitMs: 0, minBytes: 0, isolationLevel: 1, topics: [
+        { topic, partitions: [{ partition: 0, fetchOffset: 2, partitionMaxBytes: 1024 }] }] })
+      expect(responses[0]!.partitions[0]).to.include({ logStartOffset: 2, lastStableOffset: 2, highWatermark: 3 })
+    }).finally(() => { client.close() })
+  })
+})

@@ -1,0 +1,130 @@
+// When compaction purges tombstones and transaction markers, and what it records of that.
+
+import { expect } from 'chai'
+
+import type { PartitionLog, PartitionLogNeeds } from '../../broker/log/partition-log.ts'
+import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'
+import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
+import { filterBatch } from '../../src/records/filter-batch.ts'
+import { markerAt, recordsOf } from '../../src/records/record.ts'
+import { PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
+import { cleanerOf, dirBench, logBench, orders, readAll, split, type Bench } from './bench.ts'
+import { concat } from './samples.ts'
+
+const RETENTION_MS = 1_000
+const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: RETENTION_MS }
+const LIMITS = { mapBytesMax: 2 ** 16, ioBytesPerSecond: Infinity, minFreeBytes: 0 }
+
+function record(key: string, value: string | null, options: BatchOptions = {}): Uint8Array {
+  return buildBatch(
+    [{ key: Buffer.from(key), value: value === null ? null : Buffer.from(value), headers: [], timestamp: 1 }], options)
+}
+
+const inTransaction = (producerEpoch: number, baseSequence: number) => (
+  { producerId: 7, producerEpoch, baseSequence, transactional: true })
+const marker = (type: 'ABORT' | 'COMMIT', producerEpoch: number) => (
+  buildControlBatch({ type, producerId: 7, producerEpoch, coordinatorEpoch: 0, timestamp: 1 }))
+
+/** Keys of the records, with `!` after a tombstone, and the types of the markers. */
+async function contentOf(log: PartitionLog): Promise<string> {
+  return split(await readAll(log)).flatMap((batch) => (isControl(batch, 0) ? [markerAt(batch, 0)!.type]
+    : [...recordsOf(batch, 0)].map(({ key, value }) => `${Buffer.from(key!).toString()}${value === null ? '!' : ''}`)))
+    .filter((word) => word !== 'filler').join(' ')
+}
+
+/** Appends a record, seals the active segment and compacts the whole log. */
+async function pass(log: PartitionLog, bench: Pick<Bench, 'disk' | 'time'>): Promise<void> {
+  log.append(record('filler', ''), 0)
+  log.sealOverdue()
+  await log.flushNow()
+  log.setHighWatermark(log.logEndOffset)
+  await log.compaction.run(cleanerOf({ disk: bench.disk, clock: bench.time, timers: bench.time }).cleaning, LIMITS)
+}
+
+async function filled(batches: readonly Uint8Array[], needs: Partial<PartitionLogNeeds> = {}) {
+  const bench = await logBench(needs)
+  const log = await bench.open({}, { compaction: COMPACTION })
+  for (const batch of [record('first', ''), ...batches]) expect(log.append(batch, 0).ok).to.equal(true)
+  const passAfter = async (ms: number) => {
+    await bench.time.advance(ms)
+    await pass(log, bench)
+    return contentOf(log)
+  }
+  return { bench, log, passAfter }
+}
+
+describe('purging tombstones and markers', () => {
+  it('keeps a marker for delete.retention.ms after the pass that removed its last record', async () => {
+    const { log, passAfter } = await filled([
+      record('a', '1', inTransaction(0, 0)), marker('ABORT', 0), record('b', '1', inTransaction(0, 1)),
+      marker('COMMIT', 0), record('c', '1', inTransaction(0, 2)), marker('COMMIT', 0)])
+    expect(await passAfter(10 * RETENTION_MS)).to.equal('first ABORT b COMMIT c COMMIT')
+    expect(await passAfter(RETENTION_MS - 1)).to.equal('first ABORT b COMMIT c COMMIT')
+    expect(log.aborted.within(0, Infinity)).to.have.length(1)
+    log.append(record('b', '2'), 0)
+    expect(await passAfter(1)).to.equal('first COMMIT c COMMIT b')
+    expect([log.aborted.within(0, Infinity), log.compaction.purgedOffset]).to.deep.equal([[], 3])
+    expect(await passAfter(RETENTION_MS)).to.equal('first c COMMIT b')
+    expect(log.compaction.purgedOffset).to.equal(5)
+  })
+
+  it('keeps the marker that alone records the epoch of a producer', async () => {
+    const { passAfter } = await filled([record('a', '1', inTransaction(0, 0)), marker('ABORT', 1)])
+    await passAfter(0)
+    expect(await passAfter(RETENTION_MS)).to.equal('first ABORT')
+  })
+
+  it('replaces a horizon that was copied from the leader while the deleted value was still here', async () => {
+    const { bench, log, passAfter } = await filled([record('a', '1')])
+    const tombstone = filterBatch(record('a', null, { baseOffset: 2, leaderEpoch: 0 }), 0,
+      { keeps: () => true, horizonMs: 5 })!
+    expect(log.appendReplicated(concat(tombstone)).ok).to.equal(true)
+    expect(await passAfter(10)).to.equal('first a!')
+    expect(deleteHorizonMs(split(await readAll(log))[1]!, 0)).to.equal(bench.time.wallMs() + RETENTION_MS)
+  })
+
+  it('keeps what a follower lacks, also when the follower subscribes during the pass', async () => {
+    const { log, passAfter } = await filled([record('a', null), record('b', null)])
+    await passAfter(0)
+    let calls = 0
+    log.compaction.purgeLimit = () => (calls++ === 0 ? Infinity : 2)
+    expect([await passAfter(RETENTION_MS), log.compaction.purgedOffset]).to.deep.equal(['first a! b!', 0])
+    expect([await passAfter(0), log.compaction.purgedOffset]).to.deep.equal(['first b!', 2])
+  })
+
+  it('saves the purged offset before the tombstone is gone', async () => {
+    const seen: string[] = []
+    const { log, passAfter } = await filled([record('a', null)], {
+      saveCheckpoints: async () => { seen.push(`${log.compaction.purgedOffset}: ${await contentOf(log)}`) } })
+    await passAfter(0)
+    expect([await passAfter(RETENTION_MS), seen]).to.deep.equal(['first', ['2: first a!']])
+  })
+
+  it('forgets open transactions when the log is cleared for a copy, also behind a trim', async () => {
+    const { bench, log } = await filled([record('a', '1', inTransaction(0, 0))])
+    await pass(log, bench)
+    log.append(record('b', '1'), 0)
+    log.deleteRecordsBefore(3)
+    await log.clearForCopy(100)
+    const state = (of: PartitionLog) => [of.logEndOffset, of.lastLeaderEpoch, of.transactions.firstOffset]
+    expect([...state(log), log.compaction.purgedOffset]).to.deep.equal([3, -1, Infinity, 100])
+    bench.disk.losePower()
+    expect(state(await bench.open({ logStartOffset: 3, recoveryPoint: 3 }))).to.deep.equal([3, -1, Infinity])
+  })
+
+  it('assumes that all compacted records were purged when no purged offset is stored', async () => {
+    const bench = dirBench()
+    const offsetsAfterRestart = async (change: (log: PartitionLog) => Promise<void>) => {
+      const manager = await bench.open()
+      const log = await manager.open(orders({ compaction: COMPACTION }))
+      const offsets = [log.compaction.cleanedOffset, log.compaction.purgedOffset]
+      await change(log)
+      await manager.close(1)
+      return offsets
+    }
+    await offsetsAfterRestart((log) => pass(log, bench))
+    expect(await offsetsAfterRestart(() => Promise.resolve())).to.deep.equal([1, 0])
+    await bench.disk.remove(`/data/${PURGED_OFFSETS_FILE}`)
+    expect(await offsetsAfterRestart(() => Promise.resolve())).to.deep.equal([1, 1])
+  })
+})
