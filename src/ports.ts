@@ -63,6 +63,9 @@ export interface Disk {
    * replacement has another identity, at least while the original is open.
    */
   identityOf(path: string): Promise<string | undefined>
+  /** When a file was last written, ms since the Unix epoch. Disks that keep no times lack this and the next method. */
+  modifiedMs?(path: string): Promise<number>
+  setModifiedMs?(path: string, ms: number): Promise<void>
   /** Creates `dir` and its missing parents. */
   makeDir(dir: string): Promise<void>
   rename(from: string, to: string): Promise<void>

@@ -122,8 +122,8 @@ export class LogCompaction {
     if (compaction === undefined) return undefined
     const sealed = this.#segments.all.slice(0, -1).map((segment) => ({
       baseOffset: segment.baseOffset, sizeBytes: segment.sizeBytes,
-      oldestAgeMs: this.#ageOf(segment, segment.firstTimestamp ?? segment.largestTimestamp),
-      newestAgeMs: this.#ageOf(segment, segment.largestTimestamp) }))
+      oldestAgeMs: this.#ageOf(segment, segment.firstTimestamp ?? segment.newestMs),
+      newestAgeMs: this.#ageOf(segment, segment.newestMs) }))
     return cleanableRange(sealed, {
       activeBase: this.#segments.active.baseOffset, cleanedOffset: this.#cleanedOffset,
       stableEnd: this.#log.stableEnd() }, compaction)
@@ -134,7 +134,7 @@ export class LogCompaction {
     const { compaction } = this.#log.config()
     const { active } = this.#segments
     return compaction !== undefined && active.sizeBytes > 0
-      && this.#ageOf(active, active.firstTimestamp ?? active.largestTimestamp) > compaction.maxLagMs
+      && this.#ageOf(active, active.firstTimestamp ?? active.newestMs) > compaction.maxLagMs
   }
 
   /** Clocks of producers and of this machine may be wrong: a segment is at least as old as the time it was seen. */
@@ -142,7 +142,7 @@ export class LogCompaction {
     const nowMs = this.#needs.clock.monotonicMs()
     const seenMs = firstSeenMs.get(segment) ?? nowMs
     firstSeenMs.set(segment, seenMs)
-    return Math.max(this.#needs.clock.wallMs() - timestamp, nowMs - seenMs)
+    return Math.max(timestamp < 0 ? 0 : this.#needs.clock.wallMs() - timestamp, nowMs - seenMs)
   }
 
   /** The log has another configuration. */
@@ -265,6 +265,7 @@ export class LogCompaction {
     await this.#log.runExclusive(async () => {
       // Retention may have removed some of the old segments meanwhile.
       if (!isWanted() || !this.#segments.includes(group)) return
+      await cleaned.inheritWriteTime(group, this.#needs.clock.wallMs())
       isReplaced = true
       this.#log.evictBefore(cleaned.nextOffset)
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)

@@ -236,7 +236,8 @@ export class PartitionLog {
   #write(bytes: Uint8Array, at: number, length: number): void {
     const first = offsetWithin(bytes, at, this.#logEndOffset)
     const next = lastOffset(bytes, at) + 1
-    const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1 }
+    const nowMs = this.#needs.clock.wallMs()
+    const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1, nowMs }
     if (mustRoll(this.#segments.active, batch, this.#config, this.#needs)) this.#roll()
     const beginsEpoch = this.#epochs.assign(partitionLeaderEpoch(bytes, at), first)
       || this.#epochs.latest?.startOffset === this.#logEndOffset
@@ -244,8 +245,9 @@ export class PartitionLog {
     const { active } = this.#segments
     const { fileBytes } = active
     active.append(bytes, at, length)
+    active.written(nowMs)
     this.#needs.space.written(active.fileBytes - fileBytes)
-    this.#producers.update(bytes, at, this.#needs.clock.wallMs())
+    this.#producers.update(bytes, at, nowMs)
     this.#logEndOffset = next
     this.#bytesSinceSnapshot += length
   }
@@ -495,6 +497,7 @@ export class PartitionLog {
     return this.#runExclusive(async () => {
       const nowMs = this.#needs.clock.wallMs()
       this.#producers.expire(nowMs - this.#config.producerIdExpirationMs)
+      for (const segment of this.#segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
       const count = segmentsToDelete({
         segments: this.#segments.all, retentionMs: this.#config.retentionMs,
         retentionBytes: this.#config.retentionBytes, highWatermark: this.#highWatermark,
@@ -508,8 +511,8 @@ export class PartitionLog {
   get expiryMs(): number {
     if (this.#segments.hasRetired) return 0
     const { producerIdExpirationMs, retentionMs } = this.#config
-    const { largestTimestamp } = this.#segments.all[0]!
-    return Math.min(retentionMs < 0 || largestTimestamp < 0 ? Infinity : largestTimestamp + retentionMs,
+    const { newestMs } = this.#segments.all[0]!
+    return Math.min(retentionMs < 0 || newestMs < 0 ? Infinity : newestMs + retentionMs,
       this.#producers.oldestSeenMs + producerIdExpirationMs)
   }
 

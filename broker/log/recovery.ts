@@ -98,7 +98,8 @@ export function summarizedLog(
   const epochs = new LeaderEpochs(summary.epochs)
   epochs.truncateFromEnd(end)
   const segments = summary.segments.map((one) => Segment.summarized(segmentPlace(needs, config, one.baseOffset), one))
-  return { segments, epochs, producers, logStartOffset, highWatermark, cleanedOffset, purgedOffset, isUnconfirmed: true }
+  return {
+    segments, epochs, producers, logStartOffset, highWatermark, cleanedOffset, purgedOffset, isUnconfirmed: true }
 }
 
 export function segmentPlace({ files, dir }: LoadNeeds, config: LogConfig, offset: number): SegmentPlace {

@@ -4,8 +4,8 @@ export interface RetainedSegment {
   readonly baseOffset: number
   readonly nextOffset: number
   readonly sizeBytes: number
-  /** -1 when no record has a timestamp: then only size and log start offset count. */
-  readonly largestTimestamp: number
+  /** See `Segment.newestMs`. With -1 only size and log start offset count. */
+  readonly newestMs: number
 }
 
 export interface RetentionQuestion {
@@ -36,8 +36,7 @@ export function segmentsToDelete(question: RetentionQuestion): number {
     if (end > highWatermark || (isActive && segment.sizeBytes === 0)) break
     const isBeforeStart = end <= logStartOffset
     const isTooMuch = retentionBytes >= 0 && bytesLeft - segment.sizeBytes >= retentionBytes
-    const isTooOld = retentionMs >= 0 && segment.largestTimestamp >= 0
-      && nowMs - segment.largestTimestamp > retentionMs
+    const isTooOld = retentionMs >= 0 && segment.newestMs >= 0 && nowMs - segment.newestMs > retentionMs
     if (!isBeforeStart && !isTooMuch && !isTooOld) break
     bytesLeft -= segment.sizeBytes
     count++

@@ -6,18 +6,24 @@ import type { Segment } from './segment.ts'
 
 const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 
-/** The batch to append next. */
-interface NextBatch { readonly sizeBytes: number; readonly maxTimestamp: number; readonly lastOffset: number }
+/** The batch to append next, and the time on the wall clock. */
+interface NextBatch {
+  readonly sizeBytes: number; readonly maxTimestamp: number; readonly lastOffset: number; readonly nowMs: number }
 
 interface LogName { readonly topic: string; readonly partition: number }
 
 export function mustRoll(active: Segment, next: NextBatch, config: LogConfig, log: LogName): boolean {
   if (active.sizeBytes === 0) return false
-  const { firstTimestamp } = active
   return active.sizeBytes + next.sizeBytes > config.segmentBytes
     || next.lastOffset - active.baseOffset > RELATIVE_OFFSET_MAX
-    || (firstTimestamp !== undefined && isTooOld(active, next.maxTimestamp - firstTimestamp, config, log))
+    || isTooOld(active, ageOf(active, next), config, log)
     || active.isIndexFull(config.segmentIndexBytes)
+}
+
+/** By the timestamps of the records; by the broker's clock when the first batch has none. */
+function ageOf({ firstTimestamp, firstWriteMs }: Segment, next: NextBatch): number {
+  if (firstTimestamp !== undefined) return next.maxTimestamp - firstTimestamp
+  return firstWriteMs < 0 ? 0 : next.nowMs - firstWriteMs
 }
 
 /** The jitter is derived from the name of the segment, so it is the same on every replica and after a restart. */

@@ -52,6 +52,9 @@ export class Segment {
   #changing = false
   /** Nothing has changed since a clean shutdown sealed it, so the next one need not open its files. */
   #isAsSummarized = false
+  /** Wall clock times of the first append in this process and of the last append; -1 while unknown. */
+  #firstWriteMs = -1
+  #lastWriteMs = -1
 
   /** `fileOf` is asked for the files in the order of `KINDS`. When it throws, none stays open. */
   private constructor(place: SegmentPlace, fileOf: (path: string, kind: number) => PooledFile) {
@@ -166,6 +169,36 @@ export class Segment {
     const { offsetIndex, timeIndex } = this.#content
     // The time index keeps room for the entry that `sealIndexes` adds.
     return offsetIndex.entries.sizeBytes + 8 > maxBytes || timeIndex.entries.sizeBytes + 2 * 12 > maxBytes
+  }
+
+  // ---- age ------------------------------------------------------------------------------------------------
+
+  get firstWriteMs(): number { return this.#firstWriteMs }
+  /** The largest timestamp or, when no record has one, the time of the last write; -1 while that is unknown. */
+  get newestMs(): number { return this.largestTimestamp < 0 ? this.#lastWriteMs : this.largestTimestamp }
+
+  written(nowMs: number): void {
+    if (this.#firstWriteMs < 0) this.#firstWriteMs = nowMs
+    this.#lastWriteMs = nowMs
+  }
+
+  /** True when `newestMs` is unknown until `loadWriteTime` has resolved. */
+  get needsWriteTime(): boolean { return this.newestMs < 0 && this.sizeBytes > 0 }
+
+  /** Reads the modification time of the file. A disk that keeps none yields `nowMs`. */
+  async loadWriteTime(nowMs: number): Promise<void> {
+    const modifiedMs = await this.#place.files.disk.modifiedMs?.(this.#content.file.path) ?? nowMs
+    this.#lastWriteMs = Math.max(this.#lastWriteMs, Math.min(modifiedMs, nowMs))
+  }
+
+  /** For a segment that replaces others: rewriting records without a timestamp must not renew them. */
+  async inheritWriteTime(replaced: readonly Segment[], nowMs: number): Promise<void> {
+    if (this.largestTimestamp >= 0) return
+    for (const segment of replaced) {
+      if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
+      this.#lastWriteMs = Math.max(this.#lastWriteMs, segment.newestMs)
+    }
+    await this.#place.files.disk.setModifiedMs?.(this.#content.file.path, Math.min(this.#lastWriteMs, nowMs))
   }
 
   // ---- append ---------------------------------------------------------------------------------------------

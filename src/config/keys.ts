@@ -104,7 +104,7 @@ export const TOPIC_KEYS = {
   'retention.bytes': { type: 'int', unit: 'bytes', min: -FOREVER, max: FOREVER, default: -1, dynamic: true,
     doc: 'Size of a partition above which old segments go; negative = no limit' },
   'retention.ms': { type: 'int', unit: 'ms', min: -1, max: FOREVER, default: 7 * DAY_MS, dynamic: true,
-    doc: 'Age after which a segment goes; -1 = never' },
+    doc: 'Age after which a segment is deleted, by its newest timestamp or else its last write; -1 = never' },
   'segment.bytes': { type: 'int', unit: 'bytes', min: 1024, max: 2 ** 31 - 1, default: 1024 * MIB, dynamic: true,
     doc: 'Size at which a new segment is started' },
   'segment.index.bytes': { type: 'int', unit: 'bytes', min: 4, max: 2 ** 31 - 1, default: 10 * MIB, dynamic: true,

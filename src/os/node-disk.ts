@@ -36,6 +36,8 @@ export function nodeDisk(): Disk {
     list: (dir) => attempt(dir, 'list', async () => (await readdir(dir)).sort()),
     exists: (path) => attempt(path, 'look up', () => identityOf(path) !== undefined),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
+    modifiedMs: (path) => attempt(path, 'look up', async () => Math.ceil((await fs.promises.stat(path)).mtimeMs)),
+    setModifiedMs: (path, ms) => attempt(path, 'set the time', () => fs.promises.utimes(path, ms / 1000, ms / 1000)),
     makeDir: (dir) => attempt(dir, 'make directory', async () => {
       await fs.promises.mkdir(dir, { recursive: true })
     }),

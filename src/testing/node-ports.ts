@@ -106,6 +106,9 @@ function guardedDisk(disk: Disk, faults: FaultState): Disk {
     list: (dir) => guard(disk.list(dir)),
     exists: (path) => guard(disk.exists(path)),
     identityOf: (path) => guard(disk.identityOf(path)),
+    ...disk.modifiedMs === undefined ? {} : {
+      modifiedMs: (path) => guard(disk.modifiedMs!(path)),
+      setModifiedMs: (path, ms) => guard(disk.setModifiedMs!(path, ms)) },
     makeDir: (dir) => guard(disk.makeDir(dir)),
     rename: (from, to) => guard(disk.rename(from, to)),
     remove: (path) => guard(disk.remove(path)),

@@ -58,7 +58,7 @@ describe('compaction and transactions', function () {
     expect(await readWithSdk(stage.weir, 'secrets')).to.deep.equal(['password=new'])
   })
 
-  it('hides overlapping aborted transactions from kafkajs, which needs them in the order of their records', async () => {
+  it('hides overlapping aborted transactions from kafkajs, which needs them in order of their records', async () => {
     const topic = 'overlap'
     await create(topic, {})
     await using outer = stage.weir.producer({ transactionalId: 'outer' })

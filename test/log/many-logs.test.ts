@@ -23,7 +23,7 @@ function watched({ disk }: DirBench) {
     get: (_disk, name: keyof Disk) => (path = '', ...rest: unknown[]) => {
       if (path.includes('orders-')) seen.paths.push(path)
       return name === 'openNow' ? counted(disk.openNow(path))
-        : (disk[name] as (...all: unknown[]) => unknown)(path, ...rest)
+        : ((disk as Disk)[name] as (...all: unknown[]) => unknown)(path, ...rest)
     }
   })
   return { seen, disk: port }

@@ -6,7 +6,7 @@ import { segmentsToDelete, type RetentionQuestion } from '../../broker/log/reten
 
 /** Offsets 0-9, 10-19, 20-29 and, active, 30-39; 100 bytes each; largest timestamps 1000, 2000, 3000, 4000. */
 const SEGMENTS = [0, 1, 2, 3].map((index) => ({
-  baseOffset: index * 10, nextOffset: index * 10 + 10, sizeBytes: 100, largestTimestamp: (index + 1) * 1000 }))
+  baseOffset: index * 10, nextOffset: index * 10 + 10, sizeBytes: 100, newestMs: (index + 1) * 1000 }))
 
 function gone(more: Partial<RetentionQuestion>): number {
   return segmentsToDelete({ segments: SEGMENTS, retentionMs: -1, retentionBytes: -1, highWatermark: 40,
@@ -25,12 +25,12 @@ describe('retention', () => {
   })
 
   it('stops at the first that is young enough, and at clocks ahead', () => {
-    const segments = SEGMENTS.map((segment, index) => index === 1 ? { ...segment, largestTimestamp: 1e15 } : segment)
+    const segments = SEGMENTS.map((segment, index) => index === 1 ? { ...segment, newestMs: 1e15 } : segment)
     expect(gone({ segments, retentionMs: 0 })).to.equal(1)
   })
 
   it('keeps what has no timestamp from going by age', () => {
-    const segments = SEGMENTS.map((segment) => ({ ...segment, largestTimestamp: -1 }))
+    const segments = SEGMENTS.map((segment) => ({ ...segment, newestMs: -1 }))
     expect(gone({ segments, retentionMs: 0 })).to.equal(0)
     expect(gone({ segments, retentionMs: 0, retentionBytes: 0 })).to.equal(4)
   })
@@ -57,7 +57,7 @@ describe('retention', () => {
   })
 
   it('keeps an empty active segment', () => {
-    const empty = { baseOffset: 40, nextOffset: 40, sizeBytes: 0, largestTimestamp: -1 }
+    const empty = { baseOffset: 40, nextOffset: 40, sizeBytes: 0, newestMs: -1 }
     expect(gone({ segments: [...SEGMENTS, empty], retentionMs: 0, retentionBytes: 0 })).to.equal(4)
     expect(gone({ segments: [empty], retentionMs: 0, retentionBytes: 0 })).to.equal(0)
   })

@@ -216,8 +216,7 @@ export const MUTANTS: readonly Mutant[] = [
     simulator: 'cluster', budget: 50,
     edits: [{
       file: 'broker/log/partition-log.ts',
-      find: 'return this.#producers.stableBefore(this.#highWatermark)',
-      replace: 'return this.#highWatermark' }]
+      find: 'this.#producers.stableBefore(this.#highWatermark)', replace: 'this.#highWatermark' }]
   }, {
     id: 31, title: 'a late end of the transaction before ends the open one', breaks: 'T6', simulator: 'cluster',
     budget: 50,
