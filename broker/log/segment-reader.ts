@@ -8,7 +8,7 @@ import { DiskError } from '../../src/ports.ts'
 import {
   BATCH_HEADER_BYTES, baseOffset, batchBytes, checkBatch, lastOffset, maxTimestamp
 } from '../../src/records/batch.ts'
-import { recordsIn } from '../../src/records/record.ts'
+import { walkRecordsIn } from '../../src/records/record.ts'
 import { headerFault, offsetFault } from '../../src/storage/batch-format.ts'
 import { HeaderWindow, scanBatches, type Boundary } from './batch-scan.ts'
 import { DamageError, nextSoundBatch, placeFault, type Expected, type KnownEpochs } from './damage.ts'
@@ -248,7 +248,7 @@ export class SegmentReader {
 function firstRecordSince(bytes: Uint8Array, timestamp: number, fromOffset: number): TimestampOffset | undefined {
   for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
     if (maxTimestamp(bytes, at) < timestamp) continue
-    for (const record of recordsIn(bytes.subarray(at, at + batchBytes(bytes, at)))) {
+    for (const record of walkRecordsIn(bytes.subarray(at, at + batchBytes(bytes, at)))) {
       if (record.timestamp >= timestamp && record.offset >= fromOffset) {
         return { offset: record.offset, timestamp: record.timestamp }
       }

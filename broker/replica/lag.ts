@@ -1,7 +1,7 @@
 // How far a reader is behind: what it has not read, and since when that has been there.
 
 import { ok, refuse, WeirError, type Result } from '../../src/base/error-code.ts'
-import { recordsIn } from '../../src/records/record.ts'
+import { walkRecordsIn } from '../../src/records/record.ts'
 import type { Partition } from './partition.ts'
 
 export interface Lag {
@@ -36,7 +36,7 @@ export async function lagAt(partition: Partition, offset: number): Promise<Resul
 async function firstRecord({ log }: Partition, from: number, endOffset: number) {
   for (let offset = from; offset < endOffset;) {
     const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes: 1, atLeastOneBatch: true })
-    for (const record of recordsIn(bytes)) if (record.offset >= from) return record
+    for (const record of walkRecordsIn(bytes)) if (record.offset >= from) return record
     if (nextOffset <= offset) return undefined
     offset = nextOffset
   }

@@ -5,7 +5,7 @@
 
 import type { Quotas } from '../../src/access/quotas.ts'
 import { assert } from '../../src/base/assert.ts'
-import { fault, isRetriable, type Fault } from '../../src/base/error-code.ts'
+import { ErrorCode, fault, isRetriable, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Clock, Metrics, Timer, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -92,12 +92,14 @@ function append(
   const invalid = validateProduceBatch(batch, {
     maxMessageBytes: config['max.message.bytes'],
     maxDecompressedRecordBytes: config['max.decompressed.message.bytes'],
+    expansionBudget: needs.replicas.expansionBudget,
     nowMs: needs.clock.wallMs(),
     timestampBeforeMaxMs: config['message.timestamp.before.max.ms'],
     timestampAfterMaxMs: config['message.timestamp.after.max.ms'],
     timestampType: config['message.timestamp.type'],
     needsKeys: config['cleanup.policy'].includes('compact')
   })
+  if (invalid?.code === ErrorCode.THROTTLING_QUOTA_EXCEEDED) partition.log.refusedForNow(batch)
   if (invalid !== undefined) return pending.settle(index, invalid)
   const valid = { wanted, partition, leader, batch }
   if (!isTransactional(batch)) return store(needs, request, valid, pending, index)

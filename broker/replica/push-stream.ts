@@ -3,6 +3,8 @@
 
 import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
 import type { Timers } from '../../src/ports.ts'
+import { codecOf } from '../../src/records/batch.ts'
+import { batchesIn } from '../../src/records/record.ts'
 import { giveBack } from '../log/buffer-pool.ts'
 import { DamageError } from '../log/damage.ts'
 import { damageFault } from './damage-fault.ts'
@@ -45,6 +47,11 @@ export interface PushPolicy {
   bound(partition: Partition): number
   /** True when the reader sees records before they are committed. */
   readonly followsAppends: boolean
+  /**
+   * True when `emit` decompresses the batches. Their size is unknown until then, so compressed batches end a message,
+   * and only one read from disk is in progress at a time.
+   */
+  readonly decodes?: boolean
   /** Number of bytes that this subscription may be sent now; none when <= 0. */
   budget(subscription: Subscription): number
   spent(subscription: Subscription, bytes: number): void
@@ -63,6 +70,11 @@ interface Entry {
 
 const NOTHING = new Uint8Array(0)
 
+function hasCompressed(batches: Uint8Array): boolean {
+  for (const at of batchesIn(batches)) if (codecOf(batches, at) !== 0) return true
+  return false
+}
+
 export class PushStream {
   readonly #policy: PushPolicy
   readonly #timers: Timers
@@ -71,6 +83,7 @@ export class PushStream {
   readonly #movedOffsets = new Set<Entry>()
   #scheduled = false
   #offsetsScheduled = false
+  #readsInProgress = 0
   #blocked = false
   #closed = false
 
@@ -148,8 +161,10 @@ export class PushStream {
     this.#schedule()
   }
 
+  get #mustAwaitRead(): boolean { return this.#policy.decodes === true && this.#readsInProgress > 0 }
+
   #schedule(): void {
-    if (this.#scheduled || this.#blocked || this.#closed) return
+    if (this.#scheduled || this.#blocked || this.#closed || this.#mustAwaitRead) return
     this.#scheduled = true
     this.#timers.soon(() => {
       this.#scheduled = false
@@ -197,12 +212,13 @@ export class PushStream {
     const pushes: Push[] = []
     let messageBytes = 0
     for (const entry of [...this.#ready]) {
+      if (this.#mustAwaitRead) break
       this.#ready.delete(entry)
       const push = this.#read(entry)
       if (push === undefined) continue
       pushes.push(push)
       messageBytes += push.bytes.length
-      if (messageBytes >= MESSAGE_BYTES_MAX) break
+      if (messageBytes >= MESSAGE_BYTES_MAX || (this.#policy.decodes === true && hasCompressed(push.bytes))) break
     }
     if (pushes.length > 0) {
       // One message costs less than two.
@@ -229,21 +245,28 @@ export class PushStream {
     if (!(read instanceof Promise)) return this.#pushOf(entry, read)
     entry.reading = true
     const { generation } = partition.log.aborted
+    this.#readsInProgress++
     read.then(
       (result) => {
-        entry.reading = false
+        this.#readEnded(entry)
         if (entry.ended || this.#closed) return
         if (partition.log.aborted.generation !== generation) return this.#readSoon(entry)
         const push = this.#pushOf(entry, result)
         if (push !== undefined) this.#emit([push])
       },
       (error: unknown) => {
-        entry.reading = false
+        this.#readEnded(entry)
         if (!(error instanceof DamageError)) return this.#end(entry, ErrorCode.KAFKA_STORAGE_ERROR)
         const damage = damageFault(partition.topic, partition.index, error)
         if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), damage }])
       })
     return undefined
+  }
+
+  #readEnded(entry: Entry): void {
+    entry.reading = false
+    this.#readsInProgress--
+    if (this.#ready.size > 0) this.#schedule()
   }
 
   #pushOf(entry: Entry, read: { readonly bytes: Uint8Array; readonly nextOffset: number }): Push | undefined {

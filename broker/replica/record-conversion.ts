@@ -1,9 +1,8 @@
-// Converts between the single records of simple gRPC clients and the record batches of the log.
+// Builds a record batch from the structured records of a gRPC client. record-decoder.ts does the reverse.
 
-import { fault, WeirError, type Fault } from '../../src/base/error-code.ts'
+import { fault, type Fault } from '../../src/base/error-code.ts'
 import { buildBatch, type NewRecord } from '../../src/records/builder.ts'
 import { codecByName } from '../../src/records/compression.ts'
-import { recordsIn, type StoredRecord } from '../../src/records/record.ts'
 import type { WireRecord } from '../../src/rpc/messages.ts'
 
 const NO_TIMESTAMP = -1
@@ -36,33 +35,4 @@ export function batchFromRecords(
     headers: record.headers.map(({ key, value }) => ({ key, value: value ?? null })),
     timestamp: record.timestamp === 0 ? nowMs : record.timestamp
   })), { codec, ...producer === undefined ? {} : { ...producer, transactional: true } })
-}
-
-/**
- * The records of whole batches, from offset `from` on. Keys and values are views of the parts where not compressed.
- * Stops before a batch that cannot be decoded; `fault` is set only when there are no records before that batch.
- */
-export function recordsFromBatches(parts: readonly Uint8Array[], from: number, nextOffset: number): {
-  readonly records: WireRecord[]; readonly nextOffset: number; readonly fault: Fault | undefined } {
-  const records: WireRecord[] = []
-  try {
-    for (const part of parts) {
-      for (const record of recordsIn(part)) if (record.offset >= from) records.push(toWire(record))
-    }
-  } catch (error) {
-    if (!(error instanceof WeirError)) throw error
-    const last = records.at(-1)
-    return last === undefined ? { records, nextOffset: from, fault: error.fault() }
-      : { records, nextOffset: last.offset + 1, fault: undefined }
-  }
-  return { records, nextOffset, fault: undefined }
-}
-
-function toWire({ headers, key, offset, timestamp, value }: StoredRecord): WireRecord {
-  return {
-    ...(key === null ? {} : { key }),
-    ...(value === null ? {} : { value }),
-    headers: headers.map((header) => ({ key: header.key, ...(header.value === null ? {} : { value: header.value }) })),
-    timestamp, offset
-  }
 }

@@ -10,10 +10,12 @@ import { EMPTY_IMAGE, isActive, NO_CONFIGS, partitionOf, type MetadataImage } fr
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
+import type { ExpansionBudget } from '../../src/records/validate.ts'
 import { LOGS_AT_ONCE } from '../log/hosted-log.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { expansionBudget } from './expansion-budget.ts'
 import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
 import { Partition, type PartitionNeeds } from './partition.ts'
@@ -49,6 +51,8 @@ export interface ReplicaManagerNeeds {
 }
 
 export class ReplicaManager {
+  /** Shared by the producers of all partitions. */
+  readonly expansionBudget: ExpansionBudget
   readonly #needs: ReplicaManagerNeeds
   readonly #partitionNeeds: PartitionNeeds
   /** By the settings of a topic in the metadata, so that its partitions share them. */
@@ -67,6 +71,7 @@ export class ReplicaManager {
 
   constructor(needs: ReplicaManagerNeeds) {
     this.#needs = needs
+    this.expansionBudget = expansionBudget(needs.ports.timers)
     const { brokerId, config, ports: { clock, logger, metrics }, recompress } = needs
     this.#partitionNeeds = {
       brokerId, recompress, clock, logger, unsettled: new Set(),

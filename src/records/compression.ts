@@ -24,6 +24,7 @@ export interface Codec {
   decompress(bytes: Uint8Array, maxBytes: number, forJava?: boolean): Uint8Array
 }
 
+const DEFLATE_RATIO_MAX = 1032
 const ZSTD_LEVEL = 3
 /** Negated number of zstd's error "destination buffer is too small", as the library words it. */
 const ZSTD_TOO_SMALL = 'code -70'
@@ -45,13 +46,23 @@ const gzip: Codec = {
   decompress(bytes, maxBytes) {
     try {
       // zlib takes no limit of 0.
-      const content = gunzipSync(bytes, { maxOutputLength: Math.max(1, maxBytes) })
+      const content = gunzipSync(
+        bytes, { maxOutputLength: Math.max(1, maxBytes), chunkSize: gzipChunkSize(bytes, maxBytes) })
       if (content.length <= maxBytes) return plain(content)
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
     }
     throw tooLarge('gzip', maxBytes)
   }
+}
+
+/**
+ * The last four bytes of gzip data claim the size of its content. With an output buffer of that size, zlib does not
+ * have to join small ones, which would take twice the memory.
+ */
+function gzipChunkSize(bytes: Uint8Array, maxBytes: number): number {
+  const claimed = bytes.length < 4 ? 0 : buffer(bytes).readUInt32LE(bytes.length - 4)
+  return Math.max(Math.min(claimed, DEFLATE_RATIO_MAX * bytes.length, maxBytes) + 1, constants.Z_DEFAULT_CHUNK)
 }
 
 /** Writes the framing of Kafka's Java clients; reads it and raw snappy. */

@@ -1,16 +1,16 @@
 // Limits of the memory that compressed records may expand to.
 
-const MIB = 2 ** 20
-const MOST_BYTES = 64 * MIB
-const LEAST_BYTES = MIB
-const MOST_TIMES = 100
+import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 
-/** Limit for records in a log: our own validation let no batch in that expands to more. */
-export const MAX_DECOMPRESSED_BYTES = MOST_BYTES
+const ORDINARY_BYTES = 2 ** 20
+const ORDINARY_RATIO = 100
 
-/** Limit for `compressedBytes` from a producer: a hundred times as much, at least 1 MiB and at most 64 MiB. */
-export function expansionLimit(compressedBytes: number): number {
-  return Math.min(MOST_BYTES, Math.max(MOST_TIMES * compressedBytes, LEAST_BYTES))
+/**
+ * The size up to which `compressedBytes` from a producer are always decompressed: a hundred times as much, at least
+ * 1 MiB and at most 64 MiB. A batch that expands further draws on the broker's `ExpansionBudget`.
+ */
+export function ordinaryExpansion(compressedBytes: number): number {
+  return Math.min(PRODUCED_BATCH_BYTES_MAX, Math.max(ORDINARY_RATIO * compressedBytes, ORDINARY_BYTES))
 }
 
 export function tooLarge(codec: string, maxBytes: number): RangeError {

@@ -2,9 +2,9 @@
 
 import { fault, weirError, WeirError } from '../base/error-code.ts'
 import { readInt16, readInt32 } from '../base/int64.ts'
+import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
 import { codecById } from './compression.ts'
-import { MAX_DECOMPRESSED_BYTES } from './decompression-limit.ts'
 import { RecordCursor } from './record-cursor.ts'
 import type { RecordHeader } from './record-writer.ts'
 
@@ -47,6 +47,18 @@ export function* recordsIn(bytes: Uint8Array): Generator<StoredRecord, void, und
   for (const at of batchesIn(bytes)) if (!batch.isControl(bytes, at)) yield* recordsOf(bytes, at)
 }
 
+/**
+ * As `recordsIn`, for searches: it allocates nothing for a record or its headers. Each value is only valid until the
+ * next one is requested.
+ */
+export function* walkRecordsIn(bytes: Uint8Array): Generator<RecordWalker, void, undefined> {
+  for (const at of batchesIn(bytes)) {
+    if (batch.isControl(bytes, at)) continue
+    const walker = new RecordWalker(bytes, at)
+    while (walker.next()) yield walker
+  }
+}
+
 /** Yields the records of the batch at `at`, even of a control batch. Throws as `recordsIn`. */
 export function* recordsOf(bytes: Uint8Array, at: number): Generator<StoredRecord, void, undefined> {
   const records = new RecordWalker(bytes, at)
@@ -60,7 +72,7 @@ export function* recordsOf(bytes: Uint8Array, at: number): Generator<StoredRecor
 export class RecordWalker {
   offset = -1
   timestamp = -1
-  headers: readonly RecordHeader[] = NO_HEADERS
+  headerCount = 0
   /** Where key and value are in `bytes`; a null one begins at -1. */
   keyStart = -1
   keyEnd = -1
@@ -73,6 +85,8 @@ export class RecordWalker {
   readonly #baseTimestamp: number
   readonly #appendTime: number | undefined
   #index = 0
+  #headersStart = 0
+  #headers: readonly RecordHeader[] | undefined
 
   constructor(bytes: Uint8Array, at: number) {
     this.#cursor = cursorOver(bytes, at)
@@ -91,6 +105,13 @@ export class RecordWalker {
     return this.valueStart < 0 ? null : this.bytes.subarray(this.valueStart, this.valueEnd)
   }
 
+  /** Decoded on first use: two bytes of a record can become a header of two objects. */
+  get headers(): readonly RecordHeader[] {
+    if (this.headerCount === 0) return NO_HEADERS
+    this.#headers ??= readHeaders(new RecordCursor(this.bytes, this.#headersStart, this.#cursor.at), this.headerCount)
+    return this.#headers
+  }
+
   /** Goes to the next record; returns false behind the last one. */
   next(): boolean {
     if (this.#index >= this.#count) return false
@@ -106,7 +127,10 @@ export class RecordWalker {
     const valueBytes = cursor.skipBytes('the value', true)
     this.valueEnd = cursor.at
     this.valueStart = valueBytes < 0 ? -1 : cursor.at - valueBytes
-    this.headers = headersAt(cursor)
+    this.headerCount = cursor.varint()
+    this.#headersStart = cursor.at
+    this.#headers = undefined
+    skipHeaders(cursor, this.headerCount)
     if (cursor.fault === undefined && cursor.at !== end) cursor.fail('its length and its fields differ')
     if (cursor.fault !== undefined) {
       throw corruptBatch(this.#at, `record ${this.#index} of ${this.#count}: ${cursor.fault}`)
@@ -122,12 +146,18 @@ export class RecordWalker {
   }
 }
 
-function headersAt(cursor: RecordCursor): readonly RecordHeader[] {
-  const count = cursor.varint()
-  if (count === 0) return NO_HEADERS
+function skipHeaders(cursor: RecordCursor, count: number): void {
   if (count < 0) cursor.fail(`header count ${count}`)
-  const headers: RecordHeader[] = []
   for (let index = 0; index < count && cursor.fault === undefined; index++) {
+    cursor.skipBytes('a header key', false)
+    cursor.skipBytes('a header value', true)
+  }
+}
+
+/** `skipHeaders` must have found them well-formed. */
+function readHeaders(cursor: RecordCursor, count: number): readonly RecordHeader[] {
+  const headers: RecordHeader[] = []
+  for (let index = 0; index < count; index++) {
     const length = cursor.skipBytes('a header key', false)
     const key = decoder.decode(cursor.bytes.subarray(cursor.at - length, cursor.at))
     headers.push({ key, value: cursor.nullableBytes('a header value') })
@@ -147,7 +177,7 @@ export function cursorOver(bytes: Uint8Array, at: number): RecordCursor {
   }
   if (codec.id === 0) return new RecordCursor(bytes, from, end)
   try {
-    const records = codec.decompress(bytes.subarray(from, end), MAX_DECOMPRESSED_BYTES)
+    const records = codec.decompress(bytes.subarray(from, end), STORED_BATCH_BYTES_MAX)
     return new RecordCursor(records, 0, records.length)
   } catch (error) {
     throw corruptBatch(at, `${codec.name}: ${(error as Error).message}`, error)

@@ -7,14 +7,21 @@ import { fault, type Fault } from '../base/error-code.ts'
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
 import { codecById, type Codec } from './compression.ts'
-import { expansionLimit } from './decompression-limit.ts'
+import { ordinaryExpansion } from './decompression-limit.ts'
 import { RecordCursor } from './record-cursor.ts'
+
+/** How many more bytes a broker will decompress, for now, from batches that exceed `ordinaryExpansion`. */
+export interface ExpansionBudget {
+  readonly isSpent: boolean
+  spend(bytes: number): void
+}
 
 export interface BatchLimits {
   /** Largest batch as sent, header included. */
   readonly maxMessageBytes: number
   /** Largest record of a compressed batch, without its length field. */
   readonly maxDecompressedRecordBytes: number
+  readonly expansionBudget: ExpansionBudget
   readonly nowMs: number
   /** How far timestamps may be before and after `nowMs`; checked for CreateTime only. */
   readonly timestampBeforeMaxMs: number
@@ -35,8 +42,9 @@ const RECORD_FAULTS_MAX = 100
 
 /**
  * Returns what is wrong with `bytes`, which should be exactly one batch; undefined when it may be appended. Bytes
- * damaged in transit are CORRUPT_MESSAGE, which producers retry; any other error is not retriable. Corrects the
- * timestamp type and the largest timestamp in the header, in `bytes`, when they are not those of the records.
+ * damaged in transit are CORRUPT_MESSAGE and a spent budget is THROTTLING_QUOTA_EXCEEDED, which producers retry; any
+ * other error is not retriable. Corrects the timestamp type and the largest timestamp in the header, in `bytes`, when
+ * they are not those of the records.
  */
 export function validateProduceBatch(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   return checkEnvelope(bytes, limits) ?? checkHeader(bytes) ?? checkRecords(bytes, limits)
@@ -105,21 +113,28 @@ function checkRecords(bytes: Uint8Array, limits: BatchLimits): Fault | undefined
       'use none, gzip, snappy, lz4 or zstd')
   }
   if (codec.id === 0) return walkRecords(bytes, bytes, batch.BATCH_HEADER_BYTES, limits)
-  const records = expand(codec, bytes.subarray(batch.BATCH_HEADER_BYTES))
+  const records = expand(codec, bytes.subarray(batch.BATCH_HEADER_BYTES), limits.expansionBudget)
   return records instanceof Uint8Array ? walkRecords(bytes, records, 0, limits) : records
 }
 
-function expand(codec: Codec, compressed: Uint8Array): Uint8Array | Fault {
-  const limit = expansionLimit(compressed.length)
+function expand(codec: Codec, compressed: Uint8Array, budget: ExpansionBudget): Uint8Array | Fault {
+  const ordinaryBytes = ordinaryExpansion(compressed.length)
+  const limit = budget.isSpent ? ordinaryBytes : PRODUCED_BATCH_BYTES_MAX
   try {
-    return codec.decompress(compressed, limit, true)
+    const records = codec.decompress(compressed, limit, true)
+    if (records.length > ordinaryBytes) budget.spend(records.length)
+    return records
   } catch (error) {
-    if (error instanceof RangeError) {
-      return fault('MESSAGE_TOO_LARGE',
-        `${compressed.length} bytes of ${codec.name} expand to more than ${limit} bytes: ` +
-        'a batch may expand a hundredfold, at least to 1 MiB and at most to 64 MiB', 'send smaller batches')
+    // The codec may have got as far as the limit.
+    budget.spend(limit)
+    if (!(error instanceof RangeError)) {
+      return invalid(`the ${codec.name} data cannot be read: ${(error as Error).message}`)
     }
-    return invalid(`the ${codec.name} data cannot be read: ${(error as Error).message}`)
+    const expansion = `${compressed.length} bytes of ${codec.name} expand to more than ${limit} bytes`
+    return limit === PRODUCED_BATCH_BYTES_MAX
+      ? fault('MESSAGE_TOO_LARGE', `${expansion}, the limit for any batch`, 'send smaller batches')
+      : fault('THROTTLING_QUOTA_EXCEEDED',
+        `${expansion}, and the broker is busy with other highly compressed batches: nothing was written`, 'retry')
   }
 }
 

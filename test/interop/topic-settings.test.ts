@@ -47,6 +47,15 @@ describe('interop: topic settings', function () {
     expect(records.map((record) => record.value === value), 'the record that was sent').to.deep.equal([true])
   }
 
+  it('kafkajs sends 1.3 MB that gzip shrinks to a few kB', async function () {
+    const kafkajs = await client(this, 'kafkajs')
+    const topic = `compressible-${Date.now()}`
+    const record = recordOf(Buffer.alloc(1_300_000, 'weir '))
+    await cluster.createTopic(topic)
+    await kafkajs.produce({ topic, codec: 'gzip', records: [record] })
+    await expectFirstRecord(kafkajs, topic, record)
+  })
+
   it('MirrorMaker 2 copies the settings of a topic, and a 9 MB record that Java writes and reads', async function () {
     const jars = await findJars('test/clients/java-mirror/pom.xml')
     if ('missing' in jars) return skip(this, jars.missing)

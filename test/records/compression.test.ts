@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { CODECS, codecById, codecByName, type CodecName } from '../../src/records/compression.ts'
-import { expansionLimit } from '../../src/records/decompression-limit.ts'
+import { ordinaryExpansion } from '../../src/records/decompression-limit.ts'
 import { recordsIn } from '../../src/records/record.ts'
 import { seeded } from '../support/numbers.ts'
 import { NOW, hex, message, text } from './samples.ts'
@@ -208,8 +208,8 @@ describe('compression: bombs and broken data', () => {
     }
   })
 
-  it('the limit is a hundredfold, at least 1 MiB, at most 64 MiB', () => {
-    expect([0, 10_485, 10_486, 671_088, 671_089, 2 ** 30].map(expansionLimit)).to.deep.equal(
+  it('ordinary expansion is a hundredfold, at least 1 MiB, at most 64 MiB', () => {
+    expect([0, 10_485, 10_486, 671_088, 671_089, 2 ** 30].map(ordinaryExpansion)).to.deep.equal(
       [MIB, MIB, 1_048_600, 67_108_800, 64 * MIB, 64 * MIB])
   })
 })

@@ -37,6 +37,13 @@ describe('filter batch', () => {
     expect(left).to.deep.equal(bytes)
   })
 
+  it('leaves a batch readable that its delete horizon makes larger than a producer may send', () => {
+    const records = [record(new Uint8Array(64 * 2 ** 20 - 20)), record(null)]
+    const bytes = buildBatch(records, { codec: CODECS[3] })
+    expect(new RecordWalk(bytes, 0).bytes.length).to.equal(64 * 2 ** 20)
+    expect([...recordsIn(filterBatch(bytes, 0, keeping(() => true))!)]).to.have.length(2)
+  }).timeout(30_000)
+
   it('returns nothing when no record stays', () => {
     expect(filterBatch(buildBatch(values(3), OPTIONS), 0, keeping(() => false))).to.equal(undefined)
   })

@@ -136,10 +136,10 @@ describe('record', () => {
     }
   })
 
-  it('does not expand beyond 64 MiB', () => {
+  it('does not expand beyond 128 MiB', () => {
     for (const codec of CODECS.slice(1)) {
-      const bytes = buildBatch([record(new Uint8Array(65 * 2 ** 20))], { codec })
-      expect(refusal(bytes).message, codec.name).to.contain('67108864')
+      const bytes = buildBatch([record(new Uint8Array(129 * 2 ** 20))], { codec })
+      expect(refusal(bytes).message, codec.name).to.contain('134217728')
     }
-  }).timeout(30_000)
+  }).timeout(60_000)
 })

@@ -272,15 +272,16 @@ describe('validate: compression', () => {
     it(`refuses a bomb and names the limit (${codec.name})`, () => {
       const bomb = buildBatch([record(new Uint8Array(65 * 2 ** 20))], { codec })
       expect(verdict(bomb)).to.equal('MESSAGE_TOO_LARGE')
-      const limit = Math.min(64 * 2 ** 20, Math.max(100 * (bomb.length - 61), 2 ** 20))
-      expect(message(bomb)).to.contain(`more than ${limit} bytes`).and.to.contain(`${bomb.length - 61} bytes`)
+      expect(message(bomb)).to.contain('more than 67108864 bytes').and.to.contain(`${bomb.length - 61} bytes`)
     }).timeout(30_000)
 
-    it(`accepts a small batch that expands to nearly 1 MiB (${codec.name})`, () => {
-      expect(message(buildBatch([record(new Uint8Array(2 ** 20 - 100))], { codec }))).to.equal('')
-      expect(verdict(buildBatch([record(new Uint8Array(2 ** 20 + 1))], { codec }))).to.equal(
-        // Above 1 MiB it depends on the ratio: snappy's is 1 : 20 at best, the others' is above 1 : 100.
-        codec.name === 'snappy' ? 'fine' : 'MESSAGE_TOO_LARGE')
+    it(`accepts a small batch that expands to more than 1 MiB, unless the budget is spent (${codec.name})`, () => {
+      const zeros = (bytes: number) => buildBatch([record(new Uint8Array(bytes))], { codec })
+      const busy = { expansionBudget: { isSpent: true, spend: () => {} } }
+      expect(message(zeros(9_000_000))).to.equal('')
+      expect(message(zeros(2 ** 20 - 100), busy)).to.equal('')
+      // Snappy's ratio is 1 : 20 at best; that of the others is above 1 : 100.
+      expect(verdict(zeros(2 ** 20 + 1), busy)).to.equal(codec.name === 'snappy' ? 'fine' : 'THROTTLING_QUOTA_EXCEEDED')
     })
 
     it(`refuses corrupt data under a right checksum (${codec.name})`, () => {

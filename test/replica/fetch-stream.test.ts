@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream.ts'
-import { recordsFromBatches } from '../../broker/replica/record-conversion.ts'
+import { RecordDecoder } from '../../broker/replica/record-decoder.ts'
 import { errorName } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import type { MessageStream, StreamHandlers } from '../../src/ports.ts'
@@ -25,10 +25,12 @@ function damaged(baseOffset: number): Uint8Array {
 
 describe('structured records', () => {
   it('end before a damaged batch, which is a fault once it comes first', () => {
+    const decode = (batches: readonly Uint8Array[], from: number) => (
+      new RecordDecoder(10_000).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 }))
     const parts = [concat(batch(0, { records: 2 }), batch(2)), concat(damaged(3), batch(5))]
-    const { fault, nextOffset, records } = recordsFromBatches(parts, 1, 6)
+    const { fault, nextOffset, records } = decode(parts, 1)
     expect([fault, nextOffset, records.map(({ offset }) => offset)]).to.deep.equal([undefined, 3, [1, 2]])
-    const rest = recordsFromBatches(parts.slice(1), 3, 6)
+    const rest = decode(parts.slice(1), 3)
     expect([errorName(rest.fault!.code), rest.nextOffset, rest.records]).to.deep.equal(['CORRUPT_MESSAGE', 3, []])
   })
 

@@ -11,9 +11,9 @@ import { Fifo } from '../../../src/base/fifo.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { stream, unary, type Caller, type Handler, type MessageStream } from '../../../src/ports.ts'
 import type {
-  FetchRequest as WireFetch, FetchResponse, FetchResult, GetMetadataRequest, GetMetadataResponse, ListOffsetsRequest,
-  ListOffsetsResponse, ListOffsetsResult, ProducePartition as WirePartition, ProduceRequest as WireProduce,
-  ProduceResponse, Transaction
+  FetchPartition, FetchRequest as WireFetch, FetchResponse, FetchResult, GetMetadataRequest, GetMetadataResponse,
+  ListOffsetsRequest, ListOffsetsResponse, ListOffsetsResult, ProducePartition as WirePartition,
+  ProduceRequest as WireProduce, ProduceResponse, Transaction
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { fetch, type FetchNeeds } from '../../replica/fetch.ts'
@@ -23,7 +23,8 @@ import type { FetchOutcome } from '../../replica/partition-read.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
 import { produce, type ProduceNeeds, type ProduceOutcome, type ProducePartition } from '../../replica/produce.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
-import { batchFromRecords, recordsFromBatches } from '../../replica/record-conversion.ts'
+import { batchFromRecords } from '../../replica/record-conversion.ts'
+import { RecordDecoder } from '../../replica/record-decoder.ts'
 import { serveFetchStream } from './fetch-stream.ts'
 import { describeMetadata } from './metadata-view.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
@@ -213,22 +214,32 @@ async function serveFetch(needs: DataServiceNeeds, request: WireFetch, caller: C
     maxBytes: bytesMax,
     partitions: request.partitions.map((wanted) => ({
       topic: wanted.topic, partition: wanted.partition, offset: wanted.offset, leaderEpoch: wanted.leaderEpoch ?? -1,
-      topicId: wanted.topicId, maxBytes: wanted.maxBytes <= 0 ? PARTITION_FETCH_BYTES : wanted.maxBytes }))
+      topicId: wanted.topicId, maxBytes: partitionBytesMax(wanted) }))
   }, caller)
+  const decoder = request.form === FORM_BATCHES ? undefined : new RecordDecoder(bytesMax)
+  const partitions = outcomes.map((outcome, index) => fetchResult(request.partitions[index]!, outcome, decoder))
+  // `fetch` has charged the stored bytes.
+  const expansion = (decoder?.bytes ?? 0) - outcomes.reduce((sum, { bytes }) => sum + bytes, 0)
+  if (expansion > 0) needs.quotas.use(caller, 'consumer_byte_rate', expansion)
   await new Promise<void>((resolve) => { afterWait(needs, caller.principal, 'consumer_byte_rate', resolve) })
-  return { partitions: outcomes.map((outcome, index) => fetchResult(request, index, outcome)) }
+  return { partitions }
 }
 
-function fetchResult(request: WireFetch, index: number, outcome: FetchOutcome): FetchResult {
-  const { topic, partition, offset } = request.partitions[index]!
+function partitionBytesMax({ maxBytes }: FetchPartition): number {
+  return maxBytes <= 0 ? PARTITION_FETCH_BYTES : maxBytes
+}
+
+/** Without a decoder the result has the batches as they are stored. */
+function fetchResult(wanted: FetchPartition, outcome: FetchOutcome, decoder: RecordDecoder | undefined): FetchResult {
+  const { topic, partition, offset } = wanted
   const { fault: refused, highWatermark, logStartOffset, nextOffset } = outcome
   const parts = withoutAborted(outcome.parts, outcome.aborted)
   const common = { topic, partition, subscription: 0, highWatermark, logStartOffset }
-  if (request.form === FORM_BATCHES) {
+  if (decoder === undefined) {
     const batches = parts.length === 1 ? parts[0]! : Buffer.concat(parts)
     return { ...common, status: statusOf(refused), records: [], batches, nextOffset }
   }
-  const read = recordsFromBatches(parts, offset, nextOffset)
+  const read = decoder.decode(parts, { from: offset, nextOffset, maxBytes: partitionBytesMax(wanted) })
   return {
     ...common, status: statusOf(refused ?? read.fault), records: read.records, batches: NOTHING,
     nextOffset: read.nextOffset }

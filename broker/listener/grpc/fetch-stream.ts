@@ -10,7 +10,7 @@ import { findLeader, leadershipFault } from '../../replica/lookup.ts'
 import { checkRange } from '../../replica/partition-read.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import { PushStream, type Push, type Subscription } from '../../replica/push-stream.ts'
-import { recordsFromBatches } from '../../replica/record-conversion.ts'
+import { FIRST_BATCH_BYTES, RecordDecoder, type DecodedRecords } from '../../replica/record-decoder.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 
 const CREDIT_BYTES_MIN = 1024
@@ -96,19 +96,31 @@ function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamReq
     session.replenished()
     return { ...push, bytes: kept }
   }
+  /** The push has spent its stored size. In its place, the decoded records count against the credit. */
+  const decode = ({ bytes, from, subscription }: Push): DecodedRecords => {
+    const hadCredit = credit.bytes > 0
+    const decoded = new RecordDecoder(FIRST_BATCH_BYTES).decode(
+      [bytes], { from, nextOffset: subscription.offset, maxBytes: Math.max(credit.bytes, 0) + bytes.length })
+    const expansion = decoded.bytes - bytes.length
+    credit.bytes -= expansion
+    if (expansion > 0) needs.quotas.use(caller, 'consumer_byte_rate', expansion)
+    if (!hadCredit && credit.bytes > 0) session.replenished()
+    return decoded
+  }
   const emit = (found: readonly Push[], whenSent: () => void) => {
     const pushes = isolation === 'committed' ? found.map(leaveOutAborted) : found
-    const partitions = pushes.map((push) => pushed(needs, push, raw))
-    for (const [index, result] of partitions.entries()) stopAtDamage(session, pushes[index]!, result)
+    const partitions = pushes.map((push) => pushed(needs, push, raw ? undefined : decode(push)))
+    for (const [index, result] of partitions.entries()) continueAfter(session, pushes[index]!, result)
     goOnAfterWait()
     return incoming.send({ partitions }, whenSent)
   }
-  const session = new PushStream(consumerPolicy(needs, caller, credit, isolation, emit), needs.timers)
+  const session = new PushStream(
+    { ...consumerPolicy(needs, caller, credit, isolation, emit), decodes: !raw }, needs.timers)
   return { caller, session, credit, raw }
 }
 
-/** Ends a subscription at a batch that cannot be decoded, after the records before it were sent. */
-function stopAtDamage(session: PushStream, { code, subscription }: Push, { nextOffset, status }: FetchResult): void {
+/** Moves a subscription back to the first record that was not sent. Ends it when that record cannot be decoded. */
+function continueAfter(session: PushStream, { code, subscription }: Push, { nextOffset, status }: FetchResult): void {
   if (code === 0 && status !== null && status.code !== 0) session.remove(subscription.id)
   if (nextOffset >= subscription.offset) return
   subscription.offset = nextOffset
@@ -155,16 +167,16 @@ function refusal(
   }
 }
 
-function pushed(needs: FetchNeeds, push: Push, raw: boolean): FetchResult {
-  const { subscription, code, bytes, from } = push
+/** Without `decoded`, the result has the batches as they are stored. */
+function pushed(needs: FetchNeeds, push: Push, decoded: DecodedRecords | undefined): FetchResult {
+  const { subscription, code, bytes } = push
   const { partition } = subscription
-  const read = raw ? { records: [], nextOffset: subscription.offset, fault: undefined }
-    : recordsFromBatches([bytes], from, subscription.offset)
+  const read = decoded ?? { records: [], nextOffset: subscription.offset, fault: undefined }
   return {
     topic: partition.topic, partition: partition.index, subscription: subscription.id,
     status: statusOf(code === 0 ? read.fault : push.damage ?? endedBy(needs, subscription, code)),
     highWatermark: partition.log.highWatermark, logStartOffset: partition.log.logStartOffset,
-    records: read.records, batches: raw ? bytes : NOTHING, nextOffset: read.nextOffset
+    records: read.records, batches: decoded === undefined ? bytes : NOTHING, nextOffset: read.nextOffset
   }
 }
 

@@ -1,0 +1,176 @@
+// Limits count decoded bytes: what highly compressed records cost in a produce, a fetch and a fetch stream.
+
+import { expect } from 'chai'
+
+import { dataService } from '../../broker/listener/grpc/data-service.ts'
+import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream.ts'
+import { produce } from '../../broker/replica/produce.ts'
+import { errorName } from '../../src/base/error-code.ts'
+import { ANONYMOUS } from '../../src/base/principal.ts'
+import type { Caller, StreamHandlers } from '../../src/ports.ts'
+import { buildBatch } from '../../src/records/builder.ts'
+import { codecByName } from '../../src/records/compression.ts'
+import type { FetchRequest, FetchResponse, FetchResult, FetchStreamRequest } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { fakeData } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+import { brokers, start, topic } from './replica-bench.ts'
+
+const TOPIC_ID = '1'.repeat(32)
+const KIB = 1024
+const MIB = 1024 * KIB
+
+/** A zstd batch of `count` records with `valueBytes` of zeros each. */
+function zeros(count: number, valueBytes: number): Uint8Array {
+  const record = { key: null, value: new Uint8Array(valueBytes), headers: [], timestamp: 1 }
+  return buildBatch(Array.from({ length: count }, () => record), { codec: codecByName('zstd') })
+}
+
+const copies = (count: number, batch: Uint8Array) => Array.from({ length: count }, () => batch)
+const offsetsOf = (results: readonly FetchResult[]) => (
+  results.flatMap(({ records }) => records.map(({ offset }) => offset)))
+const valueBytesOf = (results: readonly FetchResult[]) => (
+  results.flatMap(({ records }) => records).reduce((sum, { value }) => sum + value!.length, 0))
+
+/** A broker that leads one partition of `orders` for each list of batches. */
+async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
+  const time = new FakeTime()
+  const broker = await start(time, fakeData(time))
+  await broker.apply(...brokers(1), ...topic(TOPIC_ID, 'orders', ...logs.map(() => [1])))
+  for (const [index, batches] of logs.entries()) {
+    for (const batch of batches) broker.replicas.partition(TOPIC_ID, index)!.leader!.append(Uint8Array.from(batch))
+  }
+  await time.advance(100)
+  let quotaBytes = 0
+  broker.ports.quotas.use = (_who, _name, bytes) => { quotaBytes += bytes }
+  const needs = {
+    ...broker.ports, replicas: broker.replicas, image: broker.image, joinTransaction: () => Promise.resolve(undefined),
+    fetchBytesMax: 8 * MIB, fetchWaitMsMax: 0, produceBytesMax: MIB, controllerId: () => 1 }
+  const handler = dataService(needs).find(({ method }) => method === methods.data.fetch) as unknown as {
+    run(request: FetchRequest, caller: Partial<Caller>): Promise<FetchResponse> }
+  /** Fetches each partition from its offset, with the default limits. */
+  const fetch = async (...offsets: readonly number[]) => (await time.result(handler.run({
+    maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0,
+    partitions: offsets.map((offset, partition) => ({ topic: 'orders', partition, offset, maxBytes: 0 }))
+  }, { principal: ANONYMOUS, signal: new AbortController().signal }))).partitions
+  /** Subscribes to all partitions. Each element of `messages` is one message. */
+  const openStream = (creditBytes: number) => {
+    const messages: (readonly FetchResult[])[] = []
+    let handlers!: StreamHandlers<FetchStreamRequest>
+    serveFetchStream(needs, { principal: ANONYMOUS }, {
+      handle: (given) => { handlers = given }, send: ({ partitions }) => messages.push(partitions) > 0,
+      pause: () => {}, resume: () => {}, end: () => {}, destroy: (reason) => { throw new Error(reason) } })
+    handlers.message({ open: { form: 0, creditBytes } })
+    for (const partition of logs.keys()) {
+      handlers.message(
+        { subscribe: { subscription: partition, partition: { topic: 'orders', partition, offset: 0, maxBytes: 0 } } })
+    }
+    return { messages, grant: (bytes: number) => { handlers.message({ creditBytes: bytes }) } }
+  }
+  return { time, needs, quotaBytes: () => quotaBytes, fetch, openStream, [Symbol.asyncDispose]: broker.stop }
+}
+
+describe('Fetch of highly compressed records', function () {
+  this.timeout(30_000)
+
+  for (const [shape, batches] of [
+    ['many batches', () => copies(200, zeros(1, 100 * KIB))], ['one batch', () => [zeros(200, 100 * KIB)]]] as const) {
+    it(`returns ${shape} in responses of bounded size, each record once`, async () => {
+      await using bench = await brokerWith(batches())
+      const results: FetchResult[] = []
+      for (let offset = 0; offset < 200; offset = results.at(-1)!.nextOffset) {
+        const response = await bench.fetch(offset)
+        expect(valueBytesOf(response)).to.be.within(1, 2 * MIB)
+        results.push(...response)
+      }
+      expect(offsetsOf(results)).to.deep.equal([...Array.from({ length: 200 }).keys()])
+    })
+  }
+
+  it('counts empty records, too', async () => {
+    await using bench = await brokerWith([zeros(150_000, 0)])
+    const [result] = await bench.fetch(0)
+    expect([result!.records.length, result!.nextOffset]).to.deep.equal([100_000, 100_000])
+  })
+
+  it('shares max_bytes among the partitions, and leaves the others at their offsets', async () => {
+    await using bench = await brokerWith(...Array.from({ length: 20 }, () => [zeros(1, 3 * MIB)]))
+    const response = await bench.fetch(...Array.from({ length: 20 }, () => 0))
+    expect(response.map(({ nextOffset }) => nextOffset).join('')).to.equal('11'.padEnd(20, '0'))
+    expect([valueBytesOf(response), bench.quotaBytes()]).to.deep.equal([6 * MIB, 6 * MIB])
+  })
+
+  it('returns the first record even when it exceeds every limit', async () => {
+    await using bench = await brokerWith([zeros(2, 9 * MIB)])
+    expect(offsetsOf(await bench.fetch(0))).to.deep.equal([0])
+  })
+
+  it('reports a record with too many headers to decode', async () => {
+    const headers = Array.from({ length: 2 ** 19 + 1 }, () => ({ key: '', value: null }))
+    await using bench = await brokerWith(
+      [buildBatch([{ key: null, value: null, headers, timestamp: 1 }], { codec: codecByName('zstd') })])
+    const [result] = await bench.fetch(0)
+    expect([result!.status!.name, result!.nextOffset]).to.deep.equal(['MESSAGE_TOO_LARGE', 0])
+  })
+})
+
+describe('FetchStream of highly compressed records', function () {
+  this.timeout(30_000)
+
+  it('spends credit on decoded bytes, and continues within a batch when it gets more', async () => {
+    await using bench = await brokerWith([zeros(100, 100 * KIB)])
+    const { grant, messages } = bench.openStream(4 * MIB)
+    await bench.time.advance(100)
+    expect(valueBytesOf(messages.flat())).to.be.within(4 * MIB, 6 * MIB)
+    grant(64 * MIB)
+    await bench.time.advance(100)
+    expect(offsetsOf(messages.flat())).to.deep.equal([...Array.from({ length: 100 }).keys()])
+  })
+
+  it('keeps each message small, and serves the partitions in turn', async () => {
+    await using bench = await brokerWith(...Array.from({ length: 3 }, () => copies(60, zeros(1, 100 * KIB))))
+    const { messages } = bench.openStream(64 * MIB)
+    await bench.time.advance(100)
+    for (const message of messages) expect(valueBytesOf(message)).to.be.at.most(2 * MIB)
+    const served = messages.flat().filter(({ records }) => records.length > 0)
+    expect(served.map(({ partition }) => partition).join('')).to.match(/^(012){3,}$/)
+    expect([valueBytesOf(served), bench.quotaBytes()]).to.deep.equal([180 * 100 * KIB, 180 * 100 * KIB])
+  })
+})
+
+describe('FetchStream of highly compressed records on disk', function () {
+  this.timeout(30_000)
+
+  it('does not exceed its credit by a message for each partition', async () => {
+    const value = Buffer.concat([crypto.getRandomValues(new Uint8Array(60 * KIB)), new Uint8Array(MIB)])
+    const batch = buildBatch([{ key: null, value, headers: [], timestamp: 1 }], { codec: codecByName('zstd') })
+    await using bench = await brokerWith(...Array.from({ length: 12 }, () => copies(8, batch)))
+    const { grant, messages } = bench.openStream(4 * MIB)
+    await bench.time.advance(100)
+    expect(valueBytesOf(messages.flat())).to.be.within(4 * MIB, 6 * MIB)
+    for (let round = 0; round < 2; round++) {
+      grant(64 * MIB)
+      await bench.time.advance(100)
+    }
+    expect(offsetsOf(messages.flat())).to.have.length(12 * 8)
+  })
+})
+
+describe('Produce of highly compressed records', function () {
+  this.timeout(30_000)
+
+  it('defers them, and no others, once they have expanded to 64 MiB in one turn of the event loop', async () => {
+    await using bench = await brokerWith([])
+    const large = zeros(1, 40 * MIB)
+    const send = (batch: Uint8Array) => new Promise<string>((resolve) => {
+      const partitions = [{ topic: 'orders', partition: 0, leaderEpoch: -1, batch: Uint8Array.from(batch) }]
+      produce(bench.needs, { principal: ANONYMOUS, acks: 1, timeoutMs: 1_000, partitions }, ([outcome]) => {
+        resolve(errorName(outcome!.fault?.code ?? 0))
+      })
+    })
+    expect(await Promise.all([large, large, large, zeros(1, 500 * KIB)].map(send)))
+      .to.deep.equal(['NONE', 'NONE', 'THROTTLING_QUOTA_EXCEEDED', 'NONE'])
+    await bench.time.advance(1)
+    expect(await send(large)).to.equal('NONE')
+  })
+})
