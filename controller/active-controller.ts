@@ -7,11 +7,15 @@
 // One command is one Raft entry, so its records are applied together or not at all. When leadership is lost the
 // speculative image is dropped. Its entries may still be committed, and then arrive through `committed` like all
 // others.
+//
+// The exception is a command about a broker with more partitions than fit in one entry: see `DIVISIBLE`.
 
 import { assert } from '../src/base/assert.ts'
-import { fault, ok, refuse, refuseWith, WeirError, weirError, type Fault, type Result } from '../src/base/error-code.ts'
+import {
+  ErrorCode, fault, ok, refuse, refuseWith, WeirError, weirError, type Fault, type Result
+} from '../src/base/error-code.ts'
 import { Fifo } from '../src/base/fifo.ts'
-import { decodeRecord, encodeRecords, joinRecords, splitRecords } from '../src/metadata/codec.ts'
+import { decodeRecord, encodeRecord, encodeRecords, joinRecords, splitRecords } from '../src/metadata/codec.ts'
 import { MetadataDelta } from '../src/metadata/delta.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../src/metadata/image.ts'
 import type { MetadataRecord } from '../src/metadata/records.ts'
@@ -60,11 +64,17 @@ export interface ActiveControllerNeeds {
   restored(image: MetadataImage): void
 }
 
-/**
- * Most bytes that one command may add to the Raft log. Commands about brokers need far less, some 30 bytes for each
- * partition. The Raft store ends the node at an entry above 8 MiB.
- */
+/** Most bytes of one Raft entry. The Raft store ends the node at an entry above 8 MiB. */
 const COMMAND_BYTES_MAX = 7 * 1024 * 1024
+
+/**
+ * Commands that change every partition of a broker, at some 50 bytes each, and that no caller can split. When they
+ * exceed one entry, entries with partition changes alone go first, and the command is decided again on the result. The
+ * broker's own state changes with the last entry, so a command that is cut short is submitted again.
+ */
+const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
+  'registerBroker', 'fenceBroker', 'unfenceBroker', 'drainBroker', 'resumeBroker', 'leaveFullBrokers',
+  'avoidDisconnections'])
 
 /**
  * NOT_CONTROLLER for a command that was proposed here and not committed yet: it may still take effect. Any other
@@ -129,10 +139,8 @@ export class ActiveController {
     const role = this.#role
     const offset = this.#needs.lastIndex()
     if (offset > role.speculative.offset) role.speculative = { ...role.speculative, offset }
-    const result = replayedReply(role.speculative, command, requestId)
-      ?? handle(role.speculative, command, this.#needs.keepAlive)
-    const records = result.ok ? withReplyRecord(result.value, command, requestId) : []
-    const proposed = records.length === 0 ? ok(undefined) : this.#propose(role.speculative, records)
+    const { result, proposed } = this.#proposeDecision(role, command, requestId,
+      replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command, this.#needs.keepAlive))
     if (!proposed.ok) return Promise.reject(new WeirError(proposed.fault))
     const proposal = proposed.value
     if (proposal !== undefined) role.speculative = proposal.next
@@ -167,6 +175,24 @@ export class ActiveController {
         ? { id: leaderId, address: this.#needs.addressOf(leaderId), leaderEpoch: this.#leadership.term }
         : { id: -1, address: '', leaderEpoch: this.#leadership.term }
     }
+  }
+
+  /** The result differs from `result` only when a divisible command was decided again. */
+  #proposeDecision<C extends Command>(
+    role: { speculative: MetadataImage }, command: C, requestId: string, result: CommandResult<ReplyOf<C['kind']>>
+  ): { readonly result: CommandResult<ReplyOf<C['kind']>>; readonly proposed: Result<Proposal | undefined> } {
+    if (!result.ok || result.value.records.length === 0) return { result, proposed: ok(undefined) }
+    const proposed = this.#propose(role.speculative, withReplyRecord(result.value, command, requestId))
+    const isTooLarge = !proposed.ok && proposed.fault.code === ErrorCode.INVALID_REQUEST
+    if (!isTooLarge || !DIVISIBLE.has(command.kind)) return { result, proposed }
+    const first = this.#propose(role.speculative, leadingPartitionChanges(this.#keepingAlive(result.value.records)))
+    if (!first.ok) return { result, proposed: first }
+    role.speculative = first.value.next
+    const rest = handle(role.speculative, command, this.#needs.keepAlive)
+    // The first reply counts all partitions. A broker epoch, however, is the offset of the entry that registers it.
+    const keepsReply = rest.ok && command.kind !== 'registerBroker'
+    return this.#proposeDecision(
+      role, command, requestId, keepsReply ? ok({ reply: result.value.reply, records: rest.value.records }) : rest)
   }
 
   #propose(speculative: MetadataImage, records: readonly MetadataRecord[]): Result<Proposal> {
@@ -273,6 +299,19 @@ export class ActiveController {
     this.#image = decodeSnapshot(data, index)
     this.#needs.restored(this.#image)
   }
+}
+
+/** As many of the partition changes among `records` as fit in one entry. */
+function leadingPartitionChanges(records: Iterable<MetadataRecord>): readonly MetadataRecord[] {
+  const changes: MetadataRecord[] = []
+  let bytes = 0
+  for (const record of records) {
+    if (record.kind !== 'partitionChange') continue
+    bytes += joinRecords([encodeRecord(record)]).length
+    if (bytes > COMMAND_BYTES_MAX) break
+    changes.push(record)
+  }
+  return changes
 }
 
 // ---- requests with an id --------------------------------------------------------------------------------------

@@ -1,6 +1,8 @@
 // Sends committed metadata to brokers, without gaps: each has a reader on a ring of recent entries. A broker that is
 // further behind than the ring gets a whole image first.
 //
+// A large batch is sent in parts: a broker that receives nothing for a few heartbeats takes the controller for dead.
+//
 // Standby controllers keep the ring as well, so that brokers continue where they were after a failover.
 
 import { assert } from '../src/base/assert.ts'
@@ -17,6 +19,16 @@ export interface FeedBatch {
   readonly image: boolean
   readonly records: readonly Uint8Array[]
 }
+
+/** Some consecutive records of a batch. */
+export interface FeedPart extends FeedBatch {
+  /** Number of records in the earlier parts of the batch. */
+  readonly recordsBefore: number
+  readonly hasMore: boolean
+}
+
+/** A part is closed once it has this many bytes. */
+export const PART_BYTES = 256 * 1024
 
 export interface FeedLimits {
   /** Most entries and bytes kept for brokers that lag. A broker further behind gets an image. */
@@ -94,12 +106,16 @@ export class MetadataFeed {
   }
 
   /**
-   * Makes a reader for a broker that has everything up to `offset` (-1 = nothing). `send` takes one batch, and returns
-   * false when no more may come before `resume`.
+   * Makes a reader for a broker that has everything up to `offset` (-1 = nothing). `send` takes one part, and returns
+   * false when no more may come before `resume`. By default each batch is a single part.
    */
-  open(offset: number, send: (batch: FeedBatch) => boolean): FeedReader {
+  open(offset: number, send: (part: FeedPart) => boolean, partBytes = Infinity): FeedReader {
     assert(offset <= this.#end, () => `reader at ${offset} is not ahead of ${this.#end}`)
-    const reader = new FeedReader(offset, send, (after) => this.#next(after), () => { this.#readers.delete(reader) })
+    const next = (after: number) => {
+      const batch = this.#next(after)
+      return batch === undefined ? [] : partsOf(batch, partBytes)
+    }
+    const reader = new FeedReader(offset, send, next, () => { this.#readers.delete(reader) })
     this.#readers.add(reader)
     return reader
   }
@@ -129,16 +145,31 @@ export class MetadataFeed {
   }
 }
 
+/** At least one part, even without records. */
+function partsOf(batch: FeedBatch, partBytes: number): FeedPart[] {
+  const { records } = batch
+  const parts: FeedPart[] = []
+  let end = 0
+  do {
+    const start = end
+    for (let bytes = 0; end < records.length && bytes < partBytes; end++) bytes += records[end]!.length
+    parts.push({ ...batch, records: records.slice(start, end), recordsBefore: start, hasMore: end < records.length })
+  } while (end < records.length)
+  return parts
+}
+
 export class FeedReader {
-  readonly #send: (batch: FeedBatch) => boolean
-  readonly #next: (after: number) => FeedBatch | undefined
+  readonly #send: (part: FeedPart) => boolean
+  /** The parts of the batch after an offset; none when there is no batch yet. */
+  readonly #next: (after: number) => FeedPart[]
   readonly #leave: () => void
   #cursor: number
   #blocked = false
+  /** The rest of the current batch. Empty unless `#blocked`. */
+  #unsent: FeedPart[] = []
 
   constructor(
-    cursor: number, send: (batch: FeedBatch) => boolean, next: (after: number) => FeedBatch | undefined,
-    leave: () => void
+    cursor: number, send: (part: FeedPart) => boolean, next: (after: number) => FeedPart[], leave: () => void
   ) {
     this.#cursor = cursor
     this.#send = send
@@ -152,15 +183,16 @@ export class FeedReader {
   /** Metadata offset up to which everything was sent. */
   get cursor(): number { return this.#cursor }
 
-  /** Sends all there is. True when at least one batch was sent. */
+  /** Sends all there is. True when at least one part was sent. */
   pump(): boolean {
     let sent = false
     while (!this.#blocked) {
-      const batch = this.#next(this.#cursor)
-      if (batch === undefined) return sent
-      this.#cursor = batch.toOffset
+      if (this.#unsent.length === 0) this.#unsent = this.#next(this.#cursor)
+      const part = this.#unsent.shift()
+      if (part === undefined) return sent
+      if (!part.hasMore) this.#cursor = part.toOffset
       sent = true
-      this.#blocked = !this.#send(batch)
+      this.#blocked = !this.#send(part)
     }
     return sent
   }

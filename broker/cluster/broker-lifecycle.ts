@@ -235,6 +235,7 @@ export class BrokerLifecycle {
       metadataOffset,
       wantShutdown: this.#wantShutdown,
       wantFence: this.#wantFence,
+      acceptsParts: true,
       unreachable,
       disconnected: [...this.#needs.disconnectedPeers()],
       ...this.#needs.storage()

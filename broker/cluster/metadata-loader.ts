@@ -20,6 +20,8 @@ export class MetadataLoader {
   #publishedOffset = -1
   #controllerEpoch = -1
   #controllerId = -1
+  /** The records of a batch whose last part is still to come. */
+  #incomplete: { readonly toOffset: number; readonly records: Uint8Array[] } | undefined
 
   constructor(logger: Logger) {
     this.#logger = logger
@@ -50,8 +52,24 @@ export class MetadataLoader {
       return false
     }
     if (message.image && message.toOffset < this.#receivedOffset) return true
-    this.#receivedOffset = message.toOffset
-    void this.#queue.run(() => this.#publish(message))
+    return this.#acceptPart(message)
+  }
+
+  #acceptPart(part: WatchResponse): boolean {
+    const { recordsBefore, toOffset } = part
+    const batch = recordsBefore === 0 ? { toOffset, records: [] } : this.#incomplete
+    this.#incomplete = undefined
+    if (batch?.toOffset !== toOffset || batch.records.length !== recordsBefore) {
+      this.#logger.warn('part of a metadata batch is missing, requesting it again', { toOffset, recordsBefore })
+      return false
+    }
+    for (const record of part.records) batch.records.push(record)
+    if (part.hasMore) {
+      this.#incomplete = batch
+    } else {
+      this.#receivedOffset = toOffset
+      void this.#queue.run(() => this.#publish({ ...part, records: batch.records }))
+    }
     return true
   }
 

@@ -41,6 +41,8 @@ const FIRST_BACKOFF_MS = 4
 const TRUNCATIONS_MAX = 16
 /** Most subscriptions after a lost stream until the leader answers: a dead one is tried again and again. */
 const PROBES_MAX = 16
+/** Most items in each list of one request, so that it fits the leader's max.request.bytes at any setting. */
+const REQUEST_ITEMS_MAX = 1_000
 
 interface FollowedPartition {
   readonly partition: Partition
@@ -173,13 +175,14 @@ export class ReplicaFollower {
     })
     const unsubscribe = this.#toUnsubscribe.splice(0)
     this.#toAcknowledge.clear()
-    if (!opening && subscribe.length + acks.length + unsubscribe.length === 0) return
-    this.#stream!.send({
-      open: opening ? {
-        replicaId: this.#needs.brokerId, brokerEpoch: this.#brokerEpoch, leaderId: this.#needs.leaderId
-      } : null,
-      subscribe, acks, unsubscribe
-    })
+    let open = opening
+      ? { replicaId: this.#needs.brokerId, brokerEpoch: this.#brokerEpoch, leaderId: this.#needs.leaderId } : null
+    while (open !== null || subscribe.length + acks.length + unsubscribe.length > 0) {
+      this.#stream!.send({
+        open, subscribe: subscribe.splice(0, REQUEST_ITEMS_MAX), acks: acks.splice(0, REQUEST_ITEMS_MAX),
+        unsubscribe: unsubscribe.splice(0, REQUEST_ITEMS_MAX) })
+      open = null
+    }
   }
 
   #takeSubscribers(): readonly FollowedPartition[] {

@@ -12,7 +12,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import { LogEndElections } from '../log-end-elections.ts'
-import type { FeedBatch, FeedReader, MetadataFeed } from '../metadata-feed.ts'
+import { PART_BYTES, type FeedPart, type FeedReader, type MetadataFeed } from '../metadata-feed.ts'
 import { canTransferAny } from '../state/commands.ts'
 
 /** Most partitions in one request. */
@@ -136,7 +136,7 @@ export class BrokerStream {
     sessions.started(brokerId, brokerEpoch)
     sessions.connected(brokerId, brokerEpoch)
     sessions.storage(brokerId, brokerEpoch, message)
-    this.#reader = feed.open(metadataOffset, (batch) => this.#send(batch))
+    this.#reader = feed.open(metadataOffset, (part) => this.#send(part), message.acceptsParts ? PART_BYTES : Infinity)
     this.#recordReports(message)
     if (!this.#reader.pump()) this.#sendHeartbeat()
   }
@@ -194,8 +194,8 @@ export class BrokerStream {
 
   // ---- answers --------------------------------------------------------------------------------------------
 
-  #send(batch: FeedBatch): boolean {
-    return this.#stream.send(this.#response(batch))
+  #send(part: FeedPart): boolean {
+    return this.#stream.send(this.#response(part))
   }
 
   /**
@@ -205,14 +205,14 @@ export class BrokerStream {
   #sendHeartbeat(): void {
     if (this.#reader!.blocked) return
     const at = this.#reader!.cursor
-    this.#stream.send(this.#response({ fromOffset: at, toOffset: at, image: false, records: [] }))
+    this.#send({ fromOffset: at, toOffset: at, image: false, records: [], recordsBefore: 0, hasMore: false })
   }
 
-  #response({ fromOffset, toOffset, image, records }: FeedBatch): WatchResponse {
+  #response(part: FeedPart): WatchResponse {
     const { controller, nodeId } = this.#needs
     return {
       controllerEpoch: controller.leadership.term, controllerId: nodeId, status: okStatus,
-      fromOffset, toOffset, image, records, shouldShutdown: this.#shouldShutdown,
+      ...part, shouldShutdown: this.#shouldShutdown,
       fenced: controller.image.brokers.get(this.#broker!.id)?.fenced ?? true
     }
   }
@@ -227,7 +227,7 @@ export class BrokerStream {
     this.#stream.send({
       controllerEpoch: this.#needs.controller.leadership.term, controllerId: this.#needs.nodeId,
       status: statusOf(reason), fromOffset: -1, toOffset: -1, image: false, records: [], fenced: true,
-      shouldShutdown: false })
+      shouldShutdown: false, recordsBefore: 0, hasMore: false })
     this.#finish()
   }
 

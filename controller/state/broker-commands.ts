@@ -1,5 +1,5 @@
 // Commands that register, fence, drain and unregister brokers. When a broker is taken out, its state, its leaderships
-// and its ISR memberships change together in one Raft entry (invariant M8).
+// and its ISR memberships change together in one Raft entry (invariant M8), unless they are too many for one.
 
 import { refuse, refuseWith, type Refused } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'

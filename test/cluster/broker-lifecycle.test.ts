@@ -52,7 +52,7 @@ class Controller {
   send(answer: Partial<WatchResponse>): void {
     this.#stream!.send({
       controllerEpoch: this.id, controllerId: this.id, status: okStatus, fromOffset: -1, toOffset: -1, image: false,
-      records: [], fenced: false, shouldShutdown: false, ...answer })
+      records: [], fenced: false, shouldShutdown: false, hasMore: false, recordsBefore: 0, ...answer })
   }
 }
 

@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import { ActiveController, OutcomeUnknown, type CommittedEntry } from '../../controller/active-controller.ts'
+import type { Command } from '../../controller/state/commands.ts'
 import { deferred, type Deferred } from '../../src/base/async.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import { encodeRecord, joinRecords } from '../../src/metadata/codec.ts'
@@ -208,6 +209,33 @@ describe('active controller', () => {
       const last = bench.controller.submit(create('d'))
       bench.commit()
       expect((await last)[0]!.fault).to.equal(undefined)
+    })
+
+    it('fences, registers and unfences a broker whose partitions do not fit in one entry', async function () {
+      this.timeout(60_000)
+      const bench = await activeBench()
+      const { controller } = bench
+      const run = <C extends Command>(command: C) => {
+        const reply = controller.submit(command)
+        bench.commit()
+        return reply
+      }
+      // Long ids make 600 partitions as large as 400,000 with real ones.
+      for (const name of ['a', 'b', 'c']) {
+        const assignment = Array.from({ length: 200 }, () => [1])
+        await run(creation([{ ...newTopic(name), topicId: name.padEnd(30_000, 'x'), assignment }]))
+      }
+      const leaders = (image = controller.image) => (
+        [...new Set([...image.topics.values()].flatMap(({ partitions }) => partitions.map(({ leader }) => leader)))])
+      const { brokerEpoch } = await run({ ...registration(1), incarnationId: 'again' })
+      expect([brokerEpoch, leaders()]).to.deep.equal([controller.image.offset, [-1]])
+      await run({ kind: 'unfenceBroker', brokerId: 1, brokerEpoch })
+      expect([controller.image.brokers.get(1)!.fenced, leaders()]).to.deep.equal([false, [1]])
+      const before = bench.images.length
+      await run({ kind: 'fenceBroker', brokerId: 1, brokerEpoch })
+      expect(bench.images.slice(before).map((image) => [image.brokers.get(1)!.fenced, leaders(image)]))
+        .to.deep.equal([[false, [-1, 1]], [false, [-1, 1]], [true, [-1]]])
+      expect(Math.max(...bench.log.map(({ data }) => data.length))).to.be.at.most(7 * 1024 * 1024)
     })
 
     it('refuses a command whose entry is too large, and leaves no trace of it', async () => {

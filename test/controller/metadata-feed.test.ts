@@ -177,7 +177,7 @@ describe('metadata feed', () => {
     const [first, second] = [new Reader(source), new Reader(source)]
     first.reader.pump()
     second.reader.pump()
-    expect(first.batches[0]!.records).to.equal(second.batches[0]!.records)
+    expect(first.batches[0]!.records[0]).to.equal(second.batches[0]!.records[0])
     source.topics(1)
     const third = new Reader(source)
     third.reader.pump()

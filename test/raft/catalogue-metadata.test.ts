@@ -28,7 +28,7 @@ const topic = (name: string): MetadataRecord => ({ kind: 'topic', topicId: name.
 const batch = (
   fromOffset: number, toOffset: number, records: readonly MetadataRecord[], image = false): WatchResponse => ({
   fromOffset, toOffset, image, records: records.map(encodeRecord), controllerEpoch: 1, controllerId: 1, status: null,
-  fenced: false, shouldShutdown: false })
+  fenced: false, shouldShutdown: false, hasMore: false, recordsBefore: 0 })
 
 /** Controller 1 on a Raft log that commits when the test says so. */
 function controllerBench() {

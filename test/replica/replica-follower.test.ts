@@ -70,6 +70,20 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
+  it('subscribes to many partitions in requests of bounded size', async function () {
+    this.timeout(60_000)
+    const pair = await new Pair().start()
+    const sizes: number[] = []
+    await pair.apply(topic('2'.repeat(32), 'many', ...Array.from({ length: 1_100 }, () => [1, 2])))
+    pair.network.reset('b1', 'b2')
+    pair.network.onSent = ({ from, message }) => {
+      if (from === 'b2') sizes.push((message as ReplicaRequest).subscribe.length)
+    }
+    await pair.time.until('all are subscribed again', () => sizes.reduce((sum, size) => sum + size, 0) >= 1_101)
+    expect(Math.max(...sizes)).to.equal(1_000)
+    await pair.stop()
+  })
+
   it('subscribes again after its stream broke, and misses nothing', async () => {
     const pair = await new Pair().start()
     pair.append(1, 1)

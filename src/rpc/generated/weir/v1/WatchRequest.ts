@@ -14,6 +14,7 @@ export interface WatchRequest {
   'replicasMax'?: (number);
   'failedReplicas'?: (number);
   'disconnected'?: (number)[];
+  'acceptsParts'?: (boolean);
   'damaged'?: (_weir_v1_DamagedRange)[];
 }
 
@@ -28,5 +29,6 @@ export interface WatchRequest__Output {
   'replicasMax': (number);
   'failedReplicas': (number);
   'disconnected': (number)[];
+  'acceptsParts': (boolean);
   'damaged': (_weir_v1_DamagedRange__Output)[];
 }

@@ -13,6 +13,8 @@ export interface WatchResponse {
   'records'?: (Buffer | Uint8Array | string)[];
   'fenced'?: (boolean);
   'shouldShutdown'?: (boolean);
+  'hasMore'?: (boolean);
+  'recordsBefore'?: (number);
 }
 
 export interface WatchResponse__Output {
@@ -25,4 +27,6 @@ export interface WatchResponse__Output {
   'records': (Buffer)[];
   'fenced': (boolean);
   'shouldShutdown': (boolean);
+  'hasMore': (boolean);
+  'recordsBefore': (number);
 }

@@ -1,0 +1,90 @@
+// Metadata of any size reach a broker in small messages, from real controllers.
+
+import { expect } from 'chai'
+
+import { MetadataLoader } from '../../broker/cluster/metadata-loader.ts'
+import { imageHash } from '../../src/metadata/image.ts'
+import type { WatchResponse } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { ControllerBench } from '../controller/controller-bench.ts'
+import { FakeLogger } from '../support/fake-ports.ts'
+
+const MESSAGE_BYTES_MAX = 300_000
+
+describe('metadata in parts', function () {
+  this.timeout(60_000)
+  let bench: ControllerBench
+  /** Of the topics, as a broker that does not accept parts has them. */
+  let expectedHash = ''
+  let wholeBytes = 0
+  /** What a broker got that was there when the topics were created, and one that started later. */
+  let deltas: readonly WatchResponse[]
+  let image: readonly WatchResponse[]
+
+  const bytesOf = (response: WatchResponse) => methods.brokerLink.watch.encodeResponse(response).length
+
+  /** Returns the responses that the feed sends from now on to a broker without metadata. */
+  function watch(brokerEpoch: number): WatchResponse[] {
+    const responses: WatchResponse[] = []
+    const stream = bench.network.node('new').dial(bench.activeNode!.address).open(methods.brokerLink.watch)
+    stream.handle({
+      message: (response) => { responses.push(response) }, end: () => { stream.end() }, close: () => {} })
+    stream.send({
+      brokerId: 1, brokerEpoch, metadataOffset: -1, wantShutdown: false, wantFence: false, unreachable: [], full: false,
+      replicasMax: 0, failedReplicas: 0, damaged: [], disconnected: [], acceptsParts: true })
+    return responses
+  }
+
+  async function load(responses: readonly WatchResponse[], loader = new MetadataLoader(new FakeLogger())) {
+    const isAccepted = responses.every((response) => loader.accept(response))
+    await loader.idle()
+    return { isAccepted, loader }
+  }
+
+  before(async () => {
+    bench = await new ControllerBench(1).start()
+    const old = await bench.registered(1)
+    old.open()
+    await bench.time.advance(500)
+    deltas = watch(old.epoch)
+    await bench.time.advance(100)
+    for (const name of ['a', 'b']) {
+      await bench.call(methods.admin.createTopics, { validateOnly: false, requestId: '', topics: [
+        { name, partitions: 10_000, replicationFactor: 1, configs: [], assignment: [] }] })
+    }
+    image = watch(old.epoch)
+    await bench.time.advance(100)
+    expectedHash = imageHash(old.image)
+    wholeBytes = Math.max(...old.responses.map(bytesOf))
+  })
+
+  after(() => bench.stop())
+
+  it('a starting broker gets the image in bounded messages', async () => {
+    expect(Math.max(...image.map(bytesOf))).to.be.below(MESSAGE_BYTES_MAX)
+    expect(imageHash((await load(image)).loader.image)).to.equal(expectedHash)
+  })
+
+  it('a running broker gets a large change in bounded messages', async () => {
+    expect(Math.max(...deltas.map(bytesOf))).to.be.below(MESSAGE_BYTES_MAX)
+    expect(imageHash((await load(deltas)).loader.image)).to.equal(expectedHash)
+  })
+
+  it('a broker of an earlier release gets each change whole', () => {
+    expect(wholeBytes).to.be.above(MESSAGE_BYTES_MAX)
+  })
+
+  it('nothing is published before the last part, and a new stream starts over', async () => {
+    const { loader } = await load(image.slice(0, 2))
+    expect([loader.receivedOffset, loader.publishedOffset]).to.deep.equal([-1, -1])
+    await load(image, loader)
+    expect(imageHash(loader.image)).to.equal(expectedHash)
+  })
+
+  it('a missing part is a gap', async () => {
+    for (const missing of [0, 1]) {
+      const { isAccepted, loader } = await load(image.filter((_, index) => index !== missing))
+      expect([isAccepted, loader.publishedOffset]).to.deep.equal([false, -1])
+    }
+  })
+})
