@@ -252,9 +252,9 @@ export class WeirAdmin implements Admin {
     return this.#transactions.abortHanging(partition, producerId)
   }
 
-  async waitForTopic(name: string, timeoutMs = this.#cluster.timeoutMs): Promise<TopicDescription> {
+  async waitForTopic(name: string, timeoutMs: number | string = this.#cluster.timeoutMs): Promise<TopicDescription> {
     const cluster = this.#cluster
-    const deadlineMs = cluster.nowMs + timeoutMs
+    const deadlineMs = cluster.nowMs + Number(timeoutMs)
     for (;;) {
       const known = await cluster.followLatest(name, deadlineMs).catch((error: unknown) => {
         if (error instanceof WeirError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined

@@ -4,7 +4,7 @@ import { types } from 'node:util'
 
 import { weirError } from '../base/error-code.ts'
 import {
-  ABORT_SIGNAL, applyRule, BOOLEAN, CHECKED_ON_USE, dictionaryOf, FUNCTION, listOf, required, STRING, tuning,
+  ABORT_SIGNAL, applyRule, BOOLEAN, CHECKED_ON_USE, dictionaryOf, FUNCTION, listOf, NUMBER, required, STRING, tuning,
   wrongValue, type Rule
 } from './argument-rules.ts'
 import { shape, type Fields } from './argument-shape.ts'
@@ -106,6 +106,10 @@ const RECORD = shape<OutgoingRecord>({
 
 export function checkRecord(record: OutgoingRecord): void { RECORD.check(record, 'send', 'record') }
 
+export function checkTransactionFunction(run: unknown): void {
+  applyRule(required(FUNCTION), run, 'transaction', 'run')
+}
+
 // ---- consumers --------------------------------------------------------------------------------------------
 
 const POSITION_NAMES: ReadonlyMap<unknown, string> = new Map([
@@ -185,4 +189,14 @@ export function checkConsumerOptions(options: ConsumerOptions | undefined): void
   applyRule(required(options?.group === undefined ? CONSUMER : GROUP_CONSUMER), options, 'consumer', 'options')
   if (options?.from !== undefined) return
   applyRule(PARTITIONS_WITHOUT_FROM, options?.partitions, 'consumer', 'options.partitions')
+}
+
+/** Returns it as a number. */
+export function checkMaxWait(maxWaitMs: unknown): number {
+  applyRule(required(NUMBER), maxWaitMs, 'poll', 'maxWaitMs')
+  return Number(maxWaitMs)
+}
+
+export function checkSeekPosition(position: unknown): void {
+  applyRule(required(POSITION), position, 'seek', 'position')
 }

@@ -1,6 +1,7 @@
 // A consumer on its own: reads whole topics, or the partitions that it is given.
 
 import { weirError, type WeirError } from '../base/error-code.ts'
+import { checkMaxWait, checkSeekPosition } from './arguments.ts'
 import { consumerSettings, type Assignment, type ConsumerSettings } from './consumer-settings.ts'
 import { FetchedPartition } from './fetched-partition.ts'
 import type { ClusterClient } from './cluster-client.ts'
@@ -42,7 +43,7 @@ export class WeirConsumer implements Consumer {
 
   async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
     const records: ConsumedRecord[] = []
-    await this.#atHand(maxWaitMs, () => {
+    await this.#atHand(checkMaxWait(maxWaitMs), () => {
       const next = this.#reader.next()
       if (next !== undefined) records.push(next.record)
       return next !== undefined
@@ -84,6 +85,7 @@ export class WeirConsumer implements Consumer {
   }
 
   async seek(topic: string, partition: number, position: Position): Promise<void> {
+    checkSeekPosition(position)
     await this.#reader.lifetime.within(this.#ready)
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
     while (this.#reader.failure === undefined && this.#lookup.find(topic, partition) !== undefined) {

@@ -6,6 +6,7 @@
 import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import type { AssignedPartition, GroupPartition } from '../rpc/messages.ts'
+import { checkMaxWait, checkSeekPosition } from './arguments.ts'
 import { AutoCommit } from './auto-commit.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import { POLL_RECORDS_MAX } from './consumer.ts'
@@ -68,7 +69,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   // ---- delivery ---------------------------------------------------------------------------------------------
 
   async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
-    return this.#take(POLL_RECORDS_MAX, this.#cluster.nowMs + maxWaitMs)
+    return this.#take(POLL_RECORDS_MAX, this.#cluster.nowMs + checkMaxWait(maxWaitMs))
   }
 
   async* [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
@@ -240,6 +241,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   async seek(topic: string, partition: number, position: Position): Promise<void> {
+    checkSeekPosition(position)
     const found = this.#known(topic, partition)
     this.#offsets.markProcessed(found)
     this.#precommitted.putBack([found])

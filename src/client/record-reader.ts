@@ -2,7 +2,7 @@
 // seek and pause. `ConsumerFetcher` fetches.
 
 import { deferred } from '../base/async.ts'
-import { ErrorCode, weirError, WeirError } from '../base/error-code.ts'
+import { ErrorCode, fault, weirError, WeirError } from '../base/error-code.ts'
 import { ChunkQueue, type Taken } from './chunk-queue.ts'
 import { ConsumerFetcher } from './consumer-fetcher.ts'
 import type { ClusterClient } from './cluster-client.ts'
@@ -187,7 +187,8 @@ export class RecordReader {
 
   /** Whoever asks for records gets this error from now on. */
   fail(error: unknown): void {
-    this.#failure ??= error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
+    this.#failure ??= error instanceof WeirError ? error
+      : new WeirError(fault('UNKNOWN_SERVER_ERROR', String(error)), error)
     this.wake()
   }
 

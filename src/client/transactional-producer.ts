@@ -8,6 +8,7 @@ import { deferred } from '../base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../base/error-code.ts'
 import type { Transaction as WireTransaction } from '../rpc/messages.ts'
 import { methods } from '../rpc/protos.ts'
+import { checkTransactionFunction } from './arguments.ts'
 import type { ProducerIdAndEpoch } from './batches.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import { asWeirError } from './errors.ts'
@@ -144,9 +145,10 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     return new WeirProducer(this.#cluster, { ...this.#options, acks: 'all', idempotent: true })
   }
 
-  transaction<T>(run: (transaction: Transaction) => T | Promise<T>): Promise<T> {
+  async transaction<T>(run: (transaction: Transaction) => T | Promise<T>): Promise<T> {
+    checkTransactionFunction(run)
     const refused = this.#refusal()
-    if (refused !== undefined) return Promise.reject(refused)
+    if (refused !== undefined) throw refused
     this.#producer ??= this.#newProducer()
     const transaction = new OpenTransaction(this.#producer, (one) => this.#namedSinceFailure?.has(one) === false)
     this.#open = transaction

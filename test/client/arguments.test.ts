@@ -59,6 +59,11 @@ describe('SDK arguments', () => {
     ['from earliest', () => consume({ from: 'earliest' }), 'did you mean \'start\'?'],
     ['the offset of a partition', () => weir.consumer(untyped(
       { partitions: [{ topic: TOPIC, partition: 0, offset: 5 }] })), 'did you mean from?'],
+    ['an object for poll', () => consume({ from: 'start', until: 0 }).poll(untyped({ timeout: 5 })), 'a number'],
+    ['an object for poll in a group', () => consume({ group: 'poll', until: 0 }).poll(untyped({})), 'a number'],
+    ['a position that seek does not know', () => consume({}).seek(TOPIC, 0, untyped('earliest')), '\'start\'?'],
+    ['a transaction without a function', () => weir.producer({ transactionalId: 'b' }).transaction(untyped(undefined)),
+      'run is missing'],
     ['a string as bootstrap', () => open({ bootstrap: 'a:1,b:2' }), 'did you mean ["a:1","b:2"]?'],
     ['brokers', () => open({ bootstrap: undefined, brokers: cluster.bootstrap }), 'did you mean bootstrap?'],
     ['ssl', () => open({ ssl: true }), 'did you mean tls?'],
