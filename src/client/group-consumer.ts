@@ -283,6 +283,8 @@ export class WeirGroupConsumer implements GroupConsumer {
   async #leave(): Promise<void> {
     if (this.#reader.lifetime.over !== undefined) return
     const { partitions } = this.#reader
+    // An open transaction may contain the results of these records, and can no longer commit their offsets.
+    for (const partition of this.#offsets.processing) this.#transactions.noteRevoked(partition)
     this.#offsets.rewindUnprocessed()
     this.#precommitted.putBack(partitions)
     this.#reader.wake()

@@ -49,6 +49,9 @@ export class GroupOffsets {
 
   get isProcessing(): boolean { return this.#processing.size > 0 }
 
+  /** The partitions with records that are being processed. */
+  get processing(): readonly FetchedPartition[] { return [...this.#processing.keys()] }
+
   markDelivered({ partition, record: { offset } }: Handed): void {
     if (!this.#processing.has(partition)) this.#processing.set(partition, offset)
     this.#of(partition).deliveredEnd = offset + 1
@@ -124,11 +127,7 @@ export class GroupOffsets {
 
   /** A transaction has committed these offsets. */
   markCommitted(positions: Positions): void {
-    for (const [partition, offset] of positions) {
-      this.#of(partition).committed = offset
-      if (partition.position <= offset) this.#processing.delete(partition)
-      else if (this.#processing.has(partition)) this.#processing.set(partition, offset)
-    }
+    for (const [partition, offset] of positions) this.#of(partition).committed = offset
   }
 
   /** Moves back to the committed offsets. They are fetched, because a failed transaction may still have committed. */

@@ -51,6 +51,8 @@ export class MemberTransactions {
   /** Takes the current positions for a transaction. The result replaces `earlier`, from the same transaction. */
   take(earlier: TransactionOffsets | undefined): TransactionOffsets {
     const { positions } = this.#offsets
+    // From here on the outcome of the transaction decides whether these records are redelivered.
+    this.#offsets.markProcessed()
     if (earlier === undefined) this.#open++
     const includesEarlierPolls = this.#hasEarlierPolls
     this.#hasEarlierPolls = false

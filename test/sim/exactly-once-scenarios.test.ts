@@ -102,13 +102,45 @@ describe('a transaction that spans several polls', function () {
         await copyAtLeast(2, member, transaction)
         transaction.commitOffsets(member)
         await weir.admin.addPartitions('in', 3)
-        await world.sleep(100)
+        await world.sleep(1_000)
         await produce(await cluster.connect(), 'in', ['c'], 2)
         await copyAtLeast(1, member, transaction)
         throw new Error('abort')
       }))
       expect(await finish(weir, [member])).to.deep.equal(['a', 'b', 'c'])
     }))
+
+  it('does not redeliver the last record when the loop ends with commitOffsets and break', () => scenario(36, 2,
+    async ({ weir }) => {
+      await createInput(weir)
+      const member = weir.consumer(MEMBER)
+      await weir.producer({ transactionalId: 'copier' }).transaction(async (transaction) => {
+        for await (const { value } of member) {
+          void transaction.send({ topic: 't', value })
+          transaction.commitOffsets(member)
+          break
+        }
+      })
+      expect(await finish(weir, [member])).to.deep.equal(['a', 'b'])
+    }))
+
+  it('fails when its consumer is closed before commitOffsets', () => scenario(37, 2, async ({ weir }) => {
+    await createInput(weir)
+    const producer = weir.producer({ transactionalId: 'copier' })
+    const member = weir.consumer(MEMBER)
+    await producer.transaction(async (transaction) => {
+      await copyAtLeast(2, member, transaction)
+      transaction.commitOffsets(member)
+    })
+    await produce(weir, 'in', ['c'])
+    const outcome = await producer.transaction(async (transaction) => {
+      await copyAtLeast(1, member, transaction)
+      await member.close()
+      transaction.commitOffsets(member)
+    }).then(() => 'committed', (error: Error) => error.name)
+    expect(await finish(weir, [weir.consumer(MEMBER)])).to.deep.equal(['a', 'b', 'c'])
+    expect(outcome).to.equal('STALE_MEMBER_EPOCH')
+  }))
 
   it('commits from onRevoked what was polled before', () => scenario(35, 2, async ({ weir, world }) => {
     await createInput(weir)
