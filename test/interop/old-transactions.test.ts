@@ -1,0 +1,110 @@
+// Clients of the old transaction protocol (before KIP-890) where it meets groups and compression.type.
+
+import { expect } from 'chai'
+import { Kafka, logLevel, Partitioners, type Producer } from 'kafkajs'
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { connect } from '../../src/client/index.ts'
+import { findCoordinator } from '../../src/kafka/messages/group-messages.ts'
+import { KafkaClient } from '../support/kafka-client.ts'
+import { CLIENTS, isSelected } from './clients.ts'
+import { ClusterUnderTest } from './cluster-under-test.ts'
+import { skip } from './external-program.ts'
+import type { Program } from './program.ts'
+import { within } from './within.ts'
+
+const WAIT_MS = 60_000
+/** gzip needs more than a second for 7 MB of random letters from an alphabet of four. */
+const SLOW_TO_COMPRESS = Buffer.from(randomBytes(7_000_000).map((byte) => 97 + byte % 4)).toString()
+
+const find = (name: string) => CLIENTS.find((client) => client.name === name)!.find()
+
+describe('interop: the old transaction protocol', function () {
+  if (!isSelected('old-transactions')) return
+  this.timeout(600_000)
+
+  // These send TxnOffsetCommit without a member id. None has the new group protocol, so another client is the member.
+  for (const name of ['kafkajs', 'sarama', 'aiokafka']) {
+    for (const [protocol, memberName] of [['classic', name], ['consumer', 'confluent-kafka']] as const) {
+      it(`${name} consumes, transforms and produces in a ${protocol} group with members`, async function () {
+        const [producing, consuming] = [await find(name), await find(memberName)]
+        if ('missing' in producing) return skip(this, producing.missing)
+        if ('missing' in consuming) return skip(this, consuming.missing)
+        await using cluster = await ClusterUnderTest.open()
+        const [producer, member] = [producing.start(cluster.bootstrap), consuming.start(cluster.bootstrap)]
+        try {
+          await transform(cluster, { producer, member, protocol })
+        } finally {
+          producer.kill()
+          member.kill()
+        }
+      })
+    }
+  }
+
+  it('kafkajs aborts while its batch waits for recompression, and no reader gets that batch', async () => {
+    // Brokers compress in a thread only when they are processes.
+    const cluster = await LocalCluster.start({ controllers: 1, brokers: 2, port: 'free', logLevel: 'error' })
+    await using _closing = { [Symbol.asyncDispose]: () => cluster.close() }
+    await using weir = await connect({ bootstrap: cluster.bootstrap })
+    await weir.admin.createTopic({ name: 't', partitions: 2, replicationFactor: 1, configs: {
+      'compression.type': 'gzip', 'max.message.bytes': '8000000' } })
+    const { partitions } = await weir.admin.waitForTopic('t', WAIT_MS)
+    const kafka = new Kafka({ brokers: [...cluster.kafkaBootstrap], logLevel: logLevel.NOTHING })
+    const producer = kafka.producer({
+      transactionalId: 'late', maxInFlightRequests: 1, createPartitioner: Partitioners.DefaultPartitioner })
+    await producer.connect()
+    try {
+      // On one connection, EndTxn would wait for the Produce request before it.
+      const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
+      const { nodeId } = await client.send(findCoordinator, 3, { keyType: 1, key: 'late', coordinatorKeys: [] })
+      client.close()
+      const { partition } = partitions.find(({ leader }) => leader !== nodeId)!
+      // kafkajs asks a random broker for the coordinator, so the abort does not always overtake the batch.
+      await within(WAIT_MS, async () => (
+        await abortDuringRecompression(producer, partition) ? undefined : 'the batch was written first'))
+      await weir.producer().send({ topic: 't', partition, value: 'after' })
+      const open = await weir.admin.describeProducers({ topic: 't', partition })
+      expect(open.filter(({ transactionOffset }) => transactionOffset !== undefined)).to.deep.equal([])
+      const values: string[] = []
+      for await (const { value } of weir.consumer({
+        topics: ['t'], from: 'start', until: 'end', isolation: 'read_committed' })) {
+        values.push(Buffer.from(value!).toString('utf8', 0, 10))
+      }
+      expect(values).to.deep.equal(['after'])
+    } finally {
+      await producer.disconnect()
+    }
+  })
+})
+
+/** Returns whether the transaction was aborted before its last batch was answered. */
+async function abortDuringRecompression(producer: Producer, partition: number): Promise<boolean> {
+  const transaction = await producer.transaction()
+  const send = (value: string) => transaction.send({ topic: 't', messages: [{ partition, value }] })
+  await send('aborted')
+  const late = send(SLOW_TO_COMPRESS).then(() => false, () => false)
+  await sleep(400)
+  const aborting = transaction.abort()
+  const hasOvertaken = await Promise.race([late, aborting.then(() => true)])
+  await Promise.all([late, aborting])
+  return hasOvertaken
+}
+
+/** Reads a record as a member, and writes a copy of it in the transaction that commits its offset. */
+async function transform(cluster: ClusterUnderTest, { member, producer, protocol }: {
+  readonly producer: Program; readonly member: Program; readonly protocol: 'classic' | 'consumer' }): Promise<void> {
+  const topic = `transform-${randomBytes(4).toString('hex')}`
+  await cluster.createTopic(topic)
+  await cluster.write(topic, 1, 1)
+  await member.join({ group: topic, topics: [topic], protocol, sessionMs: 45_000 })
+  const { records } = await member.poll(1, WAIT_MS)
+  expect(records).to.have.length(1)
+  const value = btoa(`copy of ${atob(records[0]!.value!)}`)
+  await producer.transact({
+    transactionalId: topic, topic, records: [{ ...records[0]!, value }], group: topic, offset: 1, committed: true })
+  await within(WAIT_MS, async () => (await cluster.committed(topic, topic) === 1 ? undefined : 'no offset yet'))
+  expect((await cluster.committedRecords(topic)).slice(1)).to.deep.equal([{ value }])
+}
