@@ -47,7 +47,7 @@ describe('interop: the old transaction protocol', function () {
   it('kafkajs aborts while its batch waits for recompression, and no reader gets that batch', async () => {
     // Brokers compress in a thread only when they are processes.
     const cluster = await LocalCluster.start({ controllers: 1, brokers: 2, port: 'free', logLevel: 'error' })
-    await using _closing = { [Symbol.asyncDispose]: () => cluster.close() }
+    await using closing = { [Symbol.asyncDispose]: () => cluster.close() }
     await using weir = await connect({ bootstrap: cluster.bootstrap })
     await weir.admin.createTopic({ name: 't', partitions: 2, replicationFactor: 1, configs: {
       'compression.type': 'gzip', 'max.message.bytes': '8000000' } })

@@ -3,12 +3,16 @@
 
 import { expect } from 'chai'
 
+import type { Call } from '../../broker/listener/kafka/dispatch.ts'
+import { offsetHandlers } from '../../broker/listener/kafka/offset-apis.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { findCoordinator, offsetCommit, offsetFetch } from '../../src/kafka/messages/group-messages.ts'
 import { NO_UUID } from '../../src/kafka/schema.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
+import { CoordinatorBench } from '../group/coordinator-bench.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 
@@ -86,5 +90,23 @@ describe('committed offsets of Kafka clients', () => {
       }
       return records < commits / 2 ? undefined : `${records} records are left of ${commits} commits`
     })
+  })
+})
+
+describe('an OffsetCommit by topic id', () => {
+  it('is rejected when the topic was re-created while the request waited for the coordinator', async () => {
+    const bench = await new CoordinatorBench().start()
+    bench.setTopic(TOPIC, 1)
+    const [imageOnArrival, topicId] = [bench.image, bench.topicId(TOPIC)]
+    bench.deleteTopic(TOPIC)
+    bench.setTopic(TOPIC, 1)
+    const { run } = offsetHandlers({ groups: bench.groups, image: () => imageOnArrival })
+      .find(({ api }) => api.key === offsetCommit.key)!
+    const response = await run({
+      groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null, retentionTimeMs: -1,
+      topics: [{ name: '', topicId, partitions: [{ partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1 }] }]
+    } as never, { version: IDS_FROM, client: { principal: NODE } } as Call)
+    bench.close()
+    expect(response).to.have.nested.property('topics[0].partitions[0].errorCode', ErrorCode.UNKNOWN_TOPIC_ID)
   })
 })

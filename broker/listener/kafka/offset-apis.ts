@@ -27,9 +27,10 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
     handler(offsetCommit, async (request, { client, version }) => {
       const topics = withNames(needs.image(), request.topics, version)
       const committed = await groups.commit({
-        ...request, offsets: topics.flatMap(({ known, partitions }) => (known === undefined ? []
+        ...request, offsets: topics.flatMap(({ known, partitions, topicId }) => (known === undefined ? []
           : partitions.map((one) => ({
-            topic: known, partition: one.partitionIndex, offset: one.committedOffset,
+            topic: known, topicId: version < TOPIC_IDS_FROM ? undefined : topicId,
+            partition: one.partitionIndex, offset: one.committedOffset,
             leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))))
       }, client.principal)
       let next = 0
