@@ -24,6 +24,8 @@ const find = (name: string) => CLIENTS.find((client) => client.name === name)!.f
 describe('interop: the old transaction protocol', function () {
   if (!isSelected('old-transactions')) return
   this.timeout(600_000)
+  let local: LocalCluster | undefined
+  after(() => local?.close())
 
   // These send TxnOffsetCommit without a member id. None has the new group protocol, so another client is the member.
   for (const name of ['kafkajs', 'sarama', 'aiokafka']) {
@@ -47,7 +49,7 @@ describe('interop: the old transaction protocol', function () {
   it('kafkajs aborts while its batch waits for recompression, and no reader gets that batch', async () => {
     // Brokers compress in a thread only when they are processes.
     const cluster = await LocalCluster.start({ controllers: 1, brokers: 2, port: 'free', logLevel: 'error' })
-    await using closing = { [Symbol.asyncDispose]: () => cluster.close() }
+    local = cluster
     await using weir = await connect({ bootstrap: cluster.bootstrap })
     await weir.admin.createTopic({ name: 't', partitions: 2, replicationFactor: 1, configs: {
       'compression.type': 'gzip', 'max.message.bytes': '8000000' } })
