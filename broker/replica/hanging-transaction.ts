@@ -2,8 +2,8 @@
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
-import { findLeader } from '../replica/lookup.ts'
-import { writeMarker, type MarkerNeeds } from '../replica/write-marker.ts'
+import { findLeader } from './lookup.ts'
+import { writeMarker, type MarkerNeeds } from './write-marker.ts'
 
 export interface HangingTransaction {
   readonly topic: string

@@ -276,7 +276,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const { state } = transaction
     if (state.status !== 'Ongoing') {
       return ending(state) ?? fault('INVALID_TXN_STATE', `transactional id ${id} has no open transaction`,
-        'if a partition still has one, use `weir transaction abort --partition TOPIC:P --producer ID`')
+        'if a partition still has one, use `weir transaction abort PRODUCER_ID --partition TOPIC:P`')
     }
     const written = await this.#abort(transaction)
     return written.ok ? undefined : written.fault

@@ -51,10 +51,10 @@ describe('weir transaction', () => {
     expect(aborted).to.deep.equal(['billing'])
   })
 
-  it('abort takes a partition and a producer instead of an id, and asks first', async () => {
+  it('abort takes a producer id with --partition, and asks first', async () => {
     aborted.length = 0
-    const hanging = ['--partition', 'bills:2', '--producer', '7']
-    for (const args of [hanging, ['-y'], ['-y', 'billing', ...hanging], ['-y', ...hanging.slice(0, 2)]]) {
+    const hanging = ['7', '--partition', 'bills:2']
+    for (const args of [hanging, ['-y', 'billing', ...hanging.slice(1)]]) {
       expect((await run([addTransaction], ['transaction', 'abort', ...args], { weir })).code, args.join()).to.equal(2)
     }
     expect(aborted).to.deep.equal([])

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 
 import { produce } from '../../broker/replica/produce.ts'
 import { writeMarker } from '../../broker/replica/write-marker.ts'
-import { abortHangingTransaction } from '../../broker/transaction/hanging-transaction.ts'
+import { abortHangingTransaction } from '../../broker/replica/hanging-transaction.ts'
 import { deferred } from '../../src/base/async.ts'
 import { errorName } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'

@@ -5,22 +5,19 @@ import type { Command } from 'commander'
 import type { TopicPartition, TransactionListing } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { durationText } from '../group-text.ts'
-import { integer, parseTopicPartition, UsageError } from '../parse.ts'
+import { parseInteger, parseTopicPartition } from '../parse.ts'
 import { facts, table } from '../table.ts'
 
-interface AbortOptions { readonly yes?: boolean; readonly partition?: TopicPartition; readonly producer?: number }
+interface AbortOptions { readonly yes?: boolean; readonly partition?: TopicPartition }
 
 export function addTransaction(program: Command, cli: CommandLine): void {
   const transaction = program.command('transaction').description('transactions of producers, open ones above all')
   transaction.command('list').description('all transactional ids').action(cli.action(list))
   transaction.command('describe').argument('<id>', 'transactional id')
     .description('the producer, and the partitions in its open transaction').action(cli.action(describe))
-  transaction.command('abort').argument('[id]', 'transactional id')
+  transaction.command('abort').argument('<id>', 'transactional id; with --partition, a producer id')
     .description('end an open transaction without its producer: what it wrote does not count')
-    .option('--partition <topic:p>', 'instead of an id: abort a transaction that only this partition knows',
-      option(parseTopicPartition))
-    .option('--producer <id>', 'its producer id, as `weir partition producers` shows it',
-      option(integer(0, Number.MAX_SAFE_INTEGER)))
+    .option('--partition <topic:p>', 'abort a transaction that only this partition knows', option(parseTopicPartition))
     .option('-y, --yes', 'do not ask').action(cli.action(abort))
 }
 
@@ -42,12 +39,9 @@ function ageOf({ startTime }: TransactionListing): string {
   return startTime < 0 ? '' : durationText(Math.max(Date.now() - startTime, 0))
 }
 
-function abort(run: CommandRun, id: string | undefined, { partition, producer, yes }: AbortOptions): Promise<void> {
-  if (id !== undefined && partition === undefined && producer === undefined) return abortById(run, id, yes)
-  if (id === undefined && partition !== undefined && producer !== undefined) {
-    return abortHanging(run, partition, producer, yes)
-  }
-  throw new UsageError('give either a transactional id, or --partition and --producer')
+function abort(run: CommandRun, id: string, { partition, yes }: AbortOptions): Promise<void> {
+  return partition === undefined ? abortById(run, id, yes)
+    : abortHanging(run, partition, parseInteger(id, 0, Number.MAX_SAFE_INTEGER), yes)
 }
 
 async function abortHanging(
