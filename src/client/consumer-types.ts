@@ -19,7 +19,7 @@ export interface ConsumerOptions {
   readonly from?: Position
   /** Iteration ends when every partition has been read up to here (exclusive; resolved once at the start). */
   readonly until?: Position
-  /** Bytes fetched ahead, 64 KiB to 1 GiB. Default 16 MiB. */
+  /** Bytes fetched ahead, and decompressed bytes at which a poll ends; 64 KiB to 1 GiB. Default 16 MiB. */
   readonly maxBufferedBytes?: number
   /** Control records of transactions, too. */
   readonly raw?: boolean

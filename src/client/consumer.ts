@@ -69,7 +69,8 @@ export class WeirConsumer implements Consumer {
     const deadlineMs = this.#cluster.nowMs + maxWaitMs
     for (;;) {
       let count = 0
-      while (count < POLL_RECORDS_MAX && take()) count++
+      const hasSpace = this.#reader.limitDecodedBytes()
+      while (count < POLL_RECORDS_MAX && hasSpace() && take()) count++
       if (count > 0 || this.#over() || this.#cluster.nowMs >= deadlineMs) return count
       await this.#reader.arrival(deadlineMs)
     }

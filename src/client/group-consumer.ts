@@ -109,7 +109,8 @@ export class WeirGroupConsumer implements GroupConsumer {
 
   #takeFetched(max: number): ConsumedRecord[] {
     const records: ConsumedRecord[] = []
-    while (records.length < max) {
+    const hasSpace = this.#reader.limitDecodedBytes()
+    while (records.length < max && hasSpace()) {
       const next = this.#reader.next()
       if (next === undefined) break
       this.#offsets.markDelivered(next)

@@ -31,7 +31,8 @@ export class PrecommittedRecords {
   /** Refills from the reader when empty. Returns the commit that `take` must wait for, if there is one. */
   prepare(): Promise<void> | undefined {
     if (this.#commit !== undefined || !this.isEmpty) return this.#commit
-    while (this.#records.length < RECORDS_MAX) {
+    const hasSpace = this.#reader.limitDecodedBytes()
+    while (this.#records.length < RECORDS_MAX && hasSpace()) {
       const next = this.#reader.next()
       if (next === undefined) break
       this.#records.push(next)

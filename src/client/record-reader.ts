@@ -35,6 +35,7 @@ export class RecordReader {
   readonly #cluster: ClusterClient
   readonly #fetcher: ConsumerFetcher
   readonly #isolation: Isolation
+  readonly #maxBufferedBytes: number
   readonly #chunks: ChunkQueue
   readonly #current = new CurrentRecord()
   readonly #partitions = new Map<string, Map<number, FetchedPartition>>()
@@ -43,12 +44,15 @@ export class RecordReader {
   #wakeUp = deferred<void>()
   /** Why the consumer cannot go on. */
   #failure: WeirError | undefined
+  /** Decompressed size of all records that were taken so far. */
+  #takenBytes = 0
 
   constructor(
     cluster: ClusterClient, settings: Pick<ConsumerSettings, 'isolation' | 'maxBufferedBytes' | 'raw'>,
     signal: AbortSignal | undefined, topicChanged: (topic: string) => void) {
     this.#cluster = cluster
     this.#isolation = settings.isolation
+    this.#maxBufferedBytes = settings.maxBufferedBytes
     this.lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
     this.#fetcher = new ConsumerFetcher(cluster, this.lifetime, settings, {
       fetched: (partition, bytes, nextOffset, source) => {
@@ -153,7 +157,18 @@ export class RecordReader {
   }
 
   #take(): Taken | undefined {
-    return this.lifetime.over === undefined && this.#failure === undefined ? this.#chunks.take() : undefined
+    const taken = this.lifetime.over === undefined && this.#failure === undefined ? this.#chunks.take() : undefined
+    if (taken !== undefined) this.#takenBytes += taken.record.sizeBytes
+    return taken
+  }
+
+  /**
+   * For callers that collect records. The returned function is true until the records taken from now on reach
+   * `maxBufferedBytes`. Fetch credit does not bound them, because it counts compressed bytes.
+   */
+  limitDecodedBytes(): () => boolean {
+    const endBytes = this.#takenBytes + this.#maxBufferedBytes
+    return () => this.#takenBytes < endBytes
   }
 
   /** True when no more records will come. Throws an error that no retry cures. */

@@ -73,6 +73,8 @@ export class RecordWalker {
   offset = -1
   timestamp = -1
   headerCount = 0
+  /** Size of the record after decompression. */
+  sizeBytes = 0
   /** Where key and value are in `bytes`; a null one begins at -1. */
   keyStart = -1
   keyEnd = -1
@@ -116,7 +118,8 @@ export class RecordWalker {
   next(): boolean {
     if (this.#index >= this.#count) return false
     const cursor = this.#cursor
-    const end = cursor.varint() + cursor.at
+    this.sizeBytes = cursor.varint()
+    const end = cursor.at + this.sizeBytes
     cursor.int8()
     const timestampDelta = cursor.varlong()
     this.offset = this.#baseOffset + cursor.varint()

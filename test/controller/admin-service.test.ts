@@ -168,14 +168,14 @@ describe('admin service', () => {
       expect((await describeOf(TOPIC, 'x')).status!.name).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
     })
 
-    it('of a topic: keys that only Kafka has accept one value, so that tools may set and clear them', async () => {
+    it('of a topic: settings that only Kafka has can be set and cleared, except to a misleading value', async () => {
       await alone()
       await brokers(1)
       await bench.create('a', { configs: [{ key: 'preallocate', value: 'false' }] })
       expect(await valueOf(TOPIC, 'a', 'preallocate')).to.equal('false topic')
       expect(await alter(TOPIC, 'a', { 'flush.messages': '9223372036854775807' }, ['preallocate'])).to.equal('NONE')
       expect(await valueOf(TOPIC, 'a', 'preallocate')).to.equal('false default')
-      expect(await alter(TOPIC, 'a', { 'flush.messages': '1' })).to.equal('INVALID_CONFIG')
+      expect(await alter(TOPIC, 'a', { 'remote.storage.enable': 'true' })).to.equal('INVALID_CONFIG')
       expect(await alter(BROKER, '1', {}, ['leader.replication.throttled.rate'])).to.equal('NONE')
       expect(await alter(BROKER, '1', { 'leader.replication.throttled.rate': '5' })).to.equal('INVALID_CONFIG')
     })
