@@ -2,9 +2,8 @@
 // has replayed the records.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
-import { ADMIN_KEYS, checkTopicConfigs } from '../../src/config/admin-keys.ts'
+import { ADMIN_KEYS, checkTopicConfigs, plainTopicValue } from '../../src/config/admin-keys.ts'
 import { lookup, parseValue, topicSetting, unknownKey } from '../../src/config/keys.ts'
-import { plainTopicValue } from '../../src/config/topic-values.ts'
 import {
   NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage
 } from '../../src/metadata/image.ts'

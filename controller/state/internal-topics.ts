@@ -2,7 +2,7 @@
 // needs that coordinator, and again when the topic could have more replicas.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
-import { plainTopicValue } from '../../src/config/topic-values.ts'
+import { plainTopicValue } from '../../src/config/admin-keys.ts'
 import { COORDINATOR_POLICY, coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { topicByName, type ConfigEntries, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
