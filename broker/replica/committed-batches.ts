@@ -1,7 +1,7 @@
 // Hides the records of aborted transactions from `read_committed` consumers. The broker removes them for gRPC clients,
 // and gives Kafka clients the list by which they remove them.
 
-import { batchBytes, recordCount } from '../../src/records/batch.ts'
+import { baseOffset, batchBytes, recordCount } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { AbortedBatches } from '../log/aborted-batches.ts'
@@ -26,18 +26,20 @@ export function withoutAborted(
 }
 
 /**
- * The aborted transactions that have records in `parts`, in the order of those records. A Kafka client drops the
- * records of a listed producer up to its next abort marker, so the list must not name a transaction whose marker
- * compaction has removed; format v2 (commit 4932578) kept such entries. kafkajs depends on the order.
+ * The aborted transactions that have a record or their marker in `parts`, in order of appearance. A Kafka client drops
+ * the records of a listed producer up to its next abort marker, so the list must not name a transaction whose marker
+ * compaction has removed; format v2 (commit 4932578) kept such entries. kafkajs depends on the order, and
+ * @platformatic/kafka throws at an abort marker whose producer is not listed.
  */
 export function abortedIn(
   parts: readonly Uint8Array[], aborted: readonly AbortedTransaction[]): readonly AbortedTransaction[] {
   if (aborted.length === 0) return aborted
   const batches = new AbortedBatches(aborted)
+  const byMarker = new Map(aborted.map((transaction) => [transaction.lastOffset, transaction]))
   const found = new Set<AbortedTransaction>()
   for (const part of parts) {
     for (const at of batchesIn(part)) {
-      const transaction = batches.find(part, at)
+      const transaction = batches.find(part, at) ?? byMarker.get(baseOffset(part, at))
       if (transaction !== undefined && recordCount(part, at) > 0) found.add(transaction)
     }
   }

@@ -72,6 +72,22 @@ describe('compaction and transactions', function () {
     expect(await readWithKafkajs(stage.cluster.kafkaBootstrap, stage.weir, topic)).to.deep.equal(['inner=committed'])
   })
 
+  it('lists the transaction of an abort marker whose records lie before the fetch offset', async () => {
+    const topic = 'resumed'
+    await create(topic, {})
+    for (const transactionalId of ['earlier', 'later']) {
+      await using producer = stage.weir.producer({ transactionalId })
+      await abortAfter(producer, (transaction) => transaction.send({ topic, value: 'aborted' }))
+      await producer.transaction((transaction) => transaction.send({ topic, value: 'committed' }))
+    }
+    const client = await KafkaClient.connect(stage.cluster.broker(1).kafkaAddress)
+    const { responses } = await client.send(fetch, 5, { maxWaitMs: 0, minBytes: 0, isolationLevel: 1, topics: [
+      { topic, partitions: [{ partition: 0, fetchOffset: 1, partitionMaxBytes: 4096 }] }] })
+      .finally(() => { client.close() })
+    const { abortedTransactions } = responses[0]!.partitions[0]!
+    expect(abortedTransactions!.map(({ firstOffset }) => firstOffset)).to.have.length(2).and.include(0)
+  })
+
   it('never reports a last stable offset before the log start offset', async () => {
     const topic = 'trimmed'
     await create(topic, {})
