@@ -153,11 +153,22 @@ export class LogCompaction {
     this.#purgedOffset = Math.max(this.#purgedOffset, 0)
   }
 
-  /** Raises `purgedOffset` in this turn. It is durable when the call resolves. Rejects with DiskError. */
-  raisePurgedOffset(offset: number): Promise<void> {
-    this.#purgedOffset = Math.max(this.#purgedOffset, offset)
+  /** Sets `purgedOffset` in this turn. It is durable when the call resolves. Rejects with DiskError. */
+  savePurgedOffset(offset: number): Promise<void> {
+    this.#purgedOffset = offset
     this.#needs.onChange()
     return this.#needs.saveCheckpoints()
+  }
+
+  /**
+   * Makes the next pass compact the records from `offset` on again. Call it before a repair copies them from a replica
+   * that may still have older values: their tombstones would be purged without them. Rejects with DiskError.
+   */
+  async markDirtyFrom(offset: number): Promise<void> {
+    if (offset >= this.#cleanedOffset) return
+    this.truncatedTo(offset)
+    this.#needs.onChange()
+    await this.#needs.saveCheckpoints()
   }
 
   /** For a new leader. After an unclean election its log may end before the offset that it took over from another. */
@@ -237,9 +248,11 @@ export class LogCompaction {
     }, signal)
     // A follower that needs what was purged may have subscribed meanwhile. Later ones see the new offset.
     if (purgedOffset > this.purgeLimit()) this.abort()
-    if (purgedOffset > 0 && !signal.aborted) await this.raisePurgedOffset(purgedOffset)
+    if (purgedOffset > 0 && !signal.aborted) await this.savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const sizeBytes = await this.replace(group, () => !signal.aborted,
       () => aborted.compacted(this.#needs, group[0]!.baseOffset, endOffset, abortMarkers))
+    // Retention took only part of the group. The rest is not compacted, so the pass must not count it as such.
+    if (this.#segments.all.includes(group.at(-1)!)) this.abort()
     signal.throwIfAborted()
     return sizeBytes
   }

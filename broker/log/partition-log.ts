@@ -388,7 +388,7 @@ export class PartitionLog {
       const start = this.#logStartOffset
       if (start < this.#logEndOffset) await this.#truncate(start)
       await this.#restartAt(start)
-      await this.compaction.raisePurgedOffset(purgedOffset)
+      await this.compaction.savePurgedOffset(purgedOffset)
     })
   }
 

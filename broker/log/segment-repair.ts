@@ -38,7 +38,7 @@ export interface RepairedLog {
   runExclusive(act: () => Promise<void> | void): Promise<void>
   /** Lets another segment take the appends, if this one does. */
   seal(): Promise<void>
-  readonly compaction: Pick<LogCompaction, 'insteadOfPass' | 'replace'>
+  readonly compaction: Pick<LogCompaction, 'insteadOfPass' | 'markDirtyFrom' | 'replace'>
 }
 
 export class SegmentRepair {
@@ -59,6 +59,7 @@ export class SegmentRepair {
   async run(damage: Damage): Promise<void> {
     let sizeBytes = 0
     for await (const bytes of this.#copyOf(damage)) sizeBytes += bytes.length
+    await this.#log.compaction.markDirtyFrom(damage.from.offset)
     if (sizeBytes === damage.to.position - damage.from.position) await this.#overwrite(damage)
     else await this.#log.compaction.insteadOfPass(() => this.#rewrite())
   }

@@ -3,13 +3,15 @@
 import { expect } from 'chai'
 
 import type { PartitionLog, PartitionLogNeeds } from '../../broker/log/partition-log.ts'
+import { readCopy } from '../../broker/replica/read-copy.ts'
 import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'
 import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { filterBatch } from '../../src/records/filter-batch.ts'
 import { markerAt, recordsOf } from '../../src/records/record.ts'
 import { PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
-import { cleanerOf, dirBench, logBench, orders, readAll, split, type Bench } from './bench.ts'
-import { concat } from './samples.ts'
+import { failureOf } from '../support/failures.ts'
+import { cleanerOf, CONFIG, dirBench, logBench, orders, readAll, split, type Bench } from './bench.ts'
+import { concat, DIR } from './samples.ts'
 
 const RETENTION_MS = 1_000
 const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: RETENTION_MS }
@@ -98,6 +100,62 @@ describe('purging tombstones and markers', () => {
       saveCheckpoints: async () => { seen.push(`${log.compaction.purgedOffset}: ${await contentOf(log)}`) } })
     await passAfter(0)
     expect([await passAfter(RETENTION_MS), seen]).to.deep.equal(['first', ['2: first a!']])
+  })
+
+  it('keeps a key deleted when retention removes one of the segments that a pass is merging', async () => {
+    const { bench, log, passAfter } = await filled([])
+    const segmentBytes = 2 * record('first', '1').length
+    log.setConfig({ ...CONFIG, compaction: COMPACTION, segmentBytes })
+    // The first two segments become one, and the tombstone is in the third.
+    for (const batch of [record('a', '1'), record('a', null)]) {
+      await bench.time.advance(1)
+      log.sealOverdue()
+      log.append(batch, 0)
+    }
+    log.sealOverdue()
+    await log.flushNow()
+    log.setHighWatermark(log.logEndOffset)
+    const { cleaning } = cleanerOf({ disk: bench.disk, clock: bench.time, timers: bench.time })
+    await log.compaction.run({
+      readKeys: (request, signal) => cleaning.readKeys(request, signal), end: () => { cleaning.end() },
+      rewrite: async (request, signal) => {
+        const result = await cleaning.rewrite(request, signal)
+        log.deleteRecordsBefore(1)
+        await log.applyRetention()
+        return result
+      } }, LIMITS)
+    await passAfter(0)
+    expect(await passAfter(RETENTION_MS)).to.equal('')
+  })
+
+  it('keeps a key deleted when a repair copies its value from a replica that is one pass behind', async () => {
+    const batches = () => [record('a', '1'), record('a', null)]
+    const { log: peer } = await filled(batches())
+    const { bench, log: before, passAfter } = await filled(batches())
+    expect(await passAfter(0)).to.equal('first a!')
+    await before.close()
+    const path = `${DIR}/00000000000000000000.log`
+    const bytes = bench.disk.copyOf(path)
+    bytes[record('first', '').length + 65]! ^= 1
+    bench.disk.put(path, bytes)
+    const offsets = { recoveryPoint: 4, highWatermark: 4, cleanedOffset: 4, purgedOffset: 0 }
+    const log = await bench.open({ clean: true, ...offsets }, { compaction: COMPACTION })
+    await failureOf(readAll(log))
+    await log.healing.repair(log.damage[0]!, async (request) => (await readCopy(peer, request)).batches)
+    expect(await contentOf(log)).to.equal('first a a!')
+    await pass(log, bench)
+    await bench.time.advance(RETENTION_MS)
+    await pass(log, bench)
+    expect(await contentOf(log)).to.equal('first')
+  })
+
+  it('forgets its purged offset when the log is cleared for a leader that has purged less', async () => {
+    const { log, passAfter } = await filled([record('a', null)])
+    await passAfter(0)
+    await passAfter(RETENTION_MS)
+    expect(log.compaction.purgedOffset).to.equal(2)
+    await log.clearForCopy(0)
+    expect(log.compaction.purgedOffset).to.equal(0)
   })
 
   it('forgets open transactions when the log is cleared for a copy, also behind a trim', async () => {
