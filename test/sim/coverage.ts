@@ -11,7 +11,7 @@ const LOGGED = [
   'the volume of data.dir is nearly full: no records are taken',
   'no space for what the leader sends: this replica waits',
   'log compacted', 'durable records are lost on this disk', 'committed records are cut from this replica',
-  'records are damaged on this disk', 'damaged records are repaired',
+  'records are damaged on this disk', 'damaged records are repaired', 'brokers cannot reach each other',
   'replica cannot continue from the compacted log of its leader, rebuilding it'
 ] as const
 
