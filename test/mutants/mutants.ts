@@ -223,5 +223,10 @@ export const MUTANTS: readonly Mutant[] = [
     edits: [{
       file: 'broker/transaction/transitions.ts',
       find: 'if (isRepeated && !state.raisesEpoch) return refuseWith(fenced(end, state))', replace: '' }]
+  }, {
+    id: 32, title: 'a replica that missed tombstones continues from where it was', breaks: 'K4', simulator: 'cluster',
+    budget: 200,
+    edits: [{
+      file: 'broker/replica/follower-stream.ts', find: 'request.fetchOffset >= purgedOffset', replace: 'true' }]
   }
 ]

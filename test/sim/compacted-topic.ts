@@ -11,15 +11,18 @@ import type { WorkloadNeeds } from './workload-needs.ts'
 const KEYS = 4
 const RECORDS_AT_ONCE = 10
 const SEND_TIMEOUT_MS = 15_000
-/** A reader that takes longer may miss deletions: delete.retention.ms of the topic. */
-const DELETE_RETENTION_MS = 8_000
+/** With the first, most readers must see every deletion. With the second, replicas that were down must be rebuilt. */
+const DELETE_RETENTIONS_MS = [8_000, 0]
 
 export class CompactedTopic {
   readonly history: KeyedHistory
   readonly #needs: WorkloadNeeds
+  /** A reader that takes longer may miss deletions. */
+  readonly #deleteRetentionMs: number
 
   constructor(needs: WorkloadNeeds) {
     this.#needs = needs
+    this.#deleteRetentionMs = DELETE_RETENTIONS_MS[needs.plan.script.randomFor('delete retention').below(2)]!
     this.history = new KeyedHistory((what) => {
       const isLossy = needs.groundTruth()?.lossy.has(`${COMPACTED_TOPIC}-0`) === true
       if (!isLossy) needs.cluster.world.fail('compaction', what)
@@ -60,7 +63,7 @@ export class CompactedTopic {
       try {
         await weir.admin.createTopic({ name: COMPACTED_TOPIC, partitions: 1, configs: {
           'cleanup.policy': 'compact', 'segment.bytes': '1500', 'max.message.bytes': '1000',
-          'min.cleanable.dirty.ratio': '0.01', 'delete.retention.ms': String(DELETE_RETENTION_MS) } })
+          'min.cleanable.dirty.ratio': '0.01', 'delete.retention.ms': String(this.#deleteRetentionMs) } })
         return
       } catch (error) {
         note(error)
@@ -80,7 +83,7 @@ export class CompactedTopic {
       await world.sleep(200 + random.below(1_000))
       const beganMs = world.nowMs
       const reading = await this.#readOnce(weir, 20 + random.below(400))
-      const isQuick = world.nowMs - beganMs < DELETE_RETENTION_MS
+      const isQuick = world.nowMs - beganMs < this.#deleteRetentionMs
       if (reading !== undefined) this.history.check(reading, isQuick && !clocksJump)
     }
     await weir.close()
