@@ -20,6 +20,11 @@ export interface CopyRequest {
   readonly endOffset: number
   /** Of the record before `endOffset`. A replica that has it in this epoch has the same records up to there. */
   readonly leaderEpoch: number
+  /**
+   * The other replica must have compacted its log up to here. Otherwise its copy may have deleted keys or aborted
+   * records whose tombstones and markers this log has purged.
+   */
+  readonly minCleanedOffset: number
 }
 
 /**
@@ -38,7 +43,7 @@ export interface RepairedLog {
   runExclusive(act: () => Promise<void> | void): Promise<void>
   /** Lets another segment take the appends, if this one does. */
   seal(): Promise<void>
-  readonly compaction: Pick<LogCompaction, 'insteadOfPass' | 'markDirtyFrom' | 'replace'>
+  readonly compaction: Pick<LogCompaction, 'insteadOfPass' | 'markDirtyFrom' | 'purgedOffset' | 'replace'>
 }
 
 export class SegmentRepair {
@@ -116,12 +121,14 @@ export class SegmentRepair {
 
   /** The batches that belong in the place of `damage`, checked. */
   async *#copyOf(damage: Damage): AsyncIterable<Uint8Array> {
-    const { epochs, logStartOffset } = this.#log
+    const { compaction, epochs, logStartOffset } = this.#log
     const endOffset = damage.to.offset
     const leaderEpoch = epochs.epochAt(endOffset - 1)
     let nextOffset = damage.from.offset
     while (Math.max(nextOffset, logStartOffset) < endOffset) {
-      const bytes = await this.#fetch({ offset: Math.max(nextOffset, logStartOffset), endOffset, leaderEpoch })
+      const offset = Math.max(nextOffset, logStartOffset)
+      const minCleanedOffset = offset < compaction.purgedOffset ? compaction.purgedOffset : 0
+      const bytes = await this.#fetch({ offset, endOffset, leaderEpoch, minCleanedOffset })
       if (bytes === undefined) throw new DamageError(damage)
       if (bytes.length === 0) break
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {

@@ -12,6 +12,8 @@ const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0) }
 /** Rejects with WeirError while the log cannot be used. */
 export async function readCopy(log: PartitionLog | undefined, request: CopyRequest): Promise<ReadCopyResponse> {
   if (!hasRange(log, request)) return NO_COPY
+  const { cleanedOffset, purgedOffset } = log.compaction
+  if (Math.max(cleanedOffset, purgedOffset, 0) < request.minCleanedOffset) return NO_COPY
   try {
     const { endOffset, offset } = request
     const { bytes } = await log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })

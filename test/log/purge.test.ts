@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { DamageError } from '../../broker/log/damage.ts'
 import type { PartitionLog, PartitionLogNeeds } from '../../broker/log/partition-log.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
 import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'
@@ -147,6 +148,32 @@ describe('purging tombstones and markers', () => {
     await bench.time.advance(RETENTION_MS)
     await pass(log, bench)
     expect(await contentOf(log)).to.equal('first')
+  })
+
+  it('repairs nothing from a replica that still has the records of a purged marker or tombstone', async () => {
+    const batches = () => [
+      record('secret', '1', inTransaction(0, 0)), marker('ABORT', 0), record('b', '1', inTransaction(0, 1)),
+      marker('COMMIT', 0)]
+    const peer = await filled(batches())
+    const { bench, log: before, passAfter } = await filled(batches())
+    await passAfter(0)
+    expect(await passAfter(RETENTION_MS)).to.equal('first b COMMIT')
+    await before.close()
+    const path = `${DIR}/00000000000000000000.log`
+    const bytes = bench.disk.copyOf(path)
+    bytes[record('first', '').length + 65]! ^= 1
+    bench.disk.put(path, bytes)
+    const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 3 }
+    const log = await bench.open({ clean: true, ...offsets }, { compaction: COMPACTION })
+    await failureOf(readAll(log))
+    const repair = () => log.healing.repair(log.damage[0]!, async (request) => {
+      const copy = await readCopy(peer.log, request)
+      return copy.found ? copy.batches : undefined
+    })
+    expect(await failureOf(repair())).to.be.instanceOf(DamageError)
+    await peer.passAfter(0)
+    await repair()
+    expect(await contentOf(log)).to.equal('first ABORT b COMMIT')
   })
 
   it('forgets its purged offset when the log is cleared for a leader that has purged less', async () => {

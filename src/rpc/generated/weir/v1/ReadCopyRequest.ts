@@ -8,6 +8,7 @@ export interface ReadCopyRequest {
   'offset'?: (number | string | Long);
   'endOffset'?: (number | string | Long);
   'leaderEpoch'?: (number);
+  'minCleanedOffset'?: (number | string | Long);
 }
 
 export interface ReadCopyRequest__Output {
@@ -16,4 +17,5 @@ export interface ReadCopyRequest__Output {
   'offset': (number);
   'endOffset': (number);
   'leaderEpoch': (number);
+  'minCleanedOffset': (number);
 }
