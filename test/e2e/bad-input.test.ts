@@ -53,6 +53,10 @@ describe('bad input at the gRPC door', function () {
   before(async () => {
     cluster = await startCluster({ controllers: 1, brokers: 3, brokerConfig: { 'max.request.bytes': String(2 ** 20) } })
     peers = new Map(cluster.brokers.map(({ id, address }) => [id, network.dial(address)]))
+    // A re-created topic starts above leader epoch 0, so that a stale epoch exists.
+    const { admin } = await cluster.connect()
+    await admin.createTopic({ name: TOPIC, partitions: 1 })
+    await admin.deleteTopic(TOPIC)
     const created = await create({ name: TOPIC, partitions: 1, replicationFactor: 2 })
     expect(created.code).to.equal(0)
     const leaderId = await cluster.leaderOf(TOPIC, 0)
