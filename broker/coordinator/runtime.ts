@@ -77,6 +77,13 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     return { serving, loading: found.length - serving.length }
   }
 
+  /** How many partitions this broker was elected to lead and has not opened yet. `shards` does not count these. */
+  get opening(): number {
+    const { brokerId, topic } = this.#needs
+    const partitions = coordinatorTopic(this.#needs.image(), topic)?.partitions ?? []
+    return partitions.filter(({ leader }, index) => leader === brokerId && !this.#running.has(index)).length
+  }
+
   /** Metadata subscriber. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
     for (const shard of this.shards.serving) shard.metadataChanged(delta, previous, next)

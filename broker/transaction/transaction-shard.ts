@@ -8,8 +8,8 @@ import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import type { TransactionMarkers } from './markers.ts'
 import type { TransactionRecord, TransactionState } from './records.ts'
 import {
-  aborted, completed, ended, ending, fenced, includes, initialized, isExhausted, joined, newState, producerOf,
-  unknownProducer, type End, type Place, type Producer
+  aborted, completed, ended, ending, fenced, hasUsableEpoch, includes, initialized, isExhausted, joined, newState,
+  producerOf, unknownProducer, type End, type Place, type Producer
 } from './transitions.ts'
 
 export interface TransactionSettings {
@@ -196,7 +196,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (wait !== undefined) return refuseWith(wait)
     if (state.status === 'Ongoing') return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
     // The answer to this request was lost.
-    if (former?.producerId === state.producerId && former.producerEpoch !== state.producerEpoch) {
+    if (former?.producerId === state.producerId && former.producerEpoch !== state.producerEpoch
+      && hasUsableEpoch(state)) {
       return this.#answer(this.#context.replicated(), transaction)
     }
     const newId = isExhausted(state) ? await this.#needs.newProducerId() : ok(undefined)

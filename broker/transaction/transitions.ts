@@ -42,6 +42,9 @@ export function newState(producerId: number, timeoutMs: number, nowMs: number): 
 
 export function isExhausted({ producerEpoch }: TransactionState): boolean { return producerEpoch >= EPOCH_MAX }
 
+/** False for the epoch after the last one, which only markers may use. */
+export function hasUsableEpoch({ producerEpoch }: TransactionState): boolean { return producerEpoch <= EPOCH_MAX }
+
 /**
  * The next epoch. `newId` is needed when the epochs are used up. `isSame`: the producer itself goes on; otherwise this
  * is a new instance, and all before it are fenced.
@@ -119,10 +122,12 @@ export function ended(
     return ok({ ...state, ...next, status: prepared, raisesEpoch, lastUpdateMs: nowMs })
   }
   if (state.status === prepared) return refuseWith(ending(state)!)
-  if (state.status === complete && (isRepeated || !raisesEpoch)) return ok(state)
+  // The coordinator aborted a transaction of the last epoch, so the producer needs a new id to continue.
+  const needsNewId = isRepeated && state.status === 'CompleteAbort' && !hasUsableEpoch(state)
+  if (state.status === complete && (isRepeated || !raisesEpoch) && !needsNewId) return ok(state)
   // Nothing was written in this transaction: there is nothing to end, but the producer begins its sequences again.
   const isOver = ending(state) === undefined
-  if (raisesEpoch && !isRepeated && !isCommitted && isOver) {
+  if (raisesEpoch && (!isRepeated || needsNewId) && !isCommitted && isOver) {
     return ok({
       ...initialized(state, state.timeoutMs, nowMs, nextId, true), status: 'CompleteAbort', raisesEpoch })
   }

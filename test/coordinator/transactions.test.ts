@@ -1,0 +1,100 @@
+// The transaction coordinator on virtual time: the end of a producer id's epochs, and listing during a failover.
+
+import { expect } from 'chai'
+
+import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
+import { transactionCodec } from '../../broker/transaction/record-codec.ts'
+import type { TransactionRecord } from '../../broker/transaction/records.ts'
+import { TransactionCoordinator } from '../../broker/transaction/transaction-coordinator.ts'
+import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
+import { newState, type Producer } from '../../broker/transaction/transitions.ts'
+import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
+import { errorName, ok, valueOf } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
+import { seededRandom } from '../../src/base/seeded-random.ts'
+import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
+import { MetadataDelta } from '../../src/metadata/delta.ts'
+import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { topic } from '../replica/replica-bench.ts'
+import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+
+const ID = 'billing'
+const TIMEOUT_MS = 1_000
+const PARTITION = { topic: 't', partition: 0 }
+const LAST: Producer = { producerId: 7, producerEpoch: 32_766 }
+const NEXT: Producer = { producerId: 8, producerEpoch: 0 }
+const TOPIC_ID = '1'.repeat(32)
+
+/** The coordinator on a broker that was elected to lead the only partition of `__transaction_state`. */
+function elected() {
+  const time = new FakeTime()
+  const delta = new MetadataDelta(EMPTY_IMAGE)
+  for (const record of topic(TOPIC_ID, TRANSACTIONS_TOPIC, [1])) delta.replay(record)
+  delta.replay({ kind: 'config', scope: 'topic', name: TOPIC_ID, ...COORDINATOR_POLICY })
+  const image = delta.apply(1)
+  let nextId = NEXT.producerId
+  const runtime = new CoordinatorRuntime<TransactionRecord, TransactionShard>({
+    topic: TRANSACTIONS_TOPIC, brokerId: 1, codec: transactionCodec, clock: time, timers: time, random: seededRandom(1),
+    logger: new FakeLogger(), metrics: noMetrics, writeTimeoutMs: 5_000, image: () => image,
+    newShard: (context) => new TransactionShard(context, {
+      settings: { timeoutMaxMs: TIMEOUT_MS, expirationMs: 2 ** 40 }, markers: { write: () => Promise.resolve() },
+      newProducerId: () => Promise.resolve(ok(nextId++)) })
+  })
+  const openLog = () => {
+    runtime.lead({
+      index: 0, leaderEpoch: 0, logStartOffset: 0, logEndOffset: 0, append: () => ok(1), onLost: () => undefined,
+      read: () => Promise.reject(new Error('the log is empty')), confirmLeadership: () => Promise.resolve(true),
+      awaitReplicas: (_endOffset, wake) => {
+        wake(0)
+        return () => undefined
+      }
+    })
+    return valueOf(runtime.find(ID))
+  }
+  return { time, openLog, coordinator: new TransactionCoordinator(runtime, OPEN_ACCESS, () => image) }
+}
+
+describe('a transaction in the last epoch of its producer id', () => {
+  async function begin() {
+    const { openLog, time } = elected()
+    const shard = openLog()
+    shard.replay({ transactionalId: ID, value: { ...newState(LAST.producerId, TIMEOUT_MS, time.wallMs()), ...LAST } })
+    expect(await shard.join(ID, LAST, [PARTITION])).to.equal(undefined)
+    const end = async (isCommitted: boolean) => (
+      valueOf(await shard.end(ID, { ...LAST, isCommitted, raisesEpoch: true })))
+    return { shard, time, end }
+  }
+
+  for (const isCommitted of [true, false]) {
+    it(`is followed by a new producer id when it is ${isCommitted ? 'committed' : 'aborted'}`, async () => {
+      const { end } = await begin()
+      expect([await end(isCommitted), await end(isCommitted)]).to.deep.equal([NEXT, NEXT])
+    })
+  }
+
+  it('is followed by a new producer id when it is aborted after its timeout', async () => {
+    const { end, time } = await begin()
+    await time.advance(TIMEOUT_MS)
+    expect([await end(false), await end(false)]).to.deep.equal([NEXT, NEXT])
+  })
+
+  for (const [when, waitMs] of [['before', 0], ['after', TIMEOUT_MS]] as const) {
+    it(`is followed by a new producer id when its producer initializes again ${when} the timeout`, async () => {
+      const { shard, time } = await begin()
+      await time.advance(waitMs)
+      expect(valueOf(await shard.initialize(ID, TIMEOUT_MS, LAST))).to.deep.equal(NEXT)
+    })
+  }
+})
+
+describe('the list of transactions', () => {
+  it('is an error rather than incomplete while a newly elected coordinator opens its log', () => {
+    const { coordinator, openLog } = elected()
+    const early = coordinator.list(NODE)
+    expect(early.ok ? early.value : errorName(early.fault.code)).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
+    openLog()
+    expect(valueOf(coordinator.list(NODE))).to.deep.equal([])
+  })
+})
