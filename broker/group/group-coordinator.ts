@@ -18,6 +18,7 @@ import type {
 
 /** The longest string that Kafka's records can hold. */
 const GROUP_ID_BYTES_MAX = 32_767
+const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
 
 interface Place { readonly topic: string; readonly partition: number }
 
@@ -140,12 +141,15 @@ export class GroupCoordinator {
     Promise<Result<readonly CommitAnswer[]>> {
     if (transaction === undefined) return shard.commit(request)
     const admission = this.#admission(request.groupId)
-    if (admission === undefined) return Promise.resolve(refuse('NOT_COORDINATOR', 'the group has moved', 'ask again'))
+    if (admission === undefined) return Promise.resolve(refuseWith(MOVED))
     const producer = { producerId: transaction.producerId, producerEpoch: transaction.producerEpoch }
     if (!admission.mustWait(producer)) return shard.commit(request, producer)
     return new Promise((resolve) => {
       admission.run(producer, () => admission.ask(transaction, producer), (refused) => {
-        resolve(refused === undefined ? shard.commit(request, producer) : refuseWith(refused))
+        // A shard that has stopped meanwhile has forgotten its groups, and would reject the member.
+        const now = this.#shard(request.groupId, true)
+        const rejected = refused ?? (now.ok && now.value === shard ? undefined : MOVED)
+        resolve(rejected === undefined ? shard.commit(request, producer) : refuseWith(rejected))
       })
     })
   }

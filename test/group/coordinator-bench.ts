@@ -14,7 +14,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { LedPartition } from '../../broker/coordinator/shard.ts'
 import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
-import { GroupCoordinator } from '../../broker/group/group-coordinator.ts'
+import { GroupCoordinator, type CommitTransaction, type GroupAdmission } from '../../broker/group/group-coordinator.ts'
 import { GroupShard } from '../../broker/group/group-shard.ts'
 import { recordCodec } from '../../broker/group/record-codec.ts'
 import type { GroupRecord } from '../../broker/group/records.ts'
@@ -60,7 +60,9 @@ class AskedByNode extends GroupCoordinator {
   override leave(groupId: string, members: readonly LeavingMember[], who = NODE) {
     return super.leave(groupId, members, who)
   }
-  override commit(request: CommitRequest, who = NODE) { return super.commit(request, who) }
+  override commit(request: CommitRequest, who = NODE, transaction?: CommitTransaction) {
+    return super.commit(request, who, transaction)
+  }
   override fetchOffsets(request: OffsetFetchRequest, who = NODE) { return super.fetchOffsets(request, who) }
   override list(who = NODE) { return super.list(who) }
   override describe(groupId: string, who = NODE) { return super.describe(groupId, who) }
@@ -76,6 +78,8 @@ export class CoordinatorBench {
   isStillLeader = true
   /** Set to refuse what is written. */
   refusesWrites = false
+  /** Needed for commits in a transaction. */
+  admission: GroupAdmission | undefined
   /** While false, nothing that is written becomes replicated. */
   #replicates = true
   #waiting: (() => void)[] = []
@@ -88,7 +92,7 @@ export class CoordinatorBench {
   constructor(settings: Partial<GroupSettings> = {}) {
     this.#settings = { ...SETTINGS, ...settings }
     this.#runtime = this.#newRuntime()
-    this.groups = new AskedByNode(this.#runtime, OPEN_ACCESS, () => undefined)
+    this.groups = new AskedByNode(this.#runtime, OPEN_ACCESS, () => this.admission)
     this.setTopic(OFFSETS_TOPIC, 1)
   }
 
@@ -106,7 +110,7 @@ export class CoordinatorBench {
     await this.time.settle()
     this.#runtime.close()
     this.#runtime = this.#newRuntime()
-    this.groups = new AskedByNode(this.#runtime, OPEN_ACCESS, () => undefined)
+    this.groups = new AskedByNode(this.#runtime, OPEN_ACCESS, () => this.admission)
     await this.start()
   }
 

@@ -7,6 +7,7 @@ import { recordCodec } from '../../broker/group/record-codec.ts'
 import type { GroupRecord } from '../../broker/group/records.ts'
 import { compileTopicPattern } from '../../broker/topic-pattern.ts'
 import { errorName, ok, refuse, valueOf } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
@@ -14,7 +15,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { topic } from '../replica/replica-bench.ts'
 import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { SETTINGS } from './coordinator-bench.ts'
+import { CoordinatorBench, SETTINGS } from './coordinator-bench.ts'
 
 const [OLD_ID, NEW_ID] = ['1'.repeat(32), '2'.repeat(32)]
 const DELETE: MetadataRecord = { kind: 'removeTopic', topicId: OLD_ID }
@@ -174,5 +175,20 @@ describe('stored offsets', () => {
     await coordinator.commit(5)
     await coordinator.commit(6, { inTransaction: true })
     expect(await coordinator.fetch(null)).to.equal('UNSTABLE_OFFSET_COMMIT')
+  })
+})
+
+describe('an offset commit that waits for its transaction coordinator', () => {
+  it('is told to find the group coordinator again when the group has moved meanwhile', async () => {
+    const bench = await new CoordinatorBench().start()
+    bench.admission = {
+      mustWait: () => true, ask: () => bench.failOver().then(() => undefined),
+      run: (_producer, ask, admit) => { void ask().then(admit) } }
+    const committed = await bench.groups.commit({
+      groupId: 'g', memberId: 'm', groupInstanceId: null, generationIdOrMemberEpoch: 1, retentionTimeMs: -1,
+      isTxnOffsetCommit: true, offsets: [{ ...PARTITION, offset: 5, leaderEpoch: -1, metadata: '' }]
+    }, NODE, { ...PRODUCER, transactionalId: 'id', joins: true })
+    bench.close()
+    expect(committed.ok || errorName(committed.fault.code)).to.equal('NOT_COORDINATOR')
   })
 })
