@@ -41,7 +41,7 @@ export const NUMBER = satisfying('a number', (value) => !Number.isNaN(toNumber(v
 export const FUNCTION = satisfying('a function', (value) => typeof value === 'function')
 /** The string 'false' is the dangerous case: it is truthy. */
 export const BOOLEAN = satisfying('true or false', (value) => (
-  typeof value === 'boolean' || value === 0 || value === 1 || value === 'true'))
+  typeof value === 'boolean' || value === 0 || value === 1 || value === 'true' || value === '1' || value === ''))
 export const ABORT_SIGNAL = satisfying('an AbortSignal', (value) => (
   typeof (value as Partial<AbortSignal>).addEventListener === 'function'))
 
@@ -66,10 +66,11 @@ export function listOf(item: Rule): Rule {
   }
 }
 
-/** An object with keys of the caller's choice. */
+/** An object with keys of the caller's choice. A falsy value, as from `condition && { … }`, is an empty one. */
 export function dictionaryOf(item: Rule): Rule {
   return {
     check: (value, call, path) => {
+      if (value === false || value === '' || value === 0) return
       checkObject(value, call, path)
       if (item === CHECKED_ON_USE) return
       for (const [key, one] of Object.entries(value)) applyRule(item, one, call, `${path}[${JSON.stringify(key)}]`)

@@ -7,7 +7,7 @@ import {
   ABORT_SIGNAL, applyRule, BOOLEAN, CHECKED_ON_USE, dictionaryOf, FUNCTION, listOf, NUMBER, required, STRING, tuning,
   wrongValue, type Rule
 } from './argument-rules.ts'
-import { shape, type Fields } from './argument-shape.ts'
+import { shape, type Fields, type ShapeOptions } from './argument-shape.ts'
 import type {
   ClientTls, ConnectOptions, ConsumedHeader, ConsumedRecord, ConsumerOptions, GroupConsumerOptions, OutgoingRecord,
   ProducerOptions, TransactionalProducerOptions
@@ -67,6 +67,8 @@ const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>({
   transactionalId: CHECKED_ON_USE,
   transactionTimeoutMs: TUNING
 }, {
+  // An option of a topic, which resembles `partitioner` by chance.
+  ignored: ['partitions'],
   aliases: {
     createPartitioner: 'partitioner', batchSize: 'batchBytes', compressionType: 'compression',
     enableIdempotence: 'idempotent', maxInFlightRequests: 'maxInFlight', transactionTimeout: 'transactionTimeoutMs'
@@ -84,7 +86,7 @@ const HEADER_DICTIONARY = dictionaryOf(CHECKED_ON_USE)
 /** What a consumed record has in addition: it can be passed to `send` as it is. */
 const CONSUMED_ONLY: Fields<Omit<ConsumedRecord, keyof OutgoingRecord>> = { offset: CHECKED_ON_USE }
 
-const RECORD = shape<OutgoingRecord>({
+const RECORD_FIELDS: Fields<OutgoingRecord> = {
   topic: CHECKED_ON_USE,
   partition: CHECKED_ON_USE,
   key: CHECKED_ON_USE,
@@ -95,16 +97,26 @@ const RECORD = shape<OutgoingRecord>({
     }
   },
   timestamp: CHECKED_ON_USE
-}, {
+}
+const RECORD_OPTIONS = {
   ignored: Object.keys(CONSUMED_ONLY),
   content: ['key', 'value', 'headers'],
   aliases: {
     messages: 'value', message: 'value', records: 'value', record: 'value', payload: 'value', body: 'value',
-    data: 'value', content: 'value', val: 'value', msg: 'value', partitionKey: 'key', topicName: 'topic'
+    data: 'value', content: 'value', val: 'value', msg: 'value', topicName: 'topic'
   }
-})
+} as const satisfies ShapeOptions<OutgoingRecord>
 
-export function checkRecord(record: OutgoingRecord): void { RECORD.check(record, 'send', 'record') }
+const RECORD = shape<OutgoingRecord>(
+  RECORD_FIELDS, { ...RECORD_OPTIONS, aliases: { ...RECORD_OPTIONS.aliases, partitionKey: 'key' } })
+/** A partitioner gets the whole record, and may read keys of the caller's own, such as `partitionId`. */
+const RECORD_FOR_PARTITIONER = shape<OutgoingRecord>(
+  { ...RECORD_FIELDS, partition: TUNING }, { ...RECORD_OPTIONS, unknownKeys: 'ignore' })
+
+export function checkRecord(record: OutgoingRecord, hasPartitioner: boolean): void {
+  const rule = hasPartitioner ? RECORD_FOR_PARTITIONER : RECORD
+  rule.check(record, 'send', 'record')
+}
 
 export function checkTransactionFunction(run: unknown): void {
   applyRule(required(FUNCTION), run, 'transaction', 'run')

@@ -50,7 +50,8 @@ function bearerAuthorization(token: string | (() => string)): () => string {
 
 /** gRPC rejects other characters with an error that quotes the token. */
 function bearerHeader(token: unknown): string {
-  if (typeof token === 'string' && /^[ -~]*$/.test(token)) return `Bearer ${token}`
+  const text = Buffer.isBuffer(token) ? token.toString() : token
+  if (typeof text === 'string' && /^[ -~]*$/.test(text)) return `Bearer ${text}`
   throw weirError('INVALID_REQUEST', 'the token is not a string of printable ASCII characters',
     'remove a trailing line break, for example')
 }

@@ -13,7 +13,7 @@ import { producerSettings, type ProducerSettings } from './producer-settings.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import { partitionForKey, StickyPartition, type PartitionChooser } from './partitioner.ts'
 import type { ClusterClient } from './cluster-client.ts'
-import { toRecord } from './to-record.ts'
+import { copyRecord, toRecord } from './to-record.ts'
 import { Sender } from './sender.ts'
 import type { Delivery, OutgoingRecord, Producer, ProducerOptions, ProducerStats, TopicPartition } from './types.ts'
 
@@ -176,7 +176,7 @@ export class WeirProducer implements Producer {
   // ---- memory limit -----------------------------------------------------------------------------------------
 
   #take(outgoing: OutgoingRecord, waiter: Waiter): void {
-    const record = toRecord(outgoing, this.#cluster.ports.clock)
+    const record = toRecord(outgoing, this.#cluster.ports.clock, this.#settings.partitioner !== undefined)
     const bytes = recordSizeUpperBound(record.key, record.value, record.headers) + RECORD_OVERHEAD_BYTES
     const deadlineMs = this.#cluster.nowMs + this.#settings.maxBlockMs
     this.#enqueue({
@@ -207,8 +207,10 @@ export class WeirProducer implements Producer {
   #admit(entry: PendingEntry): void {
     this.#counts.bufferedBytes += entry.bytes
     const topic = this.#topicState(entry.topic)
-    if (topic.waiting.length === 0 && this.#hasMetadataFor(entry)) this.#place(topic, entry)
-    else if (topic.waiting.push(entry) === 1) void this.#placeWaiting(topic)
+    if (topic.waiting.length === 0 && this.#hasMetadataFor(entry)) return this.#place(topic, entry)
+    // A batch would have copied the bytes by now, so the caller may be about to reuse its buffers.
+    const copy = entry.record === undefined ? entry : { ...entry, record: copyRecord(entry.record) }
+    if (topic.waiting.push(copy) === 1) void this.#placeWaiting(topic)
   }
 
   #unblock(): void {

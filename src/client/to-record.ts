@@ -10,8 +10,8 @@ const encoder = new TextEncoder()
 const NO_HEADERS: NewRecord['headers'] = []
 
 /** Throws INVALID_REQUEST or INVALID_TIMESTAMP. */
-export function toRecord(outgoing: OutgoingRecord, clock: Clock): NewRecord {
-  checkRecord(outgoing)
+export function toRecord(outgoing: OutgoingRecord, clock: Clock, hasPartitioner: boolean): NewRecord {
+  checkRecord(outgoing, hasPartitioner)
   if (typeof outgoing.topic !== 'string' || outgoing.topic === '') {
     throw weirError('INVALID_TOPIC_EXCEPTION', 'the record has no topic', 'set `topic`')
   }
@@ -25,6 +25,16 @@ export function toRecord(outgoing: OutgoingRecord, clock: Clock): NewRecord {
     headers: headersOf(outgoing.headers)
   }
 }
+
+/** A record that shares no bytes with the caller's buffers. */
+export function copyRecord({ headers, key, timestamp, value }: NewRecord): NewRecord {
+  return {
+    key: copyBytes(key), value: copyBytes(value), timestamp,
+    headers: headers.map((header) => ({ key: header.key, value: copyBytes(header.value) }))
+  }
+}
+
+function copyBytes(bytes: Uint8Array | null): Uint8Array | null { return bytes === null ? null : new Uint8Array(bytes) }
 
 function headersOf(headers: OutgoingRecord['headers']): NewRecord['headers'] {
   if (headers === undefined || headers === null) return NO_HEADERS

@@ -141,6 +141,35 @@ describe('SDK arguments', () => {
     expect(warnings).to.deep.equal([])
   })
 
+  it('passes unknown keys of a record to a partitioner, without a warning', async () => {
+    const seen: unknown[] = []
+    const producer = weir.producer({ partitioner: (record) => {
+      seen.push(record)
+      return 0
+    } })
+    const record = { topic: TOPIC, value: 'a', partitionKey: 'b', partitionId: 'c', tenant: 'd' }
+    await producer.send(record)
+    expect(seen).to.deep.equal([record])
+    expect(warnings).to.deep.equal([])
+    const error = await producer.send(untyped({ topic: TOPIC, messages: [] })).catch((thrown: unknown) => thrown)
+    expect(String(error)).to.include('did you mean value?')
+  })
+
+  it('does not take the partitions of a topic for a misspelled partitioner', async () => {
+    const shared = { partitions: 3, lingerMs: 0 }
+    await weir.producer(shared).send({ topic: TOPIC, value: 'a' })
+  })
+
+  it('treats the falsy result of `condition && { … }` as an empty dictionary', async () => {
+    for (const headers of [false, '', 0]) await send({ value: 'a', headers })
+    await create({ name: 'conditional', configs: false })
+  })
+
+  it('accepts the values of an environment variable that are not misread as a boolean', async () => {
+    expect(await create({ name: 'environment', validateOnly: '1' })).to.include({ topicId: '' })
+    expect(await create({ name: 'environment', validateOnly: '' })).not.to.include({ topicId: '' })
+  })
+
   it('never puts a secret into an error', async () => {
     const error = await open({ tls: { key: '-----BEGIN PRIVATE KEY-----\nsecret' } }).catch((thrown: unknown) => thrown)
     expect((error as WeirError).message).to.include('path').and.not.include('secret')

@@ -102,6 +102,15 @@ describe('Producer and metadata', () => {
     expect(partitions.map((partition) => partition.values())).to.deep.equal([['a'], ['b']])
   })
 
+  it('keeps the bytes of a record that waits for newer metadata when the caller reuses the buffer', async () => {
+    const producer = weir.producer()
+    await time.advance(10_000)
+    const value = Buffer.alloc(1)
+    for (const letter of 'abc') void producer.send({ topic: TOPIC, value: value.fill(letter) })
+    await time.result(producer.flush())
+    expect(cluster.topics.get(TOPIC)![0]!.values()).to.deep.equal(['first', 'a', 'b', 'c'])
+  })
+
   it('settles more than maxBufferedBytes of sends to a missing topic, and flushes', async () => {
     const producer = weir.producer({ maxBufferedBytes: 4_096 })
     const results = sendAll(producer, Array.from({ length: 10 }, () => ({ topic: 'missing', value: KILOBYTE })))

@@ -129,6 +129,13 @@ describe('users with passwords', function () {
     expect(record).to.include({ offset })
   })
 
+  it('log in with a token function that returns a Buffer, as readFileSync does', async () => {
+    const token = Buffer.from(await provider.token({ sub: 'alice' }))
+    await using weir = await connect(
+      { bootstrap: cluster.bootstrap, timeoutMs: 10_000, tls: { ca }, token: () => token as never })
+    await weir.producer().send({ topic: TOPIC, value: 'v' })
+  })
+
   it('are told why their token function keeps failing', async () => {
     const error = await connect({
       bootstrap: cluster.bootstrap, timeoutMs: 500, tls: { ca }, token: () => { throw new Error('provider is down') }
