@@ -11,6 +11,8 @@ import type { GroupRecord } from './records.ts'
 import type { ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient } from './requests.ts'
 import type { GroupSettings } from './settings.ts'
 
+const HEARTBEATS_PER_SESSION_MIN = 3
+
 export interface HeartbeatNeeds {
   readonly random: Random
   readonly settings: GroupSettings
@@ -33,9 +35,16 @@ export async function heartbeat(
   const replicated = await written
   return !replicated.ok ? replicated : ok({
     memberId: member.id, memberEpoch: current.memberEpoch,
-    // librdkafka also uses the interval as the timeout of its heartbeats, so a shorter one makes responses get lost.
-    heartbeatIntervalMs: needs.settings.consumerHeartbeatIntervalMs,
+    heartbeatIntervalMs: heartbeatIntervalMs(needs.settings),
     assignment: mustSend || isFullRequest(request) ? current.assignedPartitions : null })
+}
+
+/**
+ * The configured interval, unless sessions would expire between heartbeats. librdkafka also uses it as the timeout of
+ * its heartbeats, so it is never shortened just to speed up rebalances.
+ */
+function heartbeatIntervalMs({ consumerHeartbeatIntervalMs, consumerSessionTimeoutMs }: GroupSettings): number {
+  return Math.min(consumerHeartbeatIntervalMs, Math.floor(consumerSessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN))
 }
 
 type Found = Result<Pick<MemberStep, 'member' | 'replaced'>>

@@ -244,7 +244,8 @@ export const BROKER_KEYS = {
   'group.consumer.session.timeout.ms': { type: 'int', unit: 'ms', min: 1_000, max: 86_400_000, default: 45_000,
     doc: 'Silence after which a member of the new group protocol is removed' },
   'group.consumer.heartbeat.interval.ms': { type: 'int', unit: 'ms', min: 100, max: 86_400_000, default: 5_000,
-    doc: 'Interval between the heartbeats of such a member; librdkafka also uses it as their timeout' },
+    doc: 'Interval between the heartbeats of such a member, capped at a third of its session timeout; librdkafka '
+      + 'also uses it as their timeout' },
   'group.consumer.migration.policy': { type: 'enum', values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
     default: 'bidirectional',
     doc: 'Whether a group with members may change to the new protocol (upgrade), and back (downgrade)' },

@@ -445,6 +445,18 @@ describe('a consumer group of the new protocol', () => {
     expect(await new TestMember(bench, 'a').join()).to.have.nested.property('value.heartbeatIntervalMs', 5_000)
   })
 
+  it('keeps a member that follows the interval when only the session timeout was shortened', async () => {
+    bench.close()
+    bench = await new CoordinatorBench({ consumerSessionTimeoutMs: 4_000 }).start()
+    const a = new TestMember(bench, 'a')
+    let response = await a.join()
+    for (let round = 0; round < 3 && response.ok; round++) {
+      await bench.time.advance(response.value.heartbeatIntervalMs)
+      response = await a.heartbeat()
+    }
+    expect(response).to.have.nested.property('value.heartbeatIntervalMs', 1_333)
+  })
+
   it('tells its last rebalances', async () => {
     const [a, b] = await joinedOverGrpc('a', 'b')
     b!.client.disconnect()
