@@ -242,11 +242,14 @@ export class Sender {
   #lost(address: string, sentBatches: readonly InflightBatch[], why: Fault): void {
     this.#cluster.suspect(address)
     const queues = new Set<PartitionQueue>()
+    const largestBytes = sentBatches.reduce((most, { batch }) => Math.max(most, batch.sizeBytes), 0)
     for (const { queue, batch, attempt } of sentBatches) {
       if (batch.settled || batch.attempt !== attempt || batch.state !== 'sent') continue
       queues.add(queue)
-      // Only a batch larger than REQUEST_BYTES can have made the request too large.
-      if (why.code === ErrorCode.MESSAGE_TOO_LARGE && batch.sizeBytes > REQUEST_BYTES) {
+      // A batch above REQUEST_BYTES is a request of its own. Only the largest is known to be too large: the others may
+      // even be in the log.
+      const isLargest = batch.sizeBytes === largestBytes && largestBytes > REQUEST_BYTES
+      if (why.code === ErrorCode.MESSAGE_TOO_LARGE && isLargest) {
         if (!queue.split(batch)) this.#fail(queue, batch, new WeirError(why))
       } else queue.abandon(batch, { ...why, code: ErrorCode.NETWORK_EXCEPTION })
     }

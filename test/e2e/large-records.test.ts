@@ -124,6 +124,20 @@ describe('a record of 9 MB', function () {
       await producer.send({ topic, value: 'small' })
     }
   })
+
+  it('is stored once when a record above max.request.bytes breaks the connection before its response', async () => {
+    await create(stage, 'followed')
+    const producer = stage.weir.producer()
+    await producer.send({ topic: 'followed', value: 'small' })
+    // The leader cannot acknowledge anything without its follower.
+    stage.cluster.broker(2).isolate()
+    const [, error] = await Promise.all([
+      producer.send({ topic: 'followed', value }),
+      failureOf(producer.send({ topic: 'followed', value: valueOf(20 * MB) }))
+        .finally(() => { stage.cluster.broker(2).heal() })])
+    expect((error as WeirError).name).to.equal('MESSAGE_TOO_LARGE')
+    expect(await digests(stage, 'followed')).to.deep.equal([digest(Buffer.from('small')), digest(value)])
+  })
 })
 
 describe('a record of 20 MB', function () {
