@@ -3,9 +3,6 @@
 import type { BrokerConfig, TopicConfig } from '../../src/config/keys.ts'
 import type { LogConfig } from '../log/log-config.ts'
 
-/** 142,000 years. The delete horizon, which is this much later than now, must remain a safe integer. */
-const DELETE_RETENTION_MS_MAX = 2 ** 52
-
 export function logConfigOf(topic: TopicConfig, broker: BrokerConfig): LogConfig {
   const policies = topic['cleanup.policy'].split(',')
   const isDeleted = policies.includes('delete')
@@ -22,7 +19,7 @@ export function logConfigOf(topic: TopicConfig, broker: BrokerConfig): LogConfig
     retentionBytes: isDeleted ? topic['retention.bytes'] : -1,
     compaction: isCompacted ? {
       minDirtyRatio: topic['min.cleanable.dirty.ratio'], minLagMs: topic['min.compaction.lag.ms'], maxLagMs,
-      deleteRetentionMs: Math.min(topic['delete.retention.ms'], DELETE_RETENTION_MS_MAX) } : undefined,
+      deleteRetentionMs: topic['delete.retention.ms'] } : undefined,
     messageTimestampType: topic['message.timestamp.type'],
     flushMode: topic['flush.mode'],
     flushMessages: topic['flush.messages'],
