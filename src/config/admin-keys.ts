@@ -68,7 +68,7 @@ const NUMBER_CHARS_MAX = 100
  */
 export function plainTopicValue(name: string, text: string): string {
   const key = lookup(ADMIN_KEYS.topic, name)
-  if (key === undefined || parseValue(name, key, text).ok) return text
+  if (key === undefined || text.length > VALUE_CHARS_MAX || parseValue(name, key, text).ok) return text
   const plain = respell(key, text.trim())
   return parseValue(name, key, plain).ok ? plain : text
 }

@@ -328,7 +328,7 @@ export function parseValue(name: string, key: Key, text: string): Result<ValueOf
     }
     case 'double': {
       const value = Number(text)
-      const within = /^(\d+\.?\d*|\.\d+)$/.test(text) && value >= key.min && value <= key.max
+      const within = /^(\d+(\.\d*)?|\.\d+)$/.test(text) && value >= key.min && value <= key.max
       return within ? ok(value) : bad(`a number from ${key.min} to ${key.max}`)
     }
     case 'bool':

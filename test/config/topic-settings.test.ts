@@ -54,4 +54,9 @@ describe('topic settings', () => {
       ['remote.storage.enable', 'true'], ['message.format.version', '2.8']
     ] as const) expect(stored(key, value), `${key}=${value}`).to.equal('INVALID_CONFIG')
   })
+
+  it('reject a value that is too long before parsing it', () => {
+    expect(stored('leader.replication.throttled.replicas', '0:0,'.repeat(4_000_000))).to.equal('INVALID_CONFIG')
+    expect(stored('retention.ms', '5'.padEnd(32_768))).to.equal('INVALID_CONFIG')
+  })
 })
