@@ -67,7 +67,7 @@ export const TOPIC_KEYS = {
     default: 'producer', dynamic: true,
     doc: 'How batches are stored. producer: as they were sent; otherwise the leader compresses them anew' },
   'compression.zstd.level': { type: 'int', unit: '', min: -131_072, max: 22, default: 3, dynamic: true,
-    doc: 'Level at which the leader recompresses batches with compression.type=zstd' },
+    doc: 'Level at which the leader recompresses batches with compression.type=zstd; at most 19 above 4 MiB' },
   'delete.retention.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: DAY_MS, dynamic: true,
     doc: 'How long compaction keeps records without a value, so that readers see the deletion of their key' },
   'file.delete.delay.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER, default: 60_000, dynamic: true,

@@ -26,6 +26,12 @@ export interface Codec {
 
 const DEFLATE_RATIO_MAX = 1032
 const ZSTD_LEVEL = 3
+/**
+ * The levels above 19 need up to 700 MB for a large input, and WebAssembly never returns memory. They are only used up
+ * to this size, where they need no more than level 19 ever does: about 90 MB.
+ */
+const ZSTD_ULTRA_BYTES_MAX = 4 * 1024 * 1024
+const ZSTD_LARGE_LEVEL_MAX = 19
 /** Negated number of zstd's error "destination buffer is too small", as the library words it. */
 const ZSTD_TOO_SMALL = 'code -70'
 
@@ -93,7 +99,8 @@ const lz4: Codec = {
 const zstd: Codec = {
   name: 'zstd',
   id: 4,
-  compress: (bytes, level = ZSTD_LEVEL) => zstdLibrary().compress(buffer(bytes), level),
+  compress: (bytes, level = ZSTD_LEVEL) => zstdLibrary().compress(
+    buffer(bytes), bytes.length > ZSTD_ULTRA_BYTES_MAX ? Math.min(level, ZSTD_LARGE_LEVEL_MAX) : level),
   decompress(bytes, maxBytes, forJava) {
     const parts: Uint8Array[] = []
     let remaining = maxBytes

@@ -208,6 +208,12 @@ describe('compression: bombs and broken data', () => {
     }
   })
 
+  it('zstd limits the memory of its highest levels by using level 19 for more than 4 MiB', () => {
+    const zstd = codecByName('zstd')!
+    const large = new Uint8Array(9 * MIB)
+    expect(zstd.compress(large, 22)).to.deep.equal(zstd.compress(large, 19))
+  })
+
   it('ordinary expansion is a hundredfold, at least 1 MiB, at most 64 MiB', () => {
     expect([0, 10_485, 10_486, 671_088, 671_089, 2 ** 30].map(ordinaryExpansion)).to.deep.equal(
       [MIB, MIB, 1_048_600, 67_108_800, 64 * MIB, 64 * MIB])
