@@ -68,7 +68,7 @@ export interface GroupConsumerOptions {
   readonly rebalanceTimeoutMs?: number
   /**
    * How long this member may be silent, because its event loop is blocked or the network is down, before it loses its
-   * partitions, ms, 6000 to 1800000. A process that exits loses them at once. Default 60000.
+   * partitions, ms, 6000 to 1800000. A process that exits while responsive loses them at once. Default 60000.
    */
   readonly sessionTimeoutMs?: number
   /** A name that this member keeps when it restarts: it then finds its partitions as it left them. */

@@ -4,7 +4,7 @@
 // revoked only while no record is being processed and no transaction includes the offsets of this member.
 
 import { noop } from '../base/async.ts'
-import { weirError } from '../base/error-code.ts'
+import { ErrorCode, weirError, WeirError } from '../base/error-code.ts'
 import type { AssignedPartition, GroupPartition } from '../rpc/messages.ts'
 import { checkMaxWait, checkSeekPosition } from './arguments.ts'
 import { AutoCommit } from './auto-commit.ts'
@@ -41,6 +41,8 @@ export class WeirGroupConsumer implements GroupConsumer {
   #handover: Promise<void> | undefined
   /** True while the member renews its session after the event loop was blocked. */
   #isCatchingUp = false
+  /** The latest rejection of `commit` because this member had lost partitions. */
+  #staleCommit: WeirError | undefined
   /** Set by `close`, and after a fatal error. */
   #leaving: Promise<void> | undefined
   #isClosed = false
@@ -96,7 +98,8 @@ export class WeirGroupConsumer implements GroupConsumer {
       if (!this.#isCatchingUp) {
         const commit = this.#settings.atMostOnce ? this.#precommitted.prepare() : undefined
         if (commit !== undefined) {
-          await commit.catch((error: unknown) => { if (!this.#isClosed) throw error })
+          // Partitions that this member has lost are about to be revoked.
+          await commit.catch((error: unknown) => { if (!this.#isClosed && !isStale(error)) throw error })
           continue
         }
         const records = this.#settings.atMostOnce ? this.#precommitted.take(max) : this.#takeFetched(max)
@@ -193,7 +196,12 @@ export class WeirGroupConsumer implements GroupConsumer {
     // Leaving gives up all partitions.
     if (this.#leaving !== undefined) return this.#leaving.catch(noop)
     this.#precommitted.putBack(partitions)
-    await this.#settings.onRevoked?.(partitions.map(nameOf))
+    try {
+      await this.#settings.onRevoked?.(partitions.map(nameOf))
+    } catch (error) {
+      // The callback cannot know that the partitions are already lost, so a `commit` that finds this out is not fatal.
+      if (!isStale(error) || error !== this.#staleCommit) throw error
+    }
     await this.#autoCommit.commit(partitions)
     await this.#membership.commitsSettled()
     for (const partition of partitions) {
@@ -219,7 +227,12 @@ export class WeirGroupConsumer implements GroupConsumer {
     // After a failure the positions may be past records that were to be redelivered.
     if (this.#reader.failure !== undefined) throw this.#reader.failure
     this.#markProcessed()
-    await this.#offsets.commitPositions()
+    try {
+      await this.#offsets.commitPositions()
+    } catch (error) {
+      if (isStale(error)) this.#staleCommit = error
+      throw error
+    }
   }
 
   /** The current positions, for a transaction that commits them. See `MemberTransactions.take`. */
@@ -296,6 +309,9 @@ export class WeirGroupConsumer implements GroupConsumer {
         await this.#settings.onRevoked?.(partitions.map(nameOf))
         await this.#autoCommit.commit()
       }
+      // A stall may have cost the stream, and the coordinator would keep the member until its session expires.
+      const { heartbeats } = this.#membership
+      if (this.#isCatchingUp || heartbeats.hasStalled) await heartbeats.catchUp().catch(noop)
       await this.#membership.leave()
     } finally {
       this.#reader.end()
@@ -313,6 +329,10 @@ export class WeirGroupConsumer implements GroupConsumer {
     throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `${topic}-${partition} is not assigned to this member`,
       '`onAssigned` and `onRevoked` say what is')
   }
+}
+
+function isStale(error: unknown): error is WeirError {
+  return error instanceof WeirError && error.code === ErrorCode.STALE_MEMBER_EPOCH
 }
 
 function nameOf({ partition, topic }: TopicPartition): TopicPartition { return { topic, partition } }

@@ -89,6 +89,13 @@ export class GroupMembership {
   /** Changes when this client has lost its place in the group. */
   get memberId(): string { return this.#memberId }
 
+  /** Throws when this client is no longer that member: others may have read and committed its partitions since. */
+  checkIsMember(memberId: string): void {
+    if (memberId === this.#memberId) return
+    throw weirError('STALE_MEMBER_EPOCH', `this consumer has lost its place in group ${this.#join.group}`,
+      'what was not committed comes again')
+  }
+
   /** Resolves when others may have the partitions of this member. */
   async leave(): Promise<void> {
     this.#leaving = true
@@ -206,9 +213,8 @@ export class GroupMembership {
   commitIn(transaction: Transaction, memberId: string, offsets: readonly OffsetToCommit[], deadlineMs: number):
     Promise<void> {
     const pending = () => {
-      if (memberId === this.#memberId) return offsets
-      throw weirError('STALE_MEMBER_EPOCH', `this consumer has lost its place in group ${this.#join.group}`,
-        'what was not committed comes again')
+      this.checkIsMember(memberId)
+      return offsets
     }
     return this.#commit({ pending, committed: noop }, deadlineMs, { transaction })
   }

@@ -89,6 +89,8 @@ export class GroupOffsets {
       pending: () => {
         sent = this.#uncommitted(new Map((only ?? this.#reader.partitions).map((partition) => (
           [partition, this.#processing.get(partition) ?? partition.position]))))
+        // The coordinator would accept them if it has assigned the partitions to this client again.
+        for (const partition of sent.keys()) this.#membership.checkIsMember(this.#of(partition).memberId)
         for (const partition of sent.keys()) this.#of(partition).committed = undefined
         return [...sent].map(offsetToCommit)
       },

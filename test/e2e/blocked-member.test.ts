@@ -7,6 +7,8 @@ import { connect } from '../../src/client/index.ts'
 
 const BLOCK_MS = 23_000
 
+function block(): void { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCK_MS) }
+
 describe('a member that blocks its event loop', function () {
   this.timeout(150_000)
   let cluster: LocalCluster
@@ -25,10 +27,21 @@ describe('a member that blocks its event loop', function () {
     const offsets: number[] = []
     for await (const { offset } of consumer) {
       if (offsets.push(offset) === 3) break
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCK_MS)
+      block()
     }
     await consumer.commit()
     expect({ offsets, revocations }).to.deep.equal({ offsets: [0, 1, 2], revocations: 0 })
     expect((await weir.admin.describeGroup('workers')).partitions[0]).to.include({ offset: 2 })
+  })
+
+  it('leaves its group when it is closed right afterwards', async () => {
+    await using weir = await connect({ bootstrap: cluster.brokers.map(({ grpc }) => grpc) })
+    await weir.admin.createTopic({ name: 'batch', partitions: 1, replicationFactor: 1 })
+    await weir.producer().send({ topic: 'batch', value: 'slow' })
+    const consumer = weir.consumer({ group: 'batch', topics: ['batch'], autoCommit: false, sessionTimeoutMs: 600_000 })
+    expect(await consumer.poll(30_000)).to.have.length(1)
+    block()
+    await consumer.close()
+    expect(await weir.consumer({ group: 'batch', topics: ['batch'] }).poll(15_000)).to.have.length(1)
   })
 })
