@@ -313,6 +313,10 @@ export class WeirGroupConsumer implements GroupConsumer {
       const { heartbeats } = this.#membership
       if (this.#isCatchingUp || heartbeats.hasStalled) await heartbeats.catchUp().catch(noop)
       await this.#membership.leave()
+    } catch (error) {
+      // The records that were put back are still committed, and would be lost.
+      if (this.#settings.atMostOnce) await this.#autoCommit.commit()
+      throw error
     } finally {
       this.#reader.end()
     }

@@ -3,6 +3,7 @@
 import { expect } from 'chai'
 
 import type { ConsumedRecord, GroupConsumer } from '../../src/client/types.ts'
+import { failureOf } from '../support/failures.ts'
 import { drain, numbered, produce, valuesOf } from './scenario-records.ts'
 import { scenario } from './scenario.ts'
 
@@ -27,6 +28,14 @@ describe('at-most-once delivery', function () {
         expect(await drain(weir.consumer(MEMBER))).to.deep.equal(VALUES.slice(1))
       }))
   }
+
+  it('loses no record when onRevoked throws', () => scenario(55, 2, async ({ weir }) => {
+    await produce(weir, 't', VALUES)
+    const first = weir.consumer({ ...MEMBER, onRevoked: () => { throw new Error('no database') } })
+    await takeOne(first)
+    expect(await failureOf(first.close())).to.include({ message: 'no database' })
+    expect(await drain(weir.consumer(MEMBER))).to.deep.equal(VALUES.slice(1))
+  }))
 
   it('loses and repeats no record when it is closed during a commit', () => scenario(52, 2, async ({ weir, world }) => {
     await produce(weir, 't', VALUES)
