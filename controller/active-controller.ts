@@ -69,8 +69,8 @@ const COMMAND_BYTES_MAX = 7 * 1024 * 1024
 
 /**
  * Commands that change every partition of a broker, at some 50 bytes each, and that no caller can split. When they
- * exceed one entry, entries with partition changes alone go first, and the command is decided again on the result. The
- * broker's own state changes with the last entry, so a command that is cut short is submitted again.
+ * exceed one entry, the leading records go first, and the command is decided again on the result. A failover may lose
+ * the later entries, so each handler orders its records such that the command is then submitted again.
  */
 const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
   'registerBroker', 'fenceBroker', 'unfenceBroker', 'drainBroker', 'resumeBroker', 'leaveFullBrokers',
@@ -185,7 +185,7 @@ export class ActiveController {
     const proposed = this.#propose(role.speculative, withReplyRecord(result.value, command, requestId))
     const isTooLarge = !proposed.ok && proposed.fault.code === ErrorCode.INVALID_REQUEST
     if (!isTooLarge || !DIVISIBLE.has(command.kind)) return { result, proposed }
-    const first = this.#propose(role.speculative, leadingPartitionChanges(this.#keepingAlive(result.value.records)))
+    const first = this.#propose(role.speculative, leadingRecords(this.#keepingAlive(result.value.records)))
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
     const rest = handle(role.speculative, command, this.#needs.keepAlive)
@@ -301,17 +301,16 @@ export class ActiveController {
   }
 }
 
-/** As many of the partition changes among `records` as fit in one entry. */
-function leadingPartitionChanges(records: Iterable<MetadataRecord>): readonly MetadataRecord[] {
-  const changes: MetadataRecord[] = []
+/** As many of `records` as fit in one entry. */
+function leadingRecords(records: Iterable<MetadataRecord>): readonly MetadataRecord[] {
+  const leading: MetadataRecord[] = []
   let bytes = 0
   for (const record of records) {
-    if (record.kind !== 'partitionChange') continue
     bytes += joinRecords([encodeRecord(record)]).length
     if (bytes > COMMAND_BYTES_MAX) break
-    changes.push(record)
+    leading.push(record)
   }
-  return changes
+  return leading
 }
 
 // ---- requests with an id --------------------------------------------------------------------------------------

@@ -63,7 +63,12 @@ export class Maintenance {
     this.sessions.begin()
     this.#rebalancer.begin()
     this.#disconnections.begin()
-    for (const { id, epoch } of image.brokers.values()) this.sessions.started(id, epoch)
+    for (const { id, epoch, fenced } of image.brokers.values()) {
+      this.sessions.started(id, epoch)
+      if (!fenced) continue
+      // The previous controller may have committed only some of the entries that fence or unfence this broker.
+      void this.#submitted(this.#needs.controller().submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch }))
+    }
     if (image.clusterId !== '') return
     void this.#submitted(this.#needs.controller().submit({ kind: 'formCluster', clusterId: this.#needs.clusterId }))
   }

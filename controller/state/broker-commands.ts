@@ -1,5 +1,8 @@
 // Commands that register, fence, drain and unregister brokers. When a broker is taken out, its state, its leaderships
 // and its ISR memberships change together in one Raft entry (invariant M8), unless they are too many for one.
+//
+// The order of the records matters for that case: a broker is fenced first and unfenced last. After a failover between
+// two entries it is therefore fenced, the new controller completes its removal, and its next heartbeat unfences it.
 
 import { refuse, refuseWith, type Refused } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
@@ -72,7 +75,7 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Refus
 
 // ---- fence and unfence ----------------------------------------------------------------------------------
 
-/** Takes a broker out of service. Changes nothing when it is fenced already. */
+/** Takes a broker out of service. If it is fenced already, this only completes an interrupted command. */
 export interface FenceBroker {
   readonly kind: 'fenceBroker'
   readonly brokerId: number
@@ -82,10 +85,10 @@ export interface FenceBroker {
 export function fenceBroker(
   image: MetadataImage, command: FenceBroker, keepAlive: KeepAlive): CommandResult<undefined> {
   const { brokerId, brokerEpoch } = command
-  return withBroker(image, command, (broker) => (broker.fenced ? [] : [
-    ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),
-    { kind: 'brokerChange', brokerId, brokerEpoch, fenced: true }
-  ]))
+  return withBroker(image, command, (broker) => [
+    ...(broker.fenced ? [] : [{ kind: 'brokerChange', brokerId, brokerEpoch, fenced: true } as const]),
+    ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive)
+  ])
 }
 
 /** Lets a broker serve again. Submitted once the broker's metadata include its own registration. */
@@ -99,9 +102,9 @@ export function unfenceBroker(
   image: MetadataImage, command: UnfenceBroker, keepAlive: KeepAlive): CommandResult<undefined> {
   const { brokerId, brokerEpoch } = command
   return withBroker(image, command, (broker) => (!broker.fenced ? [] : [
-    { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false },
     // Also while it drains: a draining broker keeps leading partitions that no other broker can lead.
-    ...electWhereLeaderless(image, brokerId, keepAlive)
+    ...electWhereLeaderless(image, brokerId, keepAlive),
+    { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }
   ]))
 }
 
@@ -137,8 +140,8 @@ export function resumeBroker(
   if (broker === undefined) return notRegistered(brokerId)
   if (!broker.draining) return accept(undefined, [])
   return accept(undefined, [
-    { kind: 'brokerChange', brokerId, brokerEpoch: broker.epoch, draining: false },
-    ...(broker.fenced ? [] : electWhereLeaderless(image, brokerId, keepAlive))
+    ...(broker.fenced ? [] : electWhereLeaderless(image, brokerId, keepAlive)),
+    { kind: 'brokerChange', brokerId, brokerEpoch: broker.epoch, draining: false }
   ])
 }
 

@@ -234,7 +234,7 @@ describe('active controller', () => {
       const before = bench.images.length
       await run({ kind: 'fenceBroker', brokerId: 1, brokerEpoch })
       expect(bench.images.slice(before).map((image) => [image.brokers.get(1)!.fenced, leaders(image)]))
-        .to.deep.equal([[false, [-1, 1]], [false, [-1, 1]], [true, [-1]]])
+        .to.deep.equal([[true, [-1, 1]], [true, [-1, 1]], [true, [-1]]])
       expect(Math.max(...bench.log.map(({ data }) => data.length))).to.be.at.most(7 * 1024 * 1024)
     })
 

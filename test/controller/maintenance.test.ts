@@ -3,12 +3,13 @@
 
 import { expect } from 'chai'
 
-import { ActiveController, type CommittedEntry } from '../../controller/active-controller.ts'
+import { ActiveController, OutcomeUnknown, type CommittedEntry } from '../../controller/active-controller.ts'
 import { Maintenance, type MaintenanceNeeds } from '../../controller/maintenance.ts'
 import type { Command } from '../../controller/state/commands.ts'
 import type { BrokerStorage } from '../../controller/broker-sessions.ts'
 import { topicByName } from '../../src/metadata/image.ts'
 import type { Metrics } from '../../src/ports.ts'
+import { failureOf } from '../support/failures.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { creation, newTopic, registration } from './state/cluster.ts'
@@ -66,6 +67,16 @@ class Bench {
   #append(data: Uint8Array): void {
     this.#log.push({ index: this.#log.length + 1, term: this.#term, data })
     this.time.soon(() => { if (this.commits) this.commit() })
+  }
+
+  /** Commits only the next entry. The others are lost in a failover. */
+  async failOverAfterOneEntry(): Promise<void> {
+    expect(this.#log.length - this.#committed, 'uncommitted entries').to.be.above(1)
+    this.#log.length = this.#committed + 1
+    this.commit()
+    await this.depose()
+    this.commits = true
+    await this.elect()
   }
 
   commit(): void {
@@ -150,6 +161,53 @@ describe('controller maintenance', () => {
     expect(bench.metrics.get('weir_controller_active')).to.equal(1)
     await bench.depose()
     expect(bench.metrics.get('weir_controller_active')).to.equal(0)
+  })
+
+  describe('a failover between the entries of one command', function () {
+    this.timeout(60_000)
+
+    /** Broker 1 is the only replica of more partitions than one entry can change, since their topic ids are long. */
+    async function largeBroker() {
+      const bench = await new Bench().elect()
+      await bench.join(1)
+      const { controller, time } = bench
+      for (const name of ['a', 'b']) {
+        const assignment = Array.from({ length: 150 }, () => [1])
+        const topic = { ...newTopic(name), topicId: name.padEnd(30_000, 'x'), assignment }
+        await time.result(controller.submit(creation([topic])))
+      }
+      const own = { brokerId: 1, brokerEpoch: controller.image.brokers.get(1)!.epoch }
+      const submit = (kind: 'fenceBroker' | 'unfenceBroker') => controller.submit({ kind, ...own })
+      const interrupt = async (kind: 'fenceBroker' | 'unfenceBroker') => {
+        bench.commits = false
+        const failure = failureOf(submit(kind))
+        await bench.failOverAfterOneEntry()
+        expect(await failure).to.be.instanceOf(OutcomeUnknown)
+      }
+      const leaders = () => [...new Set(
+        [...controller.image.topics.values()].flatMap(({ partitions }) => partitions.map(({ leader }) => leader)))]
+      return { bench, submit, interrupt, leaders }
+    }
+
+    it('leaves no partition leaderless when the broker that was being fenced returns', async () => {
+      const { bench, submit, interrupt, leaders } = await largeBroker()
+      await interrupt('fenceBroker')
+      // Only the heartbeat of a fenced broker has this effect.
+      if (bench.isFenced(1)) await bench.time.result(submit('unfenceBroker'))
+      await bench.pass(2 * SESSION_MS)
+      expect([bench.isFenced(1), leaders()]).to.deep.equal([false, [1]])
+    })
+
+    for (const kind of ['fenceBroker', 'unfenceBroker'] as const) {
+      it(`leaves no partition with a dead leader (${kind})`, async () => {
+        const { bench, submit, interrupt, leaders } = await largeBroker()
+        if (kind === 'unfenceBroker') await bench.time.result(submit('fenceBroker'))
+        bench.beating.delete(1)
+        await interrupt(kind)
+        await bench.pass(2 * SESSION_MS)
+        expect([bench.isFenced(1), leaders()]).to.deep.equal([true, [-1]])
+      })
+    }
   })
 
   describe('fencing', () => {
