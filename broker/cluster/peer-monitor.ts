@@ -47,6 +47,7 @@ export class PeerMonitor {
   /** By broker id. */
   readonly #peers = new Map<number, MonitoredPeer>()
   readonly #disconnected = new Set<number>()
+  readonly #incoming = new Set<MessageStream<PingResponse, PingRequest>>()
   #timer: Timer | undefined
 
   constructor(needs: PeerMonitorNeeds) {
@@ -59,6 +60,7 @@ export class PeerMonitor {
   /** Responds to the pings of other brokers. */
   get handler(): Handler {
     return stream(methods.replica.ping, (incoming) => {
+      this.#incoming.add(incoming)
       incoming.handle({
         message: ({ brokerId }) => {
           if (!incoming.send({})) incoming.destroy('the responses to pings are not read')
@@ -68,7 +70,7 @@ export class PeerMonitor {
           this.#update(brokerId)
         },
         end: () => { incoming.end() },
-        close: () => { /* the other broker dials again */ }
+        close: () => { this.#incoming.delete(incoming) }
       })
     })
   }
@@ -82,6 +84,8 @@ export class PeerMonitor {
     if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
     for (const { connection } of this.#peers.values()) connection.close()
     this.#peers.clear()
+    // Other brokers never end their streams, and the listener would wait for them.
+    for (const incoming of [...this.#incoming]) incoming.destroy('the broker is stopping')
   }
 
   /** Forgets what is known about brokers that have registered again or were removed. Call it with each new image. */

@@ -3,6 +3,8 @@
 import { expect } from 'chai'
 
 import { PeerMonitor } from '../../broker/cluster/peer-monitor.ts'
+import { noop } from '../../src/base/async.ts'
+import { methods } from '../../src/rpc/protos.ts'
 import { StateCluster } from '../controller/state/cluster.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
@@ -69,6 +71,19 @@ describe('peer monitor', () => {
     first.monitor.start()
     await time.advance(10_000)
     expect(first.changes).to.deep.equal([])
+  })
+
+  it('closes the streams of other brokers when it closes, so that the listener need not wait for them', async () => {
+    const { first, network, time } = await connectedBrokers()
+    const pings = network.node('h3:1').dial('h1:1').open(methods.replica.ping)
+    let isClosed = false
+    pings.handle({ message: noop, close: () => { isClosed = true } })
+    pings.send({ brokerId: 3 })
+    await time.advance(100)
+    expect(isClosed).to.equal(false)
+    first.monitor.close()
+    await time.advance(100)
+    expect(isClosed).to.equal(true)
   })
 
   it('starts afresh with a broker that has registered again', async () => {
