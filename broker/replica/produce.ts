@@ -15,7 +15,9 @@ import { compressionLevel } from './batch-recompression.ts'
 import { findLeader, leadershipFault, type LookupNeeds } from './lookup.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
-import type { JoinTransaction, TransactionalProducer, TransactionName } from './transaction-admission.ts'
+import type {
+  JoinTransaction, TransactionalProducer, TransactionGuard, TransactionName
+} from './transaction-admission.ts'
 
 export interface ProduceNeeds extends LookupNeeds {
   readonly clock: Clock
@@ -58,8 +60,9 @@ export interface ProduceOutcome {
 }
 
 /**
- * Appends in the turn of the call; calls `done` once, in this turn or later, with one outcome for each partition, in
- * order. A fault after the append (timeout, leadership lost) leaves the outcome unknown: the batch may still commit.
+ * Appends in the turn of the call, unless a batch has to wait for decompression, its transaction or recompression.
+ * Calls `done` once, in this turn or later, with one outcome for each partition, in order. A fault after the append
+ * (timeout, leadership lost) leaves the outcome unknown: the batch may still commit.
  */
 export function produce(
   needs: ProduceNeeds, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void): void {
@@ -87,21 +90,43 @@ function append(
   if (!found.ok) return pending.settle(index, found.fault)
   const partition = found.value
   if (isInternalTopic(partition.topic)) return pending.settle(index, internalTopicFault(partition.topic))
-  const { config, leader } = partition
+  const { leader } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
-  const invalid = validateProduceBatch(batch, {
+  const invalid = validate(needs, partition, batch)
+  const isOverBudget = invalid?.code === ErrorCode.THROTTLING_QUOTA_EXCEEDED
+  if (invalid !== undefined && !isOverBudget) return pending.settle(index, invalid)
+  const valid = { wanted, partition, leader, batch }
+  const queue = needs.replicas.expansionQueue
+  if (!isOverBudget && !queue.has(partition)) return admit(needs, request, valid, pending, index)
+  const guard = guardTransaction(valid)
+  const full = queue.defer(partition, batch.length, () => {
+    const rejected = guard?.release() ?? pending.timeout ?? checkSameLeader(needs, request, valid)
+      ?? (isOverBudget ? validate(needs, partition, batch) : undefined)
+    if (rejected === undefined) admit(needs, request, valid, pending, index)
+    else pending.settle(index, rejectAfterWait(valid, rejected))
+  })
+  if (full === undefined) return
+  guard?.release()
+  pending.settle(index, rejectAfterWait(valid, full))
+}
+
+function validate(needs: ProduceNeeds, { config }: Partition, batch: Uint8Array): Fault | undefined {
+  return validateProduceBatch(batch, {
     maxMessageBytes: config['max.message.bytes'],
     maxDecompressedRecordBytes: config['max.decompressed.message.bytes'],
-    expansionBudget: needs.replicas.expansionBudget,
+    expansionBudget: needs.replicas.expansionQueue,
     nowMs: needs.clock.wallMs(),
     timestampBeforeMaxMs: config['message.timestamp.before.max.ms'],
     timestampAfterMaxMs: config['message.timestamp.after.max.ms'],
     timestampType: config['message.timestamp.type'],
     needsKeys: config['cleanup.policy'].includes('compact')
   })
-  if (invalid?.code === ErrorCode.THROTTLING_QUOTA_EXCEEDED) partition.log.refusedForNow(batch)
-  if (invalid !== undefined) return pending.settle(index, invalid)
-  const valid = { wanted, partition, leader, batch }
+}
+
+/** Stores a valid batch once its transaction, if it has one, includes the partition. */
+function admit(
+  needs: ProduceNeeds, request: ProduceRequest, valid: ValidBatch, pending: PendingProduce, index: number): void {
+  const { batch, partition } = valid
   if (!isTransactional(batch)) return store(needs, request, valid, pending, index)
   const { transaction } = request
   if (transaction === undefined) return pending.settle(index, NO_NAME)
@@ -119,6 +144,10 @@ function append(
 
 function producerOf(batch: Uint8Array): TransactionalProducer {
   return { producerId: producerId(batch), producerEpoch: producerEpoch(batch) }
+}
+
+function guardTransaction({ batch, partition }: ValidBatch): TransactionGuard | undefined {
+  return isTransactional(batch) ? partition.admission.guard(producerOf(batch)) : undefined
 }
 
 /**
@@ -162,7 +191,7 @@ function store(
     partition.log.refusedForNow(batch)
     return pending.settle(index, TOO_MANY_COMPRESS)
   }
-  const guard = isTransactional(batch) ? partition.admission.guard(producerOf(batch)) : undefined
+  const guard = guardTransaction(valid)
   void recompression.run(batch, type, (stored) => {
     const late = guard?.release()
     if (!(stored instanceof Uint8Array)) return pending.settle(index, rejectAfterWait(valid, stored))
@@ -227,6 +256,7 @@ class PendingProduce {
   readonly #startedMs: number
   #timer: Timer | undefined
   #finished = false
+  #timeout: Fault | undefined
 
   constructor(needs: ProduceNeeds, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void) {
     this.#needs = needs
@@ -236,6 +266,9 @@ class PendingProduce {
     this.#open = request.partitions.length
     this.#startedMs = needs.clock.monotonicMs()
   }
+
+  /** Set once the request has timed out. */
+  get timeout(): Fault | undefined { return this.#timeout }
 
   settle(index: number, refused: Fault): void {
     this.#settle(index, refusedOutcome(refused))
@@ -291,6 +324,7 @@ class PendingProduce {
     const timeout = fault('REQUEST_TIMED_OUT',
       `the in-sync replicas did not confirm within timeout_ms=${this.#request.timeoutMs}: the records may still commit`,
       'retry with an idempotent producer')
+    this.#timeout = timeout
     for (let index = 0; index < this.#outcomes.length; index++) this.#outcomes[index] ??= refusedOutcome(timeout)
     this.#finish()
   }

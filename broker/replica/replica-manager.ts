@@ -10,12 +10,11 @@ import { EMPTY_IMAGE, isActive, NO_CONFIGS, partitionOf, type MetadataImage } fr
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
-import type { ExpansionBudget } from '../../src/records/validate.ts'
 import { LOGS_AT_ONCE } from '../log/hosted-log.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
-import { expansionBudget } from './expansion-budget.ts'
+import { ExpansionQueue } from './expansion-queue.ts'
 import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
 import { Partition, type PartitionNeeds } from './partition.ts'
@@ -52,7 +51,7 @@ export interface ReplicaManagerNeeds {
 
 export class ReplicaManager {
   /** Shared by the producers of all partitions. */
-  readonly expansionBudget: ExpansionBudget
+  readonly expansionQueue: ExpansionQueue
   readonly #needs: ReplicaManagerNeeds
   readonly #partitionNeeds: PartitionNeeds
   /** By the settings of a topic in the metadata, so that its partitions share them. */
@@ -71,7 +70,7 @@ export class ReplicaManager {
 
   constructor(needs: ReplicaManagerNeeds) {
     this.#needs = needs
-    this.expansionBudget = expansionBudget(needs.ports.timers)
+    this.expansionQueue = new ExpansionQueue(needs.ports.timers)
     const { brokerId, config, ports: { clock, logger, metrics }, recompress } = needs
     this.#partitionNeeds = {
       brokerId, recompress, clock, logger, unsettled: new Set(),

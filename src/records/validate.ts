@@ -42,9 +42,9 @@ const RECORD_FAULTS_MAX = 100
 
 /**
  * Returns what is wrong with `bytes`, which should be exactly one batch; undefined when it may be appended. Bytes
- * damaged in transit are CORRUPT_MESSAGE and a spent budget is THROTTLING_QUOTA_EXCEEDED, which producers retry; any
- * other error is not retriable. Corrects the timestamp type and the largest timestamp in the header, in `bytes`, when
- * they are not those of the records.
+ * damaged in transit are CORRUPT_MESSAGE, which producers retry. THROTTLING_QUOTA_EXCEEDED means that the header is
+ * valid and the records need a new budget; any other error is not retriable. Corrects the timestamp type and the
+ * largest timestamp in the header, in `bytes`, when they are not those of the records.
  */
 export function validateProduceBatch(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   return checkEnvelope(bytes, limits) ?? checkHeader(bytes) ?? checkRecords(bytes, limits)

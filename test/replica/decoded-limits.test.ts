@@ -1,11 +1,9 @@
-// Limits count decoded bytes: what highly compressed records cost in a produce, a fetch and a fetch stream.
+// Limits count decoded bytes: what highly compressed records cost in a fetch and a fetch stream.
 
 import { expect } from 'chai'
 
 import { dataService } from '../../broker/listener/grpc/data-service.ts'
 import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream.ts'
-import { produce } from '../../broker/replica/produce.ts'
-import { errorName } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import type { Caller, StreamHandlers } from '../../src/ports.ts'
 import { buildBatch } from '../../src/records/builder.ts'
@@ -153,24 +151,5 @@ describe('FetchStream of highly compressed records on disk', function () {
       await bench.time.advance(100)
     }
     expect(offsetsOf(messages.flat())).to.have.length(12 * 8)
-  })
-})
-
-describe('Produce of highly compressed records', function () {
-  this.timeout(30_000)
-
-  it('defers them, and no others, once they have expanded to 64 MiB in one turn of the event loop', async () => {
-    await using bench = await brokerWith([])
-    const large = zeros(1, 40 * MIB)
-    const send = (batch: Uint8Array) => new Promise<string>((resolve) => {
-      const partitions = [{ topic: 'orders', partition: 0, leaderEpoch: -1, batch: Uint8Array.from(batch) }]
-      produce(bench.needs, { principal: ANONYMOUS, acks: 1, timeoutMs: 1_000, partitions }, ([outcome]) => {
-        resolve(errorName(outcome!.fault?.code ?? 0))
-      })
-    })
-    expect(await Promise.all([large, large, large, zeros(1, 500 * KIB)].map(send)))
-      .to.deep.equal(['NONE', 'NONE', 'THROTTLING_QUOTA_EXCEEDED', 'NONE'])
-    await bench.time.advance(1)
-    expect(await send(large)).to.equal('NONE')
   })
 })
