@@ -7,6 +7,7 @@ import { weirError } from '../base/error-code.ts'
 import type { Transaction } from '../rpc/messages.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
 import type { GroupOffsets } from './group-offsets.ts'
+import type { InterruptedRecords } from './interrupted-records.ts'
 
 /** The offsets of one consumer in one transaction. */
 export interface TransactionOffsets {
@@ -27,14 +28,16 @@ export interface MemberTransactionsEvents {
 
 export class MemberTransactions {
   readonly #offsets: GroupOffsets
+  readonly #interrupted: InterruptedRecords
   readonly #events: MemberTransactionsEvents
   #open = 0
   #hasEarlierPolls = false
   /** A partition that was revoked with uncommitted records since the last abort. */
   #revoked: FetchedPartition | undefined
 
-  constructor(offsets: GroupOffsets, events: MemberTransactionsEvents) {
+  constructor(offsets: GroupOffsets, interrupted: InterruptedRecords, events: MemberTransactionsEvents) {
     this.#offsets = offsets
+    this.#interrupted = interrupted
     this.#events = events
   }
 
@@ -45,11 +48,20 @@ export class MemberTransactions {
   notePoll(): void { this.#hasEarlierPolls ||= this.#offsets.isProcessing }
 
   noteRevoked(partition: FetchedPartition): void {
-    if (this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition
+    if (this.#interrupted.release(partition) || this.#offsets.hasUncommittedRecords(partition)) {
+      this.#revoked = partition
+    }
   }
 
-  /** Takes the current positions for a transaction. The result replaces `earlier`, from the same transaction. */
-  take(earlier: TransactionOffsets | undefined): TransactionOffsets {
+  /** A transaction may contain results of the records that are being processed, and can no longer commit them. */
+  noteLeaving(partitions: readonly FetchedPartition[]): void {
+    for (const partition of this.#offsets.processing) this.noteRevoked(partition)
+    for (const partition of partitions) if (this.#interrupted.release(partition)) this.#revoked = partition
+  }
+
+  /** Takes the current positions for the transaction `sender`. The result replaces `earlier`, from the same one. */
+  take(sender: object, earlier: TransactionOffsets | undefined): TransactionOffsets {
+    this.#interrupted.resolve(sender)
     const { positions } = this.#offsets
     // From here on the outcome of the transaction decides whether these records are redelivered.
     this.#offsets.markProcessed()
