@@ -18,6 +18,9 @@ interface Share {
 /** A share in a heap, with its size at the time when it was pushed. */
 interface Load { readonly share: Share; readonly size: number }
 
+/** Skipping a subscription in a heap costs about as much as collecting this many for a new heap. */
+const SKIP_COST = 8
+
 type SubscriptionsByTopic = ReadonlyMap<string, readonly Subscription[]>
 
 export const assignUniformly: Assignor = (members, partitionsOf) => {
@@ -27,8 +30,9 @@ export const assignUniformly: Assignor = (members, partitionsOf) => {
     [topicId, new Set(Array.from({ length: partitionsOf(topicId) }, (_, partition) => partition))])))
   for (const [index, member] of members.entries()) keepPrevious(member, ofMember[index]!, shares[index]!, unassigned)
   assignRemaining(shares, ofTopic, unassigned)
+  const subscriptions = [...new Set(ofMember)].filter(({ topicIds }) => topicIds.size > 0)
   // A member that has given partitions away may now be able to take some from a member that had no taker before.
-  for (let hasMoved = true; hasMoved;) hasMoved = balance(shares, ofTopic)
+  for (let hasMoved = true; hasMoved;) hasMoved = balance(shares, subscriptions, ofTopic)
   return new Map(members.map(({ id }, index) => [id, [...shares[index]!.topics]
     .filter(([, partitions]) => partitions.length > 0)
     .map(([topicId, partitions]) => ({ topicId, partitions: partitions.sort(ascending) }))]))
@@ -65,16 +69,18 @@ function assignRemaining(
  * least two fewer. The largest size only falls, so a share that has given receives nothing more in this round.
  * Returns whether anything moved.
  */
-function balance(shares: readonly Share[], ofTopic: SubscriptionsByTopic): boolean {
+function balance(
+  shares: readonly Share[], subscriptions: readonly Subscription[], ofTopic: SubscriptionsByTopic): boolean {
   const smallest = shares.reduce((min, { size }) => Math.min(min, size), Infinity)
   const receivers = new Receivers(shares)
+  const everyone = new Candidates(subscriptions, receivers)
   const donors = new Map<Share, Donor>()
   const loads = new Heap(shares.map(loadOf), (a, b) => b.size - a.size || a.share.index - b.share.index)
   let hasMoved = false
   for (let load = loads.pop(); load !== undefined && load.size > smallest + 1; load = loads.pop()) {
     const { share, size } = load
     if (size !== share.size) continue
-    const donor = getOrCreate(donors, share, () => new Donor(share, ofTopic, receivers))
+    const donor = getOrCreate(donors, share, () => new Donor(share, ofTopic, receivers, everyone))
     const receiver = donor.moveOne()
     if (receiver === undefined) continue
     loads.push(loadOf(share))
@@ -127,11 +133,12 @@ class Candidates {
     for (let { top } = this.#heap; top !== undefined; { top } = this.#heap) {
       if (top.load === this.#receivers.leastLoaded(top.subscription)) return top
       this.#heap.pop()
-      this.#heap.push(this.#candidateOf(top.subscription))
+      this.add(top.subscription)
     }
     return undefined
   }
 
+  add(subscription: Subscription): void { this.#heap.push(this.#candidateOf(subscription)) }
   removeBest(): void { this.#heap.pop() }
 
   #candidateOf(subscription: Subscription): Candidate {
@@ -142,50 +149,87 @@ class Candidates {
 /** The partitions that a share has of one topic, with their number at the time when they were pushed on a heap. */
 interface HeldTopic { readonly topicId: string; readonly partitions: number[]; readonly count: number }
 
-/** A share that gives partitions away. It must not receive any while this is in use. */
+/**
+ * A share that gives partitions away. It must not receive any while this is in use.
+ *
+ * Where subscriptions overlap widely, one of the least loaded members can take a partition, and a heap of takers for
+ * each donor would cost donors times subscriptions. So a donor searches the heap of all subscriptions, and builds its
+ * own only after it has skipped so many there that this is cheaper. Both heaps yield the same taker.
+ */
 class Donor {
   readonly #share: Share
+  readonly #ofTopic: SubscriptionsByTopic
   readonly #receivers: Receivers
+  /** All subscriptions. Shared by the donors of a round. */
+  readonly #everyone: Candidates
   /** The subscriptions that may still include one of the share's topics. */
-  readonly #takers: Candidates
+  #takers: Candidates | undefined
+  #skipsLeft = 0
   readonly #topicsByTaker = new Map<Subscription, Heap<HeldTopic>>()
 
-  constructor(share: Share, ofTopic: SubscriptionsByTopic, receivers: Receivers) {
+  constructor(share: Share, ofTopic: SubscriptionsByTopic, receivers: Receivers, everyone: Candidates) {
     this.#share = share
+    this.#ofTopic = ofTopic
     this.#receivers = receivers
-    const takers = new Set<Subscription>()
+    this.#everyone = everyone
     for (const [topicId, partitions] of share.topics) {
       partitions.sort(ascending)
-      for (const subscription of ofTopic.get(topicId)!) takers.add(subscription)
+      this.#skipsLeft += ofTopic.get(topicId)!.length / SKIP_COST
     }
-    this.#takers = new Candidates([...takers], receivers)
   }
 
   /** Moves one partition if that improves the balance, and returns the share that got it. */
   moveOne(): Share | undefined {
+    const skipped: Subscription[] = []
+    const taker = this.#findTaker(skipped)
+    for (const subscription of skipped) this.#everyone.add(subscription)
+    if (taker === undefined) return undefined
+    const { partitions, topicId } = this.#largestTopicFor(taker)!
+    this.#share.size--
+    return this.#receivers.give(taker, topicId, partitions.pop()!)
+  }
+
+  /** Adds the subscriptions that it removes from the shared heap to `skipped`. */
+  #findTaker(skipped: Subscription[]): Subscription | undefined {
     for (;;) {
-      const taker = this.#takers.best()
-      if (taker === undefined || taker.load.size > this.#share.size - 2) return undefined
-      const topic = this.#largestTopicFor(taker.subscription)
-      if (topic !== undefined) {
-        this.#share.size--
-        return this.#receivers.give(taker.subscription, topic.topicId, topic.partitions.pop()!)
-      }
-      this.#takers.removeBest()
+      const candidates = this.#skipsLeft > 0 ? this.#everyone : this.#takers ??= this.#collectTakers()
+      const best = candidates.best()
+      if (best === undefined || best.load.size > this.#share.size - 2) return undefined
+      if (this.#largestTopicFor(best.subscription) !== undefined) return best.subscription
+      candidates.removeBest()
+      if (candidates === this.#everyone) skipped.push(best.subscription)
+      this.#skipsLeft--
     }
+  }
+
+  #collectTakers(): Candidates {
+    const takers = new Set<Subscription>()
+    for (const topicId of this.#share.topics.keys()) {
+      for (const subscription of this.#ofTopic.get(topicId)!) takers.add(subscription)
+    }
+    return new Candidates([...takers], this.#receivers)
   }
 
   /** Giving from the topic of which it has most leaves every member with some partitions of each topic. */
   #largestTopicFor(taker: Subscription): HeldTopic | undefined {
-    const topics = getOrCreate(this.#topicsByTaker, taker, () => new Heap(
-      [...this.#share.topics].filter(([topicId]) => taker.topicIds.has(topicId))
-        .map(([topicId, partitions]) => ({ topicId, partitions, count: partitions.length })),
-      (a, b) => b.count - a.count))
+    const topics = getOrCreate(this.#topicsByTaker, taker, () => (
+      new Heap(this.#commonTopics(taker), (a, b) => b.count - a.count)))
     while (topics.top !== undefined && topics.top.count !== topics.top.partitions.length) {
       const outdated = topics.pop()!
       topics.push({ ...outdated, count: outdated.partitions.length })
     }
     return topics.top?.count === 0 ? undefined : topics.top
+  }
+
+  /** Iterates over the smaller of the two sets of topics. */
+  #commonTopics({ topicIds }: Subscription): HeldTopic[] {
+    const held = this.#share.topics
+    const common: HeldTopic[] = []
+    for (const topicId of topicIds.size < held.size ? topicIds : held.keys()) {
+      const partitions = topicIds.has(topicId) ? held.get(topicId) : undefined
+      if (partitions !== undefined) common.push({ topicId, partitions, count: partitions.length })
+    }
+    return common
   }
 }
 

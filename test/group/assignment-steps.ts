@@ -5,6 +5,8 @@
 import { Session } from 'node:inspector/promises'
 import { parentPort } from 'node:worker_threads'
 
+import { seededRandom } from '../../src/base/seeded-random.ts'
+
 const PARTITIONS = 10_000
 
 /** By scenario. */
@@ -28,7 +30,21 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   '1,000 members with two subscriptions join two': {
     topics: 100, existing: 2, joining: 1_000, subscription: (member, all) => all.slice(0, member % 2 === 0 ? 100 : 1) },
   '500 members join 500, 100 overlapping subscriptions': {
-    topics: 100, existing: 500, joining: 500, subscription: (member, all) => all.slice(member % 100, member % 100 + 2) }
+    topics: 100, existing: 500, joining: 500,
+    subscription: (member, all) => all.slice(member % 100, member % 100 + 2) },
+  '500 members join 500, each on a random half of 100 topics': {
+    topics: 100, existing: 500, joining: 500, subscription: randomTopics(2) },
+  '500 members join 500, each on a random tenth of 100 topics': {
+    topics: 100, existing: 500, joining: 500, subscription: randomTopics(10) },
+  '1,000 members with ten topics each join one with all': {
+    topics: 10_000, existing: 1, joining: 1_000,
+    subscription: (member, all) => (member === 0 ? all : all.slice(10 * member - 10, 10 * member)) }
+}
+
+/** Subscribes each member to one in `oneIn` topics, on average. */
+function randomTopics(oneIn: number): NonNullable<Shape['subscription']> {
+  const random = seededRandom(1)
+  return (_member, all) => all.filter(() => random.below(oneIn) === 0)
 }
 
 const session = new Session()
