@@ -285,11 +285,12 @@ describe('Kafka connections', () => {
 
     it('when somebody who has to log in does not', async () => {
       const { time, logger, connect } = await bench({}, new Map(), { name: '', needsLogin: true })
-      const peer = connect()
+      const [peer, silent] = [connect(), connect()]
       peer.send(apiVersions, 1, {})
       await time.advance(9_000)
-      expect(peer.state).to.equal('open')
+      expect([peer.state, silent.state]).to.deep.equal(['open', 'open'])
       await time.advance(2_000)
+      expect(silent.state).to.equal('cut')
       expect([peer.state, logger.lines.at(-1)?.fields['reason']]).to.deep.equal(['cut', 'no login in time'])
     })
 
@@ -310,11 +311,11 @@ describe('Kafka connections', () => {
       const waiting = connect('10.0.0.2')
       idle.send(initProducerId, 1, { transactionalId: null, transactionTimeoutMs: 0 })
       waiting.send(metadata, 1, ALL)
-      await time.advance(12_000)
-      expect([silent.state, idle.state]).to.deep.equal(['cut', 'open'])
-      await time.advance(50_000)
+      await time.advance(59_000)
+      expect([silent.state, idle.state]).to.deep.equal(['open', 'open'])
+      await time.advance(3_000)
       // A connection with a request in progress is not idle.
-      expect([idle.state, waiting.state, held.length]).to.deep.equal(['cut', 'open', 1])
+      expect([silent.state, idle.state, waiting.state, held.length]).to.deep.equal(['cut', 'cut', 'open', 1])
     })
 
     it('when there are too many connections, in all or from one address', async () => {

@@ -29,8 +29,6 @@ const FRAME_BYTES_MIN = 10
 const TIMEOUT_CHECK_MS = 1_000
 /** Minimum time between two log lines about aborted connections, ms. */
 const LOG_INTERVAL_MS = 1_000
-/** How long a new client may take to send its first request, ms. */
-const FIRST_REQUEST_MS = 10_000
 /** How long a client that has to log in may take to do so, ms. */
 const LOGIN_MS = 10_000
 /** A request that takes longer to arrive, ms, must arrive at `FRAME_BYTES_PER_MS_MIN`. */
@@ -201,7 +199,6 @@ class ClientConnection implements ConnectionHandlers, Client {
   /** A complete request that may not start yet. */
   #waiting: Uint8Array | undefined
   readonly #gone = new AbortController()
-  #answered = 0
   #paused = false
   /** True while the client does not read its responses. */
   #writeBlocked = false
@@ -326,7 +323,6 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#slots.shift()
       this.#slotBytes -= slot.bytes
       if (this.#closed) continue
-      this.#answered++
       this.#idleSinceMs = this.#listener.nowMs
       this.#frameSinceMs = this.#listener.nowMs
       if (slot.answer instanceof CloseConnection) return this.#closeAfter(slot.answer)
@@ -386,12 +382,11 @@ class ClientConnection implements ConnectionHandlers, Client {
     if (this.needsLogin && !this.isCertified && this.login === undefined && nowMs - this.openedMs > LOGIN_MS) {
       return this.abort('no login in time', { afterMs: LOGIN_MS })
     }
-    const isNew = this.#answered === 0
     const frameMs = nowMs - this.#frameSinceMs
-    if (this.#frames.bytes > 0 && !this.#paused && frameMs > (isNew ? FIRST_REQUEST_MS : FRAME_GRACE_MS)
+    if (this.#frames.bytes > 0 && !this.#paused && frameMs > FRAME_GRACE_MS
       && this.#frames.bytes < frameMs * FRAME_BYTES_PER_MS_MIN) {
       this.abort('a request that comes too slowly', { bytes: this.#frames.bytes, afterMs: Math.round(frameMs) })
-    } else if (nowMs - this.#idleSinceMs > (isNew ? FIRST_REQUEST_MS : this.#listener.needs.limits.idleMs)) {
+    } else if (nowMs - this.#idleSinceMs > this.#listener.needs.limits.idleMs) {
       this.#closed = true
       this.#connection.destroy()
     }
