@@ -2,7 +2,7 @@
 // such as that of a consumer group, belongs to one partition, and so to one broker.
 
 import { sleep } from '../../src/base/async.ts'
-import { refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
+import { ok, refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -70,23 +70,24 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     }
   }
 
-  /** The shards that serve, by partition, and how many still load. */
-  get shards(): { readonly serving: readonly S[]; readonly loading: number } {
-    const found = [...this.#running].sort(([a], [b]) => a - b).map(([, { shard }]) => shard)
-    const serving = found.flatMap((shard) => (shard.ok ? [shard.value] : []))
-    return { serving, loading: found.length - serving.length }
-  }
-
-  /** How many partitions this broker was elected to lead and has not opened yet. `shards` does not count these. */
-  get opening(): number {
+  /** The shards of all partitions that this broker leads, by partition. An error while any log is opened or read. */
+  allShards(): Result<readonly S[]> {
     const { brokerId, topic } = this.#needs
     const partitions = coordinatorTopic(this.#needs.image(), topic)?.partitions ?? []
-    return partitions.filter(({ leader }, index) => leader === brokerId && !this.#running.has(index)).length
+    const opening = partitions.filter(({ leader }, index) => leader === brokerId && !this.#running.has(index)).length
+    const serving = this.#serving()
+    const missing = opening + this.#running.size - serving.length
+    return missing === 0 ? ok(serving)
+      : refuse('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinators still read their logs`)
+  }
+
+  #serving(): S[] {
+    return [...this.#running].sort(([a], [b]) => a - b).flatMap(([, { shard }]) => (shard.ok ? [shard.value] : []))
   }
 
   /** Metadata subscriber. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
-    for (const shard of this.shards.serving) shard.metadataChanged(delta, previous, next)
+    for (const shard of this.#serving()) shard.metadataChanged(delta, previous, next)
   }
 
   close(): void {

@@ -180,9 +180,9 @@ export class GroupCoordinator {
 
   /** The groups of this broker that `who` may see. Each broker has others. */
   list(who: Principal): Result<readonly GroupListing[]> {
-    const { loading, serving } = this.#runtime.shards
-    if (loading > 0) return refuse('COORDINATOR_LOAD_IN_PROGRESS', `${loading} coordinators still read their logs`)
-    const groups = serving.flatMap((shard) => shard.list())
+    const shards = this.#runtime.allShards()
+    if (!shards.ok) return shards
+    const groups = shards.value.flatMap((shard) => shard.list())
     const seesAll = this.#access.may(who, 'describeCluster')
     return ok(seesAll ? groups : groups.filter(({ groupId }) => this.#access.may(who, 'describeGroup', groupId)))
   }

@@ -81,11 +81,10 @@ export class TransactionCoordinator {
 
   /** The transactional ids of this broker that `who` may see. Each broker has others. */
   list(who: Principal): Result<readonly TransactionListing[]> {
-    const { loading, serving } = this.#runtime.shards
     // The list must be complete: a transaction that is missing from it can be aborted as a hanging one.
-    const missing = loading + this.#runtime.opening
-    if (missing > 0) return refuse('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinators still read their logs`)
-    return ok(serving.flatMap((shard) => shard.list())
+    const shards = this.#runtime.allShards()
+    if (!shards.ok) return shards
+    return ok(shards.value.flatMap((shard) => shard.list())
       .filter(({ transactionalId }) => this.#access.may(who, 'describeTransaction', transactionalId)))
   }
 

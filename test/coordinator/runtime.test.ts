@@ -117,9 +117,9 @@ describe('coordinator runtime', () => {
     it('replays its log before anybody is served', async () => {
       expect(found()).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
       const loading = lead(new TestPartition(['a', 'b'], ['c']))
-      expect([found(), runtime.shards.loading]).to.deep.equal(['COORDINATOR_LOAD_IN_PROGRESS', 1])
+      expect([found(), runtime.allShards().ok]).to.deep.equal(['COORDINATOR_LOAD_IN_PROGRESS', false])
       expect((await loading).replayed).to.deep.equal(['a', 'b', 'c'])
-      expect([found(), runtime.shards.loading]).to.deep.equal(['started', 0])
+      expect([found(), runtime.allShards().ok]).to.deep.equal(['started', true])
     })
 
     it('lets requests wait a moment for it, and then sends them away', async () => {

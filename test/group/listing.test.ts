@@ -1,0 +1,26 @@
+// Listing the groups of a broker during a failover.
+
+import { expect } from 'chai'
+
+import { errorName, valueOf } from '../../src/base/error-code.ts'
+import { CoordinatorBench } from './coordinator-bench.ts'
+
+describe('the list of groups', () => {
+  it('is an error rather than incomplete while a newly elected coordinator opens its log', async () => {
+    const former = await new CoordinatorBench().start()
+    former.setTopic('t', 1)
+    await former.groups.commit({
+      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
+      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }] })
+    former.close()
+
+    const elected = new CoordinatorBench()
+    elected.setTopic('t', 1)
+    elected.batches.push(...former.batches)
+    const early = elected.groups.list()
+    expect(early.ok ? early.value : errorName(early.fault.code)).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
+    await elected.start()
+    expect(valueOf(elected.groups.list()).map(({ groupId }) => groupId)).to.deep.equal(['g'])
+    elected.close()
+  })
+})
