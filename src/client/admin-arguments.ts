@@ -1,7 +1,8 @@
 // Checks the arguments of the admin calls. A new call or parameter gets a line here: the compiler asks for it.
 
+import { weirError } from '../base/error-code.ts'
 import {
-  applyRule, BOOLEAN, CHECKED_ON_USE, dictionaryOf, INTEGER, listOf, NUMBER, oneOf, required, STRING, type Rule
+  applyRule, BOOLEAN, CHECKED_ON_USE, dictionaryOf, INTEGER, listOf, NUMBER, required, STRING, wrongValue, type Rule
 } from './argument-rules.ts'
 import { shape, type Fields, type ShapeOptions } from './argument-shape.ts'
 import { POSITION } from './arguments.ts'
@@ -18,8 +19,13 @@ const SETTINGS = dictionaryOf(required(STRING))
 const NO_DRY_RUN = { validateOnly: { harmless: [false] }, dryRun: { harmless: [false] } } as const
 const DRY_RUN = { dryRun: { key: 'validateOnly', harmless: [false] } } as const
 
+/** NaN, which `Number` returns for an environment variable that is not set, is encoded as 0: the default. */
+const COUNT: Rule = {
+  check: (value, call, path) => { if (!Number.isNaN(value)) applyRule(INTEGER, value, call, path) }
+}
+
 const TOPIC_FIELDS: Fields<NewTopic> = {
-  name: NAME, partitions: INTEGER, replicationFactor: INTEGER, configs: SETTINGS, assignment: listOf(listOf(INTEGER)) }
+  name: NAME, partitions: COUNT, replicationFactor: COUNT, configs: SETTINGS, assignment: listOf(listOf(INTEGER)) }
 const TOPIC_OPTIONS = {
   // Those of a topic that was listed or created.
   ignored: ['topicId', 'internal', 'error'],
@@ -43,9 +49,26 @@ const MOVE = shape<Parameters<Admin['movePartitions']>[0][number]>(
   { ...PARTITION_FIELDS, replicas: listOf(INTEGER) },
   { unknownKeys: 'ignore', aliases: { brokers: 'replicas', to: 'replicas' } })
 
-const RESOURCE = required(shape<ConfigResource>(
-  { scope: required(oneOf('topic', 'broker')), name: STRING },
-  { unknownKeys: 'reject', aliases: { type: 'scope', id: 'name', brokerId: 'name' } }))
+/** Every scope but 'topic' is sent as 'broker', which without a name stands for the cluster. */
+const SCOPE: Rule = {
+  check: (value, call, path) => {
+    if (value === 'topic' || /^(?:brokers?|cluster)$/i.test(String(value))) return
+    throw wrongValue(call, path, '"topic" or "broker"', value)
+  }
+}
+
+function configResource(unknownKeys: 'warn' | 'reject'): Rule {
+  const fields = shape<ConfigResource>(
+    { scope: required(SCOPE), name: STRING }, { unknownKeys, aliases: { type: 'scope', id: 'name', brokerId: 'name' } })
+  return required({
+    check: (value, call, path) => {
+      fields.check(value, call, path)
+      const { name, scope } = value as Partial<ConfigResource>
+      if (String(scope).toLowerCase() !== 'cluster' || (name ?? '') === '') return
+      throw weirError('INVALID_REQUEST', `${call}: ${path}: the scope "cluster" takes no name; did you mean "broker"?`)
+    }
+  })
+}
 
 const CHANGE = required(shape<ConfigChange>({ set: SETTINGS, unset: listOf(STRING), validateOnly: BOOLEAN }, {
   content: ['set', 'unset'],
@@ -63,7 +86,8 @@ const NEW_ACL = shape<Acl>(ACL_FIELDS, {
     ...ACL_ALIASES, permissionType: { key: 'permission', harmless: ['ALLOW'] },
     resourcePatternType: { key: 'patternType', harmless: ['LITERAL'] }, deny: { key: 'permission', harmless: [false] } }
 })
-const ACL_FILTER = shape<Acl>(ACL_FIELDS, { unknownKeys: 'reject', aliases: ACL_ALIASES })
+const LISTING_FILTER = shape<Acl>(ACL_FIELDS, { aliases: ACL_ALIASES })
+const REMOVAL_FILTER = shape<Acl>(ACL_FIELDS, { unknownKeys: 'reject', aliases: ACL_ALIASES })
 const ACCESS_QUESTION = shape<AccessQuestion>(
   { principal: STRING, operation: STRING, resourceType: STRING, resourceName: STRING, host: STRING },
   { ignored: Object.keys(ACL_FIELDS) })
@@ -93,8 +117,8 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admi
   listTopics: [],
   describeTopic: [['name', NAME]],
   addPartitions: [['name', NAME], ['total', ID]],
-  describeConfigs: [['resource', RESOURCE]],
-  alterConfigs: [['resource', RESOURCE], ['change', CHANGE]],
+  describeConfigs: [['resource', configResource('warn')]],
+  alterConfigs: [['resource', configResource('reject')], ['change', CHANGE]],
   describeCluster: [],
   listPartitions: [['topics', listOf(STRING)], ['onlyUnhealthy', BOOLEAN]],
   electLeaders: [
@@ -124,9 +148,9 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admi
   abortTransaction: [['transactionalId', NAME]],
   abortHangingTransaction: [['partition', PARTITION], ['producerId', ID]],
   waitForTopic: [['name', NAME], ['timeoutMs', NUMBER]],
-  listAcls: [['filter', ACL_FILTER]],
+  listAcls: [['filter', LISTING_FILTER]],
   addAcls: [['acls', required(listOf(NEW_ACL))]],
-  removeAcls: [['filter', required(ACL_FILTER)]],
+  removeAcls: [['filter', required(REMOVAL_FILTER)]],
   explainAccess: [['question', required(ACCESS_QUESTION)]],
   listQuotas: [],
   setQuota: [['entity', required(QUOTA_ENTITY)], ['limits', required(dictionaryOf(NUMBER))]]

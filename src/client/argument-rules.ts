@@ -45,10 +45,6 @@ export const BOOLEAN = satisfying('true or false', (value) => (
 export const ABORT_SIGNAL = satisfying('an AbortSignal', (value) => (
   typeof (value as Partial<AbortSignal>).addEventListener === 'function'))
 
-export function oneOf(...values: readonly string[]): Rule {
-  return satisfying(values.map((value) => `"${value}"`).join(' or '), (value) => values.includes(value as string))
-}
-
 /** An array or another iterable. A string is iterable too, and would be read letter by letter. */
 export function listOf(item: Rule): Rule {
   const itemRule = required(item)

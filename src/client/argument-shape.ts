@@ -18,6 +18,8 @@ interface Alias<Key> {
   readonly key?: Key
   /** Values that ask for what happens by default. */
   readonly harmless?: readonly unknown[]
+  /** True when the call does what the caller asks for without this key. */
+  readonly isRedundant?: (object: Readonly<Record<string, unknown>>) => boolean
 }
 
 export interface ShapeOptions<T> {
@@ -102,7 +104,7 @@ class UnknownKeys {
       if (this.#content?.every((known) => object[known] === undefined) === true) return true
       return this.#policy === 'reject' && [...this.#rules].some(([known]) => this.#isMissing(object, known))
     }
-    if (alias.harmless?.includes(object[key]) === true) return false
+    if (alias.harmless?.includes(object[key]) === true || alias.isRedundant?.(object) === true) return false
     return alias.key === undefined || this.#isMissing(object, alias.key)
   }
 

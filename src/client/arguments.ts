@@ -103,7 +103,9 @@ const RECORD_OPTIONS = {
   content: ['key', 'value', 'headers'],
   aliases: {
     messages: 'value', message: 'value', records: 'value', record: 'value', payload: 'value', body: 'value',
-    data: 'value', content: 'value', val: 'value', msg: 'value', topicName: 'topic'
+    data: 'value', content: 'value', val: 'value', msg: 'value', topicName: 'topic',
+    // An option of the topic, from an object that is used for both.
+    partitions: { key: 'partition', isRedundant: () => true }
   }
 } as const satisfies ShapeOptions<OutgoingRecord>
 
@@ -142,9 +144,18 @@ type AssignedPartition = NonNullable<ConsumerOptions['partitions']>[number]
 
 const PARTITION_FIELDS: Fields<AssignedPartition> = {
   topic: required(STRING), partition: required(CHECKED_ON_USE), from: POSITION }
-/** With a `from` for the whole consumer, `offset` is just a field of a result that was passed on. */
-const PARTITIONS_WITHOUT_FROM = listOf(
-  shape<AssignedPartition>(PARTITION_FIELDS, { unknownKeys: 'ignore', aliases: { offset: 'from' } }))
+/** Only warns about an `offset` that is no offset, such as -1 for "none stored": a `seek` may follow. */
+const UNUSABLE_OFFSET = shape<Pick<AssignedPartition, 'from'>>({ from: TUNING }, { aliases: { offset: 'from' } })
+
+/** The `offset` of an entry of `partitions`. Databases often return a 64-bit integer as another type than number. */
+export function savedOffset({ offset }: AssignedPartition & { readonly offset?: unknown }): number | undefined {
+  const number = typeof offset !== 'object' && /^\d+$/.test(String(offset)) ? Number(offset) : NaN
+  return Number.isSafeInteger(number) ? number : undefined
+}
+
+function namesTopicInPartitions({ partitions, topic }: Readonly<Record<string, unknown>>): boolean {
+  return Array.isArray(partitions) && partitions.some((one?: Partial<AssignedPartition>) => one?.topic === topic)
+}
 
 const COMMON_CONSUMER_FIELDS: Fields<Omit<ConsumerOptions, 'raw'>> = {
   topics: listOf(STRING),
@@ -164,6 +175,7 @@ const COMMON_CONSUMER_ALIASES = {
 const CONSUMER = shape<ConsumerOptions>({ ...COMMON_CONSUMER_FIELDS, raw: BOOLEAN }, {
   aliases: {
     ...COMMON_CONSUMER_ALIASES,
+    topic: { key: 'topics', isRedundant: namesTopicInPartitions },
     fromBeginning: { key: 'from', harmless: [false] },
     autoOffsetReset: { key: 'from', harmless: ['latest'] },
     isolationLevel: { key: 'isolation', harmless: ['read_uncommitted'] },
@@ -199,8 +211,11 @@ const GROUP_CONSUMER = shape<GroupConsumerOptions & Pick<ConsumerOptions, 'parti
 
 export function checkConsumerOptions(options: ConsumerOptions | undefined): void {
   applyRule(required(options?.group === undefined ? CONSUMER : GROUP_CONSUMER), options, 'consumer', 'options')
-  if (options?.from !== undefined) return
-  applyRule(PARTITIONS_WITHOUT_FROM, options?.partitions, 'consumer', 'options.partitions')
+  if (options?.from !== undefined || !Array.isArray(options?.partitions)) return
+  for (const [index, entry] of (options.partitions as readonly AssignedPartition[]).entries()) {
+    if (!('offset' in entry) || (entry.from ?? savedOffset(entry)) !== undefined) continue
+    UNUSABLE_OFFSET.check({ offset: entry.offset ?? undefined }, 'consumer', `options.partitions[${index}]`)
+  }
 }
 
 /** Returns it as a number. */

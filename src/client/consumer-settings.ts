@@ -2,6 +2,7 @@
 
 import { weirError } from '../base/error-code.ts'
 import type { Isolation as WireIsolation, JoinGroup } from '../rpc/messages.ts'
+import { savedOffset } from './arguments.ts'
 import { checkPosition } from './offsets.ts'
 import { integerOption } from './options.ts'
 import type { ConsumerOptions, GroupConsumerOptions, Isolation, Position } from './consumer-types.ts'
@@ -32,7 +33,7 @@ export interface ConsumerSettings {
 export function consumerSettings(options: ConsumerOptions): ConsumerSettings {
   const topics = [...new Set(options.topics ?? [])]
   const partitions = (options.partitions ?? []).map((wanted): Assignment => {
-    const from = wanted.from ?? options.from
+    const from = wanted.from ?? options.from ?? savedOffset(wanted)
     return { topic: wanted.topic, partition: wanted.partition, from: from ?? 'end', resetTo: resetOf(from) }
   })
   if (topics.length + partitions.length === 0) {

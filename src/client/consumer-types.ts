@@ -14,6 +14,7 @@ export type Isolation = 'read_committed' | 'read_uncommitted'
 export interface ConsumerOptions {
   /** Every partition of these topics. */
   readonly topics?: readonly string[]
+  /** An entry with an `offset` starts there, unless it or the consumer has a `from`. */
   readonly partitions?: readonly { readonly topic: string; readonly partition: number; readonly from?: Position }[]
   /** Where to begin, for partitions without a `from` of their own. Default 'end'. */
   readonly from?: Position

@@ -2,8 +2,9 @@
 
 import { expect } from 'chai'
 
-import { connect, WeirError, type Weir } from '../../src/client/index.ts'
+import { connect, WeirError, type Consumer, type Weir } from '../../src/client/index.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
+import { failureOf } from '../support/failures.ts'
 
 const TOPIC = 'flights'
 const ACL = { resourceType: 'TOPIC', resourceName: TOPIC, principal: 'User:alice', operation: 'READ' }
@@ -57,8 +58,8 @@ describe('SDK arguments', () => {
     ['autoCommit as a string', () => consume({ group: 'g', autoCommit: 'false' }), 'true or false'],
     ['a string as topics', () => consume({ topics: TOPIC }), 'did you mean ["flights"]?'],
     ['from earliest', () => consume({ from: 'earliest' }), 'did you mean \'start\'?'],
-    ['the offset of a partition', () => weir.consumer(untyped(
-      { partitions: [{ topic: TOPIC, partition: 0, offset: 5 }] })), 'did you mean from?'],
+    ['a topic that partitions do not name', () => weir.consumer(untyped(
+      { topic: 'other', partitions: [{ topic: TOPIC, partition: 0 }] })), 'did you mean topics?'],
     ['an object for poll', () => consume({ from: 'start', until: 0 }).poll(untyped({ timeout: 5 })), 'a number'],
     ['an object for poll in a group', () => consume({ group: 'poll', until: 0 }).poll(untyped({})), 'a number'],
     ['a position that seek does not know', () => consume({}).seek(TOPIC, 0, untyped('earliest')), '\'start\'?'],
@@ -69,7 +70,7 @@ describe('SDK arguments', () => {
     ['ssl', () => open({ ssl: true }), 'did you mean tls?'],
     ['no options for connect', () => connect(untyped(undefined)), 'options is missing'],
     ['numPartitions', () => create({ numPartitions: 3 }), 'did you mean partitions?'],
-    ['NaN partitions', () => create({ partitions: NaN }), 'expected an integer, got NaN'],
+    ['a fraction as partitions', () => create({ partitions: 1.5 }), 'expected an integer, got 1.5'],
     ['configEntries', () => create({ configEntries: [] }), 'did you mean configs?'],
     ['a number as a setting', () => create({ configs: { 'retention.ms': 5 } }), 'did you mean "5"?'],
     ['validateOnly in the wrong argument', () => weir.admin.createTopics(
@@ -79,6 +80,10 @@ describe('SDK arguments', () => {
     ['a broker id that would mean all brokers', () => weir.admin.alterConfigs(
       untyped({ scope: 'broker', name: 1 }), {}), 'did you mean "1"?'],
     ['an unknown scope', () => weir.admin.describeConfigs(untyped({ scope: 'topics', name: '' })), '"topic"'],
+    ['a name for the cluster, which would mean a broker', () => weir.admin.alterConfigs(
+      untyped({ scope: 'cluster', name: '1' }), {}), 'takes no name'],
+    ['a misspelled key in the filter of a listing', () => weir.admin.listAcls(
+      untyped({ principals: 'User:bob' })), 'did you mean principal?'],
     ['settings outside of set', () => weir.admin.alterConfigs(
       { scope: 'topic', name: TOPIC }, untyped({ 'retention.ms': '5' })), 'set, unset'],
     ['a string as a list of topics', () => weir.admin.listPartitions(untyped(TOPIC)), 'did you mean ["flights"]?'],
@@ -168,6 +173,66 @@ describe('SDK arguments', () => {
   it('accepts the values of an environment variable that are not misread as a boolean', async () => {
     expect(await create({ name: 'environment', validateOnly: '1' })).to.include({ topicId: '' })
     expect(await create({ name: 'environment', validateOnly: '' })).not.to.include({ topicId: '' })
+  })
+
+  describe('with an offset in an entry of partitions', () => {
+    before(async () => {
+      await create({ name: 'saved', partitions: 1 })
+      for (const value of 'abc') await send({ topic: 'saved', value })
+    })
+    const resume = (entry: object, options: object = {}) => weir.consumer(
+      { partitions: [{ topic: 'saved', partition: 0, ...entry }], ...options })
+    const firstOffset = async (consumer: Consumer) => (await consumer.poll(5_000))[0]?.offset
+
+    it('starts there, also when a database has returned it as another type', async () => {
+      for (const offset of [1, '1', 1n]) expect(await firstOffset(resume({ offset }))).to.equal(1)
+      expect(warnings).to.deep.equal([])
+    })
+
+    it('prefers any from', async () => {
+      expect(await firstOffset(resume({ offset: 1, from: 2 }))).to.equal(2)
+      expect(await firstOffset(resume({ offset: 1 }, { from: 'start' }))).to.equal(0)
+    })
+
+    it('follows a seek, whatever the offset is, and warns once about one that is no offset', async () => {
+      for (const offset of [1, 99, null, -1, NaN]) {
+        const consumer = resume({ offset })
+        await consumer.seek('saved', 0, 2)
+        expect(await firstOffset(consumer)).to.equal(2)
+      }
+      expect(warnings).to.have.length(1)
+    })
+  })
+
+  it('takes the scope cluster for the defaults of all brokers', async () => {
+    await weir.admin.alterConfigs(untyped({ scope: 'cluster' }), { set: { 'min.insync.replicas': '1' } })
+    for (const resource of [{ scope: 'cluster', name: '' }, { scope: 'BROKER', name: '1' }, { scope: 'brokers' }]) {
+      const values = await weir.admin.describeConfigs(untyped(resource))
+      expect(values.find(({ key }) => key === 'min.insync.replicas')).to.include({ source: 'cluster' })
+    }
+  })
+
+  it('takes NaN, as from an environment variable that is not set, for the default size of a topic', async () => {
+    expect(await create({ name: 'nan', partitions: NaN, replicationFactor: NaN }))
+      .to.include({ partitions: 1, replicationFactor: 1 })
+  })
+
+  it('only warns about partitions in a record', async () => {
+    await send({ value: 'a', partitions: 3 })
+    expect(warnings).to.deep.equal(['send: unknown key record.partitions is ignored; did you mean partition?'])
+  })
+
+  it('only warns about a topic that the partitions of a consumer name too', async () => {
+    await weir.consumer(untyped({ topic: TOPIC, partitions: [{ topic: TOPIC, partition: 0 }] })).close()
+    expect(warnings).to.deep.equal(['consumer: unknown key options.topic is ignored; did you mean topics?'])
+  })
+
+  it('only warns about an extra key in a call that changes nothing', async () => {
+    await weir.admin.describeConfigs(untyped({ scope: 'broker', comment: 'a' }))
+    // The request reaches the cluster, which has no ACLs.
+    expect(await failureOf(weir.admin.listAcls(untyped({ principal: 'User:bob', comment: 'a' }))))
+      .to.include({ name: 'SECURITY_DISABLED' })
+    expect(warnings).to.have.length(2)
   })
 
   it('never puts a secret into an error', async () => {
