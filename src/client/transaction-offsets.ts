@@ -32,6 +32,7 @@ export class MemberTransactions {
   readonly #events: MemberTransactionsEvents
   #open = 0
   #hasEarlierPolls = false
+  #isLeaving = false
   /** A partition that was revoked with uncommitted records since the last abort. */
   #revoked: FetchedPartition | undefined
 
@@ -53,8 +54,12 @@ export class MemberTransactions {
     }
   }
 
-  /** A transaction may contain results of the records that are being processed, and can no longer commit them. */
+  /**
+   * A transaction may contain the results of some, all or none of the records that are being processed. Committing
+   * their offsets could lose records and omitting them could duplicate records, so it has to fail.
+   */
   noteLeaving(partitions: readonly FetchedPartition[]): void {
+    this.#isLeaving = true
     for (const partition of this.#offsets.processing) this.noteRevoked(partition)
     for (const partition of partitions) if (this.#interrupted.release(partition)) this.#revoked = partition
   }
@@ -74,7 +79,8 @@ export class MemberTransactions {
         if (this.#revoked === undefined) return this.#offsets.commitIn(transaction, positions, deadlineMs)
         throw weirError('STALE_MEMBER_EPOCH',
           `${this.#revoked.topic}-${this.#revoked.partition} was revoked before its delivered records were committed`,
-          'poll again to get all uncommitted records; call `commitOffsets` after each poll to avoid this')
+          this.#isLeaving ? 'its next owner gets them; to avoid this, commit the last poll before `close`'
+            : 'poll again to get all uncommitted records; call `commitOffsets` after each poll to avoid this')
       },
       settle: async (isCommitted) => {
         if (isCommitted) this.#offsets.markCommitted(positions)

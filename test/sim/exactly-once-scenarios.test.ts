@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import type { WeirError } from '../../src/base/error-code.ts'
 import type { GroupConsumer, Transaction, Weir } from '../../src/client/types.ts'
 import { failureOf } from '../support/failures.ts'
 import { drain, produce, valuesOf } from './scenario-records.ts'
@@ -141,6 +142,36 @@ describe('a transaction that spans several polls', function () {
     expect(await finish(weir, [weir.consumer(MEMBER)])).to.deep.equal(['a', 'b', 'c'])
     expect(outcome).to.equal('STALE_MEMBER_EPOCH')
   }))
+
+  // The consumer cannot tell these two apart, so it must not commit the last poll in either.
+  for (const buffered of [1, 2]) {
+    it(`fails in the onRevoked of a close with ${buffered} of 2 polled records buffered`, () => scenario(38, 2,
+      async ({ weir }) => {
+        await produce(weir, 't', ['a', 'b'])
+        await weir.admin.createTopic({ name: 'out', partitions: 1 })
+        const producer = weir.producer({ transactionalId: 'copier' })
+        const buffer: string[] = []
+        const flush = () => producer.transaction((transaction) => {
+          for (const value of buffer.splice(0)) void transaction.send({ topic: 'out', value })
+          transaction.commitOffsets(member)
+        })
+        const options = { ...MEMBER, topics: ['t'], onRevoked: flush }
+        let member: GroupConsumer = weir.consumer(options)
+        const polled = valuesOf(await member.poll(10_000))
+        expect(polled).to.have.length(2)
+        buffer.push(...polled.slice(0, buffered))
+        const failure = await failureOf(member.close())
+        expect(failure).to.include({ name: 'STALE_MEMBER_EPOCH' })
+        expect((failure as WeirError).hint).to.include('before `close`')
+
+        member = weir.consumer(options)
+        buffer.push(...valuesOf(await member.poll(10_000)))
+        await flush()
+        await member.close()
+        expect(await drain(weir.consumer({ topics: ['out'], from: 'start', isolation: 'read_committed' })))
+          .to.deep.equal(['a', 'b'])
+      }))
+  }
 
   it('commits from onRevoked what was polled before', () => scenario(35, 2, async ({ weir, world }) => {
     await createInput(weir)
