@@ -276,19 +276,34 @@ export class WeirProducer implements Producer {
     const { name, waiting } = topic
     while (waiting.length > 0) {
       const highest = waiting.reduce((max, { partition = -1 }) => (partition > max ? partition : max), -1)
+      const { deadlineMs } = waiting[0]!
       try {
-        const { partitions } = await this.#cluster.followLatest(name, waiting[0]!.deadlineMs, highest)
+        const { partitions } = await this.#cluster.followLatest(name, deadlineMs, highest)
         // A record that came meanwhile may name a partition that nobody has asked about.
         const next = waiting.findIndex(({ partition = -1 }) => partition > highest && partition >= partitions.length)
         for (const entry of waiting.splice(0, next < 0 ? waiting.length : next)) this.#place(topic, entry)
       } catch (error) {
         const why = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
-        for (const entry of waiting.splice(0)) this.#refuseAdmitted(entry, why)
+        this.#refuseUnplaceable(topic, why, Math.max(deadlineMs, this.#cluster.nowMs))
       }
       // A record that is admitted to an empty list starts this function again.
       const isDone = waiting.length === 0
       this.#unblock()
       if (isDone) return
+    }
+  }
+
+  /**
+   * After a failed wait for metadata. Without the topic all waiting records fail. Otherwise only those fail that name
+   * an unknown partition and are due by `dueMs`; one that has time left keeps waiting, with the records after it.
+   */
+  #refuseUnplaceable(topic: TopicState, error: WeirError, dueMs: number): void {
+    const count = this.#cluster.topic(topic.name)?.partitions.length ?? 0
+    const isPlaceable = ({ partition = 0 }: PendingEntry) => count > 0 && partition < count
+    const next = count === 0 ? -1 : topic.waiting.findIndex((entry) => !isPlaceable(entry) && entry.deadlineMs > dueMs)
+    for (const entry of topic.waiting.splice(0, next < 0 ? Infinity : next)) {
+      if (isPlaceable(entry)) this.#place(topic, entry)
+      else this.#refuseAdmitted(entry, error)
     }
   }
 

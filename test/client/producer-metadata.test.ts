@@ -83,6 +83,24 @@ describe('Producer and metadata', () => {
     expect(cluster.topics.get(TOPIC)![1]!.values()).to.deep.equal(['1', '3'])
   })
 
+  it('fails only the records of an added partition that the brokers do not learn of in time', async () => {
+    for (const broker of cluster.brokers) broker.stale = cluster.metadata([TOPIC])
+    addPartition()
+    const producer = weir.producer({ maxBlockMs: 2_000 })
+    const early = sendAll(producer, [
+      { topic: TOPIC, partition: 1, value: 'a' }, { topic: TOPIC, partition: 0, value: 'b' },
+      { topic: TOPIC, value: 'c' }])
+    await time.advance(1_500)
+    const late = sendAll(producer, [{ topic: TOPIC, partition: 1, value: 'd' }])
+    await time.advance(1_000)
+    expect(early).to.deep.equal(['REQUEST_TIMED_OUT', 'sent', 'sent'])
+    for (const broker of cluster.brokers) broker.stale = undefined
+    await time.advance(2_000)
+    expect(late).to.deep.equal(['sent'])
+    expect(cluster.topics.get(TOPIC)!.map((one) => one.values())).to.deep.equal([['first', 'b', 'c'], ['d']])
+    expect(producer.stats).to.include({ failed: 1, bufferedBytes: 0 })
+  })
+
   it('includes an added partition in admin.offsets and in a consumer that reads to the end', async () => {
     addPartition()
     expect(await time.result(weir.admin.offsets(TOPIC, 'end'))).to.have.length(2)
