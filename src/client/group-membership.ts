@@ -54,7 +54,7 @@ export class GroupMembership {
   readonly #join: Omit<JoinGroup, 'memberId' | 'partitions'>
   readonly #events: GroupMembershipEvents
   readonly #steps = new SerialQueue()
-  /** One request at a time, so that an earlier offset cannot overtake a later one. */
+  /** One request at a time. One that was given up may still arrive: the coordinator tells by its sequence. */
   readonly #commits = new SerialQueue()
   readonly #left = deferred<void>()
   #memberId: string
@@ -67,6 +67,7 @@ export class GroupMembership {
   #holder: string
   /** False until the coordinator has responded, and for earlier releases, which close the stream on a heartbeat. */
   #acceptsHeartbeats = false
+  #nextCommitSequence = 0
   #failures = 0
   #leaving = false
 
@@ -134,7 +135,7 @@ export class GroupMembership {
     })
     const held = this.#holder === this.#memberId ? this.#events.held() : []
     stream.send({ join: {
-      ...this.#join, memberId: this.#memberId,
+      ...this.#join, memberId: this.#memberId, nextCommitSequence: this.#nextCommitSequence,
       partitions: held.map(({ partition, topic, topicId }) => ({ topic, topicId, partition })) } })
   }
 
@@ -248,7 +249,8 @@ export class GroupMembership {
     const partitions = source.pending()
     if (partitions.length === 0) return
     throwFirst(await this.#cluster.callAt(coordinator, methods.groups.commitOffsets,
-      { group: this.#join.group, memberId: this.#memberId, partitions, ...options },
+      { group: this.#join.group, memberId: this.#memberId, partitions, sequence: this.#nextCommitSequence++,
+        ...options },
       Math.min(deadlineMs - this.#cluster.nowMs, COMMIT_TIMEOUT_MS)))
     source.committed()
   }

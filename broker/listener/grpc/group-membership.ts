@@ -3,7 +3,9 @@
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { deferred, sleep } from '../../../src/base/async.ts'
-import { ErrorCode, fault, isRetriable, ok, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
+import {
+  ErrorCode, fault, isRetriable, ok, refuse, refuseWith, type Fault, type Result
+} from '../../../src/base/error-code.ts'
 import { hostOf, type Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Clock, MessageStream, Timers } from '../../../src/ports.ts'
@@ -50,6 +52,8 @@ export interface MembershipOptions {
 export interface MemberCommit {
   readonly offsets: readonly OffsetToCommit[]
   readonly transaction: CommitTransaction | undefined
+  /** Undefined for a client that does not number its commits. */
+  readonly sequence: number | undefined
 }
 
 export class GroupMembership {
@@ -68,6 +72,8 @@ export class GroupMembership {
   #heartbeatIntervalMs = 0
   /** The heartbeat that has no answer yet. */
   #heartbeat: Promise<unknown> | undefined
+  /** Commits with a lower sequence have been superseded. */
+  #commitSequence: number
   #writeBlocked = false
   #state: 'joined' | 'leaving' | 'over' = 'joined'
   /** Resolved when there is something to do before the next regular heartbeat. */
@@ -78,6 +84,7 @@ export class GroupMembership {
     this.#routing = routing
     this.#options = options
     const { caller, join } = options
+    this.#commitSequence = join.nextCommitSequence ?? 0
     this.#client = {
       principal: caller.principal, clientId: join.clientId, host: hostOf(caller.peer), signal: caller.signal,
       protocol: 'grpc', hasReturned: () => this.#isDetached || options.hasReturned() }
@@ -168,9 +175,17 @@ export class GroupMembership {
   }
 
   /** Only what the member reads: a late commit must not take back what the next reader has committed. */
-  async commit({ offsets, transaction }: MemberCommit, who: Principal): Promise<Result<readonly CommitAnswer[]>> {
+  async commit({ offsets, sequence, transaction }: MemberCommit, who: Principal):
+    Promise<Result<readonly CommitAnswer[]>> {
     // It may change the member's epoch, which the commit has to name.
     while (this.#heartbeat !== undefined) await this.#heartbeat
+    if (sequence !== undefined && sequence < this.#commitSequence) {
+      return refuse('REQUEST_TIMED_OUT',
+        `commit ${sequence} arrived too late: expected a sequence of at least ${this.#commitSequence}`,
+        'commit the current offsets with a new sequence')
+    }
+    // The caller is not authorized yet, and another user must not be able to block the commits of this member.
+    if (who.name === this.#client.principal.name) this.#commitSequence = sequence ?? this.#commitSequence
     if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
     const { join: { group: groupId, instanceId }, memberId } = this.#options
     const topicIds = offsets.map((one) => this.#handover.ownedTopicId(one))

@@ -97,7 +97,8 @@ async function commit(
   const committed = valueOf(request.memberId === '' ? await groups.commit({
     groupId: request.group, memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
     offsets }, who, transaction)
-    : await memberships.commit(request.group, request.memberId, { offsets, transaction }, who))
+    : await memberships.commit(
+      request.group, request.memberId, { offsets, transaction, sequence: request.sequence }, who))
   return {
     partitions: committed.map(({ fault: refused, partition, topic }) => (
       { topic, partition, status: statusOf(refused) })) }

@@ -1,6 +1,7 @@
 // Original file: proto/groups.proto
 
 import type { GroupPartition as _weir_v1_GroupPartition, GroupPartition__Output as _weir_v1_GroupPartition__Output } from '../../weir/v1/GroupPartition.ts';
+import type { Long } from '@grpc/proto-loader';
 
 export interface JoinGroup {
   'group'?: (string);
@@ -13,7 +14,9 @@ export interface JoinGroup {
   'rebalanceTimeoutMs'?: (number);
   'clientId'?: (string);
   'sessionTimeoutMs'?: (number);
+  'nextCommitSequence'?: (number | string | Long);
   '_sessionTimeoutMs'?: "sessionTimeoutMs";
+  '_nextCommitSequence'?: "nextCommitSequence";
 }
 
 export interface JoinGroup__Output {
@@ -27,5 +30,7 @@ export interface JoinGroup__Output {
   'rebalanceTimeoutMs': (number);
   'clientId': (string);
   'sessionTimeoutMs'?: (number);
+  'nextCommitSequence'?: (number);
   '_sessionTimeoutMs'?: "sessionTimeoutMs";
+  '_nextCommitSequence'?: "nextCommitSequence";
 }
