@@ -46,9 +46,12 @@ export class CompactedTopic {
           const value = written.isDeletion ? null : '.'.repeat(random.below(80))
           const { offset } = await producer.send({ topic: COMPACTED_TOPIC, partition: 0, key: written.key, value })
           this.history.acknowledged(written, offset)
+          // Otherwise a later write would hide that a replica has missed this deletion.
+          if (written.isDeletion && random.below(2) === 0) this.history.retire(written)
         } catch (error) {
           note(error)
-          this.history.failed(written)
+          // The record may still arrive, after later ones of the key.
+          this.history.retire(written)
         }
       }
     }

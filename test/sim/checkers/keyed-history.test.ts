@@ -10,7 +10,7 @@ function complaints(writes: string, found: Readonly<Record<string, number>>, end
   const history = new KeyedHistory((what) => { said.push(what) })
   for (const [offset, text] of writes.split(' ').entries()) {
     const written = history.write(text.charCodeAt(0) - 97, text[1] === '-')
-    if (text[1] === '?') history.failed(written)
+    if (text[1] === '?') history.retire(written)
     else if (text[1] !== '…') history.acknowledged(written, offset)
   }
   history.check({ found: new Map(Object.entries(found)), end }, seesDeletions)

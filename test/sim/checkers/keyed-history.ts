@@ -40,8 +40,8 @@ export class KeyedHistory {
 
   acknowledged(written: Write, offset: number): void { written.offset = offset }
 
-  /** The record may still arrive, behind later ones of the key: the slot gets another key. */
-  failed({ key }: Write): void {
+  /** The key is never written again: its slot gets another one. */
+  retire({ key }: Write): void {
     const [slot, generation] = key.slice(1).split('.').map(Number)
     this.#generations.set(slot!, generation! + 1)
   }
