@@ -6,7 +6,7 @@ import { SerialQueue } from '../base/async.ts'
 import { refuse, weirError, WeirError, type Result } from '../base/error-code.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ScramCredential, ScramMechanism } from '../metadata/records.ts'
-import { fingerprint, isSameKey, keysOf, saltedPassword } from '../os/scram.ts'
+import { decoyCredential, fingerprint, isSameKey, keysOf, saltedPassword } from '../os/scram.ts'
 import type { CheckedToken } from '../os/token-keys.ts'
 import type { Clock, Random, Timers } from '../ports.ts'
 
@@ -14,8 +14,6 @@ import type { Clock, Random, Timers } from '../ports.ts'
 const KNOWN_MAX = 1_000
 /** Logins with passwords that wait for their turn; more are refused. */
 const DERIVATIONS_MAX = 1_000
-const ITERATIONS = 4_096
-const KEY_BYTES = 32
 /** The longest time for which Node.js has timers. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
@@ -69,14 +67,15 @@ export class Logins {
   /** `isKnown` is false for a made-up credential, which no password fits. */
   find(user: string, mechanism: ScramMechanism): PasswordCheck & { readonly isKnown: boolean } {
     const credential = this.#needs.image().users.get(user)?.get(mechanism)
-    return { user, mechanism, credential: credential ?? this.#madeUp(user), isKnown: credential !== undefined }
+    const isKnown = credential !== undefined
+    return { user, mechanism, credential: credential ?? this.#decoy(user, mechanism), isKnown }
   }
 
-  #madeUp(user: string): ScramCredential {
-    const bytes = (purpose: string) => fingerprint(JSON.stringify([this.#secret, purpose, user]))
+  #decoy(user: string, mechanism: ScramMechanism): ScramCredential {
+    const { iterations, salt, serverKey, storedKey } = decoyCredential(mechanism, JSON.stringify([this.#secret, user]))
     return {
-      iterations: ITERATIONS, salt: bytes('salt'), storedKey: Buffer.alloc(KEY_BYTES, 1).toString('base64'),
-      serverKey: bytes('server key') }
+      iterations, salt: salt.toString('base64'), storedKey: storedKey.toString('base64'),
+      serverKey: serverKey.toString('base64') }
   }
 
   /** To be called once the password behind `check` was shown. */

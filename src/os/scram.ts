@@ -36,6 +36,14 @@ export async function newCredential(mechanism: ScramName, password: string): Pro
   return { mechanism, iterations: ITERATIONS, salt, ...keysOf(mechanism, salted) }
 }
 
+/** Stands in for the credential of an unknown user: it has the sizes of a real one, and depends only on `seed`. */
+export function decoyCredential(mechanism: ScramName, seed: string): ScramKeys & {
+  readonly iterations: number; readonly salt: Buffer } {
+  const secret = hash(mechanism, Buffer.from(seed))
+  const salt = hmac(mechanism, secret, 'Salt').subarray(0, SALT_BYTES)
+  return { iterations: ITERATIONS, salt, ...keysOf(mechanism, secret) }
+}
+
 /** Whether `proof` shows that the client has the password behind `storedKey`. */
 export function isProof(mechanism: ScramName, storedKey: Uint8Array, exchanged: string, proof: Uint8Array): boolean {
   const signature = hmac(mechanism, storedKey, exchanged)

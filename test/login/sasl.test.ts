@@ -74,6 +74,12 @@ describe('a login by SASL', () => {
     expect((await exchange('SCRAM-SHA-256', FIRST.replace('user', 'nobody'), FINAL)).at(-1)).to.equal('refused')
   })
 
+  it('rejects an unknown user of SCRAM-SHA-512 like a wrong password, after a salt of the usual length', async () => {
+    const final = FINAL.replace(/p=.*/, `p=${Buffer.alloc(64).toString('base64')}`)
+    const [first, last] = await exchange('SCRAM-SHA-512', FIRST.replace('user', 'nobody'), final)
+    expect([Buffer.from(/s=([^,]+)/.exec(first!)![1]!, 'base64').length, last]).to.deep.equal([16, 'refused'])
+  })
+
   it('by PLAIN needs the right password, and ends when that is changed', async () => {
     const plain = (...parts: readonly string[]) => exchange('PLAIN', parts.join('\0'))
     for (const times of [1, 2]) {
