@@ -2,6 +2,7 @@
 
 import type { Authorizer, Decision } from '../../src/access/authorizer.ts'
 import { valueOf, weirError } from '../../src/base/error-code.ts'
+import { canonicalHost } from '../../src/base/principal.ts'
 import { aclFilterOf, aclOf, matchesAcl, type Operation, type ResourceType } from '../../src/metadata/acl.ts'
 import { quotaEntity, quotaEntityOf, quotaParts } from '../../src/metadata/quota.ts'
 import type { Handler } from '../../src/ports.ts'
@@ -59,7 +60,7 @@ export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
       await controller.read()
       authorizer.refresh()
       const colon = principal.indexOf(':')
-      const who = { type: principal.slice(0, colon), name: principal.slice(colon + 1), host }
+      const who = { type: principal.slice(0, colon), name: principal.slice(colon + 1), host: canonicalHost(host) }
       const { by, isAllowed } = authorizer.decide(
         who, operation as Operation, resourceType as ResourceType, resourceName)
       return { allowed: isAllowed, reason: reasonOf(by), acl: typeof by === 'string' ? null : by }

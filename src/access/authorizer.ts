@@ -2,7 +2,7 @@
 // a matching DENY counts before any ALLOW, and what no ACL allows is refused.
 
 import { fault, type ErrorName, type Fault } from '../base/error-code.ts'
-import { principalText, type Principal } from '../base/principal.ts'
+import { canonicalHost, principalText, type Principal } from '../base/principal.ts'
 import { CLUSTER_NAME, WILDCARD, OPERATIONS, type Acl, type Operation, type ResourceType } from '../metadata/acl.ts'
 import { AclIndex } from './acl-index.ts'
 import { ACTIONS, type ActionName, type Guarded } from './actions.ts'
@@ -178,7 +178,7 @@ function nameOf(type: ResourceType, name: string): string { return type === 'CLU
 
 function isAbout(acl: Acl, { host, type }: Principal, principal: string): boolean {
   return (acl.principal === principal || acl.principal === `${type}:${WILDCARD}`)
-    && (acl.host === WILDCARD || acl.host === host)
+    && (acl.host === WILDCARD || canonicalHost(acl.host) === host)
 }
 
 function covers({ operation }: Acl, wanted: Operation, impliedBy: readonly Operation[]): boolean {

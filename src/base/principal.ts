@@ -24,8 +24,21 @@ export function userPrincipal(name: string, peer: string): Principal {
 /** As Kafka shows it, and as ACLs name it. */
 export function principalText({ name, type }: Principal): string { return `${type}:${name}` }
 
-/** The address in `peer`, without port and brackets. IPv4 addresses have their own form, not that of IPv6. */
+/** The address in `peer`, without port and brackets, in its canonical form. */
 export function hostOf(peer: string): string {
   const host = /^\[(.*)\](?::\d+)?$/.exec(peer)?.[1] ?? peer.replace(/^([^:]*|.*\.\d+):\d+$/, '$1')
-  return host.replace(/^::ffff:(?=\d+\.)/i, '')
+  return canonicalHost(host)
+}
+
+/**
+ * One spelling for each IP address: the short form of IPv6 without a zone, and dotted IPv4 for an IPv4-mapped address.
+ * Any other text is returned as it is.
+ */
+export function canonicalHost(host: string): string {
+  if (!host.includes(':')) return host
+  const url = `http://[${host.replace(/%.*/, '')}]`
+  if (!URL.canParse(url)) return host
+  const address = new URL(url).hostname.slice(1, -1)
+  const mapped = /^::ffff:([\da-f]+):([\da-f]+)$/.exec(address)?.slice(1).map((group) => Number.parseInt(group, 16))
+  return mapped?.flatMap((group) => [group >> 8, group & 0xff]).join('.') ?? address
 }

@@ -46,7 +46,8 @@ export class IncomingCall implements Caller {
     this.#identity = identity
     if (metadata !== undefined) this.takeAuthorization(metadata)
     this.#metadata = metadata
-    this.peer = call.getPeer()
+    // grpc-js appends the port to an IPv6 address without brackets, where it looks like a part of the address.
+    this.peer = call.getPeer().replace(/^([^[]*:.*):(\d+)$/, '[$1]:$2')
     this.dialled = call.getHost()
     const leftMs = timeLeft(call.getDeadline())
     this.timeoutMs = leftMs === Infinity ? defaultMs : leftMs

@@ -8,6 +8,8 @@ import { noop } from '../base/async.ts'
 import { after } from './time.ts'
 
 const PAUSE_MS = 5
+/** The gRPC status code. */
+const INVALID_ARGUMENT = 3
 
 /** Tools use one or the other version. */
 const METHODS = [
@@ -105,7 +107,14 @@ async function withMapEntries(definitions: PackageDefinition): Promise<PackageDe
 function answer({ definition, answer: handle }: Loaded, stream: Bytes): void {
   handle({
     on: (event: string, listener: (value?: unknown) => void) => {
-      const decoded = (bytes: Buffer) => { listener(definition.requestDeserialize(bytes)) }
+      const decoded = (bytes: Buffer) => {
+        try {
+          listener(definition.requestDeserialize(bytes))
+        } catch (error) {
+          // Callers need no login, so their bytes must not be able to stop the process.
+          stream.emit('error', { code: INVALID_ARGUMENT, details: `invalid reflection request: ${String(error)}` })
+        }
+      }
       stream.on(event, event === 'data' ? decoded : listener)
     },
     write: (message: unknown) => { stream.write(definition.responseSerialize(message)) },

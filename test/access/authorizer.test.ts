@@ -80,6 +80,17 @@ describe('an authorizer', () => {
     expect([may('DESCRIBE'), may('DESCRIBE_CONFIGS')]).to.deep.equal([false, true])
   })
 
+  it('matches a host however the ACL spells its address', () => {
+    for (const [host, peer] of [
+      ['fd00:0:0:0:0:0:0:100', '[fd00::100]:5'], ['FD00::0100', 'fd00::100'], ['fe80::1', '[fe80::1%eth0]:5'],
+      ['::ffff:10.0.0.1', '10.0.0.1:5'], ['::ffff:a00:1', '[::ffff:10.0.0.1]:5']] as const) {
+      set({ host })
+      authorizer.refresh()
+      expect([peer, '[fd00::101]:5'].map((from) => may('READ', 'orders', userPrincipal('alice', from))), host)
+        .to.deep.equal([true, false])
+    }
+  })
+
   it('knows from where somebody sends', () => {
     set({ host: '10.0.0.1' })
     authorizer.refresh()

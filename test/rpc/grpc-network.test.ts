@@ -4,8 +4,10 @@ import { Client, credentials, Metadata, status, type ServiceError } from '@grpc/
 import { expect } from 'chai'
 import { service as health } from 'grpc-health-check'
 import { once } from 'node:events'
+import { networkInterfaces } from 'node:os'
 
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
+import { hostOf } from '../../src/base/principal.ts'
 import { NetworkError, unary, type Caller, type Handler, type Listener, type Peer } from '../../src/ports.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import type { ListOffsetsRequest, ListOffsetsResponse } from '../../src/rpc/messages.ts'
@@ -310,6 +312,29 @@ describe('calls over gRPC', () => {
       .and.not.to.contain('leaderEpoch')
     stream.end()
     client.close()
+  })
+
+  it('fails only the reflection stream that carries a malformed message', async () => {
+    const peer = await serve(async () => RESPONSE)
+    const client = new Client(peer.address, credentials.createInsecure())
+    const same = (bytes: Buffer): Buffer => bytes
+    const stream = client.makeBidiStreamRequest('/grpc.reflection.v1.ServerReflection/ServerReflectionInfo', same, same)
+    stream.resume().write(Buffer.from([0xff]))
+    const [error] = await once(stream, 'error') as [ServiceError]
+    client.close()
+    expect(error.code).to.equal(status.INVALID_ARGUMENT)
+    expect(await call(peer)).to.deep.equal(RESPONSE)
+  })
+
+  it('separates the port from the IPv6 address of a caller', async function () {
+    if (!Object.values(networkInterfaces()).flat().some((one) => one?.address === '::1')) this.skip()
+    let host = ''
+    const { address } = await listen([unary(METHOD, async (_request, caller) => {
+      host = hostOf(caller.peer)
+      return RESPONSE
+    })], '[::1]:0')
+    await call(dial(address))
+    expect(host).to.equal('::1')
   })
 
   it('refuses a second handler of one method', async () => {
