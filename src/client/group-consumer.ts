@@ -14,13 +14,11 @@ import { groupSettings, type GroupSettings } from './consumer-settings.ts'
 import { FetchedPartition } from './fetched-partition.ts'
 import { GroupMembership } from './group-membership.ts'
 import { GroupOffsets } from './group-offsets.ts'
-import { InterruptedRecords } from './interrupted-records.ts'
 import { PrecommittedRecords } from './precommitted-records.ts'
 import { RecordReader } from './record-reader.ts'
 import { StartLookup, type FoundStart, type StartRequest } from './start-lookup.ts'
 import type { TopicPartition } from './topic-partition.ts'
 import { MemberTransactions, type TransactionOffsets } from './transaction-offsets.ts'
-import { sendersSince, sendMark } from './transaction-sends.ts'
 import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Position } from './consumer-types.ts'
 
 /** An assigned partition whose start offset is not known yet. */
@@ -35,7 +33,6 @@ export class WeirGroupConsumer implements GroupConsumer {
   readonly #offsets: GroupOffsets
   readonly #autoCommit: AutoCommit
   readonly #transactions: MemberTransactions
-  readonly #interrupted: InterruptedRecords
   /** Stays empty unless delivery is at most once. */
   readonly #precommitted: PrecommittedRecords
   /** A revocation that waits for the program. Once it is overdue, it no longer waits for transactions. */
@@ -66,9 +63,7 @@ export class WeirGroupConsumer implements GroupConsumer {
       rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned), failed })
     this.#offsets = new GroupOffsets(cluster, join.group, this.#reader, this.#membership)
     this.#autoCommit = new AutoCommit(lifetime, this.#settings, this.#offsets, failed)
-    this.#interrupted = new InterruptedRecords(this.#reader)
-    this.#transactions = new MemberTransactions(
-      this.#offsets, this.#interrupted, { ended: () => { this.#checkIdle() }, failed })
+    this.#transactions = new MemberTransactions(this.#offsets, { ended: () => { this.#checkIdle() }, failed })
     this.#precommitted = new PrecommittedRecords(this.#reader, this.#offsets)
     lifetime.onEnd(() => { this.#markProcessed() })
   }
@@ -80,22 +75,15 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   async* [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
-    let last: { readonly record: ConsumedRecord; readonly mark: number } | undefined
     try {
       for (;;) {
         const [record] = await this.#take(1, undefined)
         if (record === undefined) return
-        last = { record, mark: sendMark() }
         yield record
       }
     } finally {
-      const { processing } = this.#offsets
+      if (this.#offsets.isProcessing) this.#transactions.noteLoopLeft()
       this.#offsets.rewindUnprocessed()
-      const partition = last && this.#reader.find(last.record.topic, last.record.partition)
-      // The body of the loop may have called `poll`, whose records are not covered by this rule.
-      if (partition !== undefined && processing.includes(partition) && partition.position === last?.record.offset) {
-        this.#interrupted.add(partition, sendersSince(last.mark))
-      }
       this.#checkIdle()
     }
   }
@@ -249,13 +237,13 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   /** The current positions, for a transaction that commits them. See `MemberTransactions.take`. */
-  offsetsForTransaction(transaction: object, earlier: TransactionOffsets | undefined): TransactionOffsets {
+  offsetsForTransaction(earlier: TransactionOffsets | undefined): TransactionOffsets {
     if (this.#settings.autoCommit || this.#settings.atMostOnce) {
       throw weirError('INVALID_REQUEST', 'this consumer commits by itself, not with a transaction',
         'give it autoCommit: false, and no delivery')
     }
     if (this.#reader.failure !== undefined) throw this.#reader.failure
-    return this.#transactions.take(transaction, earlier)
+    return this.#transactions.take(earlier)
   }
 
   // ---- the rest of a consumer -------------------------------------------------------------------------------
@@ -271,7 +259,6 @@ export class WeirGroupConsumer implements GroupConsumer {
     checkSeekPosition(position)
     const found = this.#known(topic, partition)
     this.#offsets.markProcessed(found)
-    this.#interrupted.forget(found)
     this.#precommitted.putBack([found])
     await this.#reader.seek(found, position)
   }
@@ -311,7 +298,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   async #leave(): Promise<void> {
     if (this.#reader.lifetime.over !== undefined) return
     const { partitions } = this.#reader
-    this.#transactions.noteLeaving(partitions)
+    this.#transactions.noteLeaving()
     this.#offsets.rewindUnprocessed()
     this.#precommitted.putBack(partitions)
     this.#reader.wake()

@@ -4,10 +4,10 @@
 // when the partition of such a record was revoked: the next owner reads that record again.
 
 import { weirError } from '../base/error-code.ts'
+import { emitWarning } from '../os/warning.ts'
 import type { Transaction } from '../rpc/messages.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
 import type { GroupOffsets } from './group-offsets.ts'
-import type { InterruptedRecords } from './interrupted-records.ts'
 
 /** The offsets of one consumer in one transaction. */
 export interface TransactionOffsets {
@@ -28,17 +28,17 @@ export interface MemberTransactionsEvents {
 
 export class MemberTransactions {
   readonly #offsets: GroupOffsets
-  readonly #interrupted: InterruptedRecords
   readonly #events: MemberTransactionsEvents
   #open = 0
   #hasEarlierPolls = false
+  #wasLoopLeft = false
+  #hasWarned = false
   #isLeaving = false
   /** A partition that was revoked with uncommitted records since the last abort. */
   #revoked: FetchedPartition | undefined
 
-  constructor(offsets: GroupOffsets, interrupted: InterruptedRecords, events: MemberTransactionsEvents) {
+  constructor(offsets: GroupOffsets, events: MemberTransactionsEvents) {
     this.#offsets = offsets
-    this.#interrupted = interrupted
     this.#events = events
   }
 
@@ -48,25 +48,33 @@ export class MemberTransactions {
   /** Call it at the start of each poll. */
   notePoll(): void { this.#hasEarlierPolls ||= this.#offsets.isProcessing }
 
+  /**
+   * A `for await` loop was left at a record, which is redelivered. Whether the program processed it cannot be known:
+   * a send in that iteration may be the record's result, or the result of the records before it.
+   */
+  noteLoopLeft(): void { this.#wasLoopLeft = true }
+
   noteRevoked(partition: FetchedPartition): void {
-    if (this.#interrupted.release(partition) || this.#offsets.hasUncommittedRecords(partition)) {
-      this.#revoked = partition
-    }
+    if (this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition
   }
 
   /**
    * A transaction may contain the results of some, all or none of the records that are being processed. Committing
    * their offsets could lose records and omitting them could duplicate records, so it has to fail.
    */
-  noteLeaving(partitions: readonly FetchedPartition[]): void {
+  noteLeaving(): void {
     this.#isLeaving = true
     for (const partition of this.#offsets.processing) this.noteRevoked(partition)
-    for (const partition of partitions) if (this.#interrupted.release(partition)) this.#revoked = partition
   }
 
-  /** Takes the current positions for the transaction `sender`. The result replaces `earlier`, from the same one. */
-  take(sender: object, earlier: TransactionOffsets | undefined): TransactionOffsets {
-    this.#interrupted.resolve(sender)
+  /** Takes the current positions for a transaction. The result replaces `earlier`, from the same transaction. */
+  take(earlier: TransactionOffsets | undefined): TransactionOffsets {
+    if (this.#wasLoopLeft && !this.#hasWarned) {
+      this.#hasWarned = true
+      emitWarning('WEIR_UNCOMMITTED_RECORD', 'commitOffsets: the record at which a `for await` loop was left is '
+        + 'redelivered, so its results are duplicated if it was processed; call `commitOffsets` inside the loop, after '
+        + 'processing the record and before `break`, or use `poll`')
+    }
     const { positions } = this.#offsets
     // From here on the outcome of the transaction decides whether these records are redelivered.
     this.#offsets.markProcessed()

@@ -26,9 +26,6 @@ export interface Transaction {
    *
    * Call it after each poll: from the first call until the transaction ends, no partition is revoked. If a partition
    * with uncommitted records was revoked earlier, the transaction fails with STALE_MEMBER_EPOCH.
-   *
-   * After a `for await` loop was left, its last record is committed only if this transaction sent something during
-   * that iteration. Otherwise it is redelivered, with one process warning (code WEIR_UNCOMMITTED_RECORD).
    */
   commitOffsets(consumer: GroupConsumer): void
 }

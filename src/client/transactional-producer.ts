@@ -19,7 +19,6 @@ import type { PartitionQueue } from './partition-queue.ts'
 import { WeirProducer } from './producer.ts'
 import type { ProducerIdSource } from './producer-ids.ts'
 import type { TransactionOffsets } from './transaction-offsets.ts'
-import { forgetSends, noteSend } from './transaction-sends.ts'
 import type {
   Delivery, GroupConsumer, OutgoingRecord, Transaction, TransactionalProducer, TransactionalProducerOptions
 } from './types.ts'
@@ -74,7 +73,6 @@ class OpenTransaction implements Transaction {
   send(record: OutgoingRecord): Promise<Delivery> {
     if (this.#isOver) return Promise.reject(overError())
     this.hasSent = true
-    noteSend(this)
     const delivery = this.#producer.send(record)
     delivery.catch((error: unknown) => { this.fail(error) })
     return delivery
@@ -86,7 +84,7 @@ class OpenTransaction implements Transaction {
       throw weirError('INVALID_REQUEST', 'offsets are committed for a group', 'give a consumer with `group`')
     }
     const earlier = this.offsets.get(consumer)
-    const offsets = consumer.offsetsForTransaction(this, earlier)
+    const offsets = consumer.offsetsForTransaction(earlier)
     this.offsets.set(consumer, offsets)
     if (earlier !== undefined || !offsets.includesEarlierPolls || !this.#isInDoubt(consumer)) return
     this.fail(weirError('TRANSACTION_ABORTABLE',
@@ -103,10 +101,7 @@ class OpenTransaction implements Transaction {
     this.#producer.discard(this.failure)
   }
 
-  end(): void {
-    this.#isOver = true
-    forgetSends(this)
-  }
+  end(): void { this.#isOver = true }
 }
 
 function overError(): WeirError {

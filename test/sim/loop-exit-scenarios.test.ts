@@ -44,37 +44,36 @@ describe('commitOffsets after a break', function () {
   })
   afterEach(() => { process.emitWarning = emitWarning })
 
-  it('commits the last record when the transaction sent something for it', () => scenario(81, 2, async ({ weir }) => {
+  it('redelivers the record that only ended a window, and warns once', () => scenario(81, 2, async ({ weir }) => {
     const { member, producer } = await start(weir)
-    await producer.transaction(async (transaction) => {
-      await copyAndBreak(2, member, transaction)
-      transaction.commitOffsets(member)
-    })
-    expect(member.position('in', 0)).to.equal(2)
-    await member.close()
-    expect(await finish(weir, weir.consumer(MEMBER))).to.deep.equal(VALUES)
-    expect(warnings).to.deep.equal([])
+    for (const next of ['b', 'c']) {
+      await producer.transaction(async (transaction) => {
+        const window: string[] = []
+        for await (const record of member) {
+          if (valuesOf([record])[0] === next) {
+            void transaction.send({ topic: 't', value: window.join('+') })
+            break
+          }
+          window.push(...valuesOf([record]))
+        }
+        transaction.commitOffsets(member)
+      })
+    }
+    expect(await finish(weir, member)).to.deep.equal(VALUES)
+    expect(warnings).to.deep.equal(['WEIR_UNCOMMITTED_RECORD'])
   }))
 
-  it('redelivers the last record when only another transaction sent, and warns once', () => scenario(82, 2,
-    async ({ weir }) => {
-      const { member, producer } = await start(weir)
-      await weir.producer({ transactionalId: 'other' }).transaction(async (other) => {
-        for (const last of ['b', 'c']) {
-          await producer.transaction(async (transaction) => {
-            for await (const record of member) {
-              void other.send({ topic: 'in', value: 'unrelated' })
-              if (valuesOf([record])[0] === last) break
-              void transaction.send({ topic: 't', value: record.value })
-            }
-            void transaction.send({ topic: 't', value: 'end' })
-            transaction.commitOffsets(member)
-          })
-        }
-        expect(await finish(weir, member)).to.deep.equal(['a', 'end', 'b', 'end', 'c'])
-      })
-      expect(warnings).to.deep.equal(['WEIR_UNCOMMITTED_RECORD'])
-    }))
+  it('does not warn when commitOffsets comes before the break', () => scenario(82, 2, async ({ weir }) => {
+    const { member, producer } = await start(weir)
+    await producer.transaction(async (transaction) => {
+      for await (const { value } of member) {
+        void transaction.send({ topic: 't', value })
+        transaction.commitOffsets(member)
+        break
+      }
+    })
+    expect([await finish(weir, member), warnings]).to.deep.equal([VALUES, []])
+  }))
 
   it('redelivers the last record after an abort', () => scenario(83, 2, async ({ weir }) => {
     const { member, producer } = await start(weir)
@@ -84,54 +83,5 @@ describe('commitOffsets after a break', function () {
       throw new Error('abort')
     }))
     expect(await finish(weir, member)).to.deep.equal(VALUES)
-  }))
-
-  it('keeps the position of a seek to the last record', () => scenario(84, 2, async ({ weir }) => {
-    const { member, producer } = await start(weir)
-    await producer.transaction(async (transaction) => {
-      await copyAndBreak(2, member, transaction)
-      await member.seek('in', 0, 1)
-      transaction.commitOffsets(member)
-    })
-    expect(await drain(member)).to.deep.equal(['b', 'c'])
-  }))
-
-  it('warns when a second loop got the last record again', () => scenario(85, 2, async ({ weir }) => {
-    const { member, producer } = await start(weir)
-    await producer.transaction(async (transaction) => {
-      await copyAndBreak(1, member, transaction)
-      await copyAndBreak(2, member, transaction)
-      transaction.commitOffsets(member)
-    })
-    expect(await drain(member)).to.deep.equal(['c'])
-    expect(warnings).to.deep.equal(['WEIR_UNCOMMITTED_RECORD'])
-  }))
-
-  it('fails when the partition of the last record was revoked meanwhile', () => scenario(86, 2,
-    async ({ weir, world }) => {
-      const { member, producer } = await start(weir)
-      const failure = await failureOf(producer.transaction(async (transaction) => {
-        await copyAndBreak(1, member, transaction)
-        await weir.admin.deleteTopic('in')
-        await world.sleep(3_000)
-        expect(member.assignment).to.deep.equal([])
-        transaction.commitOffsets(member)
-      }))
-      expect(failure).to.include({ name: 'STALE_MEMBER_EPOCH' })
-    }))
-
-  it('fails when the consumer was closed meanwhile', () => scenario(87, 2, async ({ weir }) => {
-    const { member, producer } = await start(weir)
-    await producer.transaction(async (transaction) => {
-      await copyAndBreak(1, member, transaction)
-      transaction.commitOffsets(member)
-    })
-    const failure = await failureOf(producer.transaction(async (transaction) => {
-      await copyAndBreak(1, member, transaction)
-      await member.close()
-      transaction.commitOffsets(member)
-    }))
-    expect(failure).to.include({ name: 'STALE_MEMBER_EPOCH' })
-    expect(await finish(weir, weir.consumer(MEMBER))).to.deep.equal(VALUES)
   }))
 })
