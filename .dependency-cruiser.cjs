@@ -1,7 +1,7 @@
 // Who may import whom. Anything not listed is refused; test/layering.test.ts proves that every rule bites.
 
 const production = '^(src|controller|broker)/'
-const ports = 'src/ports[.]ts$'
+const ports = 'src/(ports|error-boundary)[.]ts$'
 /** The tables of configuration keys are pure, and typed configurations come from them. */
 const keys = 'src/config/(admin-)?keys[.]ts$'
 /** What sockets need. */
@@ -76,6 +76,7 @@ module.exports = {
 
     only('src/base/'),
     only('src/ports[.]ts', 'src/base/'),
+    only('src/error-boundary[.]ts', ports, 'src/base/'),
     only('src/os/', ports, 'src/base/'),
     only('src/observe/', ports, sockets, 'src/base/'),
     only('src/config/', 'src/base/'),

@@ -127,6 +127,9 @@ test-nodes: build $(NODE_BINARIES)
 			$(if $(SHORT),$(SLICE),'dist/test/**/*.test.js') || status=1; \
 	done; exit $$status
 
+# An internal error that a node would contain fails these, as it fails a test.
+drill-smoke fuzz: export WEIR_FAIL_FAST = 1
+
 # A few trials of each drill: kill processes under load, then count what was lost.
 drill-smoke: build
 	@passed=0; failed=0; for drill in $(DRILLS); do \

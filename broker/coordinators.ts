@@ -35,7 +35,7 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: Coordi
     const admission = place && partition(topicId!, place.partition)?.admission
     return admission === undefined ? undefined : {
       mustWait: (producer) => admission.mustWait(producer),
-      run: (producer, ask, admit) => { admission.run(producer, ask, admit) },
+      run: (producer, ask, admit) => admission.run(producer, ask, admit),
       ask: (transaction, producer) => joinTransaction(transaction, producer, place!).then(forOffsetCommits) }
   }
   const onMarker: MarkerNeeds['onMarker'] = ({ index, topicId }, producerId, isCommitted) => {

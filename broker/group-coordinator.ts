@@ -17,11 +17,11 @@ const MINUTE_MS = 60_000
 
 export function groupRuntime(
   config: BrokerConfig, ports: Ports, image: () => MetadataImage): CoordinatorRuntime<GroupRecord, GroupShard> {
-  const { clock, timers, random, logger, metrics } = ports
+  const { clock, timers, random, logger, metrics, onInternalError } = ports
   const settings = groupSettings(config)
   return new CoordinatorRuntime({
     topic: OFFSETS_TOPIC, brokerId: config['node.id'], codec: recordCodec, clock, timers, random, logger, metrics,
-    image, writeTimeoutMs: config['offsets.commit.timeout.ms'],
+    image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
     newShard: (context) => new GroupShard(context, settings, compileTopicPattern)
   })
 }

@@ -1,7 +1,8 @@
 // Measures how far behind the groups of this broker are, for /metrics.
 
 import { NODE } from '../src/base/principal.ts'
-import type { Clock, Metrics, Timer, Timers } from '../src/ports.ts'
+import { ErrorBoundary, type BoundaryNeeds } from '../src/error-boundary.ts'
+import type { Clock, Metrics, Timer } from '../src/ports.ts'
 import { methods } from '../src/rpc/protos.ts'
 import type { BrokerCalls } from './cluster/broker-calls.ts'
 import type { GroupCoordinator } from './group/group-coordinator.ts'
@@ -15,9 +16,8 @@ const PARTITIONS_MAX = 10_000
 const RECORDS = 'weir_group_lag_records'
 const AGE = 'weir_group_lag_ms'
 
-export interface GroupLagNeeds {
+export interface GroupLagNeeds extends BoundaryNeeds {
   readonly clock: Clock
-  readonly timers: Timers
   readonly metrics: Metrics
   readonly groups: GroupCoordinator
   readonly brokerCalls: BrokerCalls
@@ -28,17 +28,19 @@ interface Lag { readonly labels: Labels; readonly records: number; readonly ageM
 
 export class GroupLagMetrics {
   readonly #needs: GroupLagNeeds
+  readonly #boundary: ErrorBoundary
   #shown: readonly Labels[] = []
   #timer: Timer | undefined
   #closed = false
 
   constructor(needs: GroupLagNeeds) {
     this.#needs = needs
+    this.#boundary = new ErrorBoundary(needs, { task: 'group lag metrics' })
   }
 
   start(): void {
-    this.#timer = this.#needs.timers.after(INTERVAL_MS, () => {
-      void this.measure().finally(() => { if (!this.#closed) this.start() })
+    this.#timer = this.#boundary.after(INTERVAL_MS, () => {
+      this.#boundary.spawn(this.measure().finally(() => { if (!this.#closed) this.start() }))
     })
   }
 

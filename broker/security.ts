@@ -5,6 +5,7 @@ import { Audit } from '../src/access/audit.ts'
 import { OPEN_ACCESS, type Access } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import type { BrokerConfig } from '../src/config/keys.ts'
+import { ErrorBoundary } from '../src/error-boundary.ts'
 import { loginsBy } from '../src/login/login-settings.ts'
 import type { Logins } from '../src/login/logins.ts'
 import { visitorFault, type VisitorFault } from '../src/login/visitors.ts'
@@ -25,9 +26,10 @@ export function securityOf(config: BrokerConfig, ports: Ports, metadata: Metadat
   const audit = new Audit(ports)
   const authorizer = authorizerBy(config, image, audit)
   const access = authorizer ?? OPEN_ACCESS
-  const logins = loginsBy(config, ports, image, audit)
+  const boundary = new ErrorBoundary(ports, { task: 'authentication' })
+  const logins = loginsBy(config, { ...ports, timers: boundary }, image, audit)
   metadata.subscribe(() => {
-    logins?.endInvalid()
+    boundary.run(() => { logins?.endInvalid() })
     authorizer?.refresh()
     return Promise.resolve()
   })

@@ -4,6 +4,7 @@ import { sleep } from '../src/base/async.ts'
 import { NODE } from '../src/base/principal.ts'
 import { changedByFiles } from '../src/config/admin-keys.ts'
 import type { BrokerConfig, NodeAddress } from '../src/config/keys.ts'
+import { ErrorBoundary } from '../src/error-boundary.ts'
 import { DataDirectory } from '../src/observe/data-directory.ts'
 import { writeListeners } from '../src/base/listeners.ts'
 import { kafkaListeners, type SecurityProtocol } from '../src/config/kafka-listeners.ts'
@@ -171,7 +172,7 @@ async function listen(config: BrokerConfig, ports: Ports, parts: Parts, logs: Lo
 }
 
 function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: BrokerOptions) {
-  const { clock, timers, random, network, logger } = ports
+  const { clock, timers, random, network, logger, onInternalError } = ports
   const brokerId = config['node.id']
   let address = config.listen
   let kafkaAddress = ''
@@ -216,12 +217,12 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const { groups, groupShards } = coordinators
   metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
   metadata.subscribe((delta, previous, next) => Promise.resolve(groupShards.metadataChanged(delta, previous, next)))
-  const internalTopics = new InternalTopics({ brokerId, clock, timers, logger, calls, image }, [
+  const internalTopics = new InternalTopics({ brokerId, clock, timers, logger, onInternalError, calls, image }, [
     offsetsTopic(config), transactionsTopic(config)])
   const parts = {
     visitorFault: security.visitorFault, repairs, peers,
     logEndReports: new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch }),
-    groupLag: new GroupLagMetrics({ clock, timers, metrics: ports.metrics, groups, brokerCalls }),
+    groupLag: new GroupLagMetrics({ clock, timers, metrics: ports.metrics, onInternalError, groups, brokerCalls }),
     metadata, link, brokerCalls, lifecycle, isrUpdates, failedReplicas, replicas, ...coordinators, internalTopics,
     kafka: kafkaListener({
       ...security, ...coordinators, config: withinFiles(config, ports), ports, replicas, producerIds, internalTopics,
@@ -242,7 +243,7 @@ function peerMonitorOf(
   ports: Ports, { brokerId, metadata, replicas }: Pick<GrpcParts, 'brokerId' | 'metadata' | 'replicas'>,
   lifecycle: BrokerLifecycle): PeerMonitor {
   const peers = new PeerMonitor({
-    ...ports, brokerId, image: () => metadata.image,
+    ...ports, timers: new ErrorBoundary(ports, { task: 'peer monitor' }), brokerId, image: () => metadata.image,
     onChange: () => {
       lifecycle.reportDisconnectedPeers()
       void replicas.checkIsrs()
@@ -278,7 +279,7 @@ interface GrpcParts extends Security, Coordinators {
 }
 
 function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): readonly Handler[] {
-  const { clock, disk, logger, metrics, random, timers } = ports
+  const { clock, disk, metrics, onInternalError, random, timers } = ports
   const {
     access, brokerCalls, brokerId, calls, groups, internalTopics, joinTransaction, metadata, onMarker, onUnreachable,
     producerIds, quotas, replicas, transactions
@@ -286,20 +287,21 @@ function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): rea
   const image = () => metadata.image
   const forUsers = [
     ...dataService({
-      access, quotas, replicas, clock, timers, logger, metrics, image, joinTransaction,
+      access, quotas, replicas, clock, timers, metrics, onInternalError, image, joinTransaction,
       controllerId: () => metadata.controllerId,
       fetchBytesMax: config['fetch.max.bytes'], fetchWaitMsMax: config['fetch.max.wait.ms'],
       produceBytesMax: config['max.inflight.produce.bytes'] }),
     ...logService({
       access, replicas, timers, image, disk, dir: config['data.dir'], staticConfig: changedByFiles(config) }),
-    ...groupService({ access, brokerId, clock, timers, random, groups, internalTopics, brokerCalls, image }),
+    ...groupService({
+      access, brokerId, clock, timers, random, onInternalError, groups, internalTopics, brokerCalls, image }),
     ...adminService(calls),
     ...transactionService({
       access, brokerId, clock, timers, random, brokerCalls, internalTopics, image, onMarker, producerIds, replicas,
       transactions })
   ]
   const forNodes = replicaService({
-    brokerId, timers, windowBytes: config['replica.fetch.window.bytes'],
+    brokerId, timers, onInternalError, windowBytes: config['replica.fetch.window.bytes'],
     partition: (topicId, index) => replicas.partition(topicId, index), onFollowerLost: onUnreachable })
   return [
     ...forKnownCallers(parts.logins, forUsers),

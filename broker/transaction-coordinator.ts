@@ -20,7 +20,7 @@ export interface TransactionParts extends MarkerRoutes { readonly producerIds: P
 
 export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: TransactionParts): TransactionRuntime {
   const { image, producerIds } = parts
-  const { clock, timers, random, logger, metrics } = ports
+  const { clock, timers, random, logger, metrics, onInternalError } = ports
   const needs = {
     markers: transactionMarkers(parts, random),
     newProducerId: () => newProducerId(producerIds),
@@ -29,7 +29,7 @@ export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: Tr
   }
   return new CoordinatorRuntime({
     topic: TRANSACTIONS_TOPIC, brokerId: config['node.id'], codec: transactionCodec, clock, timers, random, logger,
-    metrics, image, writeTimeoutMs: config['offsets.commit.timeout.ms'],
+    metrics, image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
     newShard: (context) => new TransactionShard(context, needs)
   })
 }

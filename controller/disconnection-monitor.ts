@@ -1,8 +1,9 @@
 // Finds the pairs of brokers that cannot reach each other, from their heartbeats, and moves leaderships and ISRs away
 // from them. Its state exists only on the active controller.
 
+import type { ErrorBoundary } from '../src/error-boundary.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
-import type { Logger, Timer, Timers } from '../src/ports.ts'
+import type { Logger, Timer } from '../src/ports.ts'
 import type { Disconnections } from './state/disconnected-brokers.ts'
 
 const CHECK_MS = 200
@@ -13,7 +14,7 @@ const CHECK_MS = 200
 const CHECKS_MIN = 3
 
 export interface DisconnectionMonitorNeeds {
-  readonly timers: Timers
+  readonly boundary: ErrorBoundary
   readonly logger: Logger
   image(): MetadataImage
   /** The brokers that `brokerId` named as disconnected in its last heartbeat. */
@@ -35,7 +36,7 @@ export class DisconnectionMonitor {
 
   /** Called when this controller becomes active. */
   begin(): void {
-    this.#timer = this.#needs.timers.after(CHECK_MS, () => {
+    this.#timer = this.#needs.boundary.after(CHECK_MS, () => {
       this.begin()
       this.#check()
     })
@@ -43,7 +44,7 @@ export class DisconnectionMonitor {
 
   /** Called when it stops being active. */
   end(): void {
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#needs.boundary.cancel(this.#timer)
     this.#checks = 0
     this.#handled = undefined
   }
@@ -74,6 +75,8 @@ export class DisconnectionMonitor {
     if (this.#handled?.pairs !== pairs) this.#needs.logger.warn('brokers cannot reach each other', { pairs })
     else if (this.#handled.offset === offset) return
     this.#handled = { pairs, offset }
-    void this.#needs.avoid(disconnections).then((isCommitted) => { if (!isCommitted) this.#handled = undefined })
+    this.#needs.boundary.spawn(this.#needs.avoid(disconnections).then((isCommitted) => {
+      if (!isCommitted) this.#handled = undefined
+    }))
   }
 }

@@ -2,18 +2,18 @@
 // cluster its id, balances leaderships, and moves them away from brokers that cannot reach each other.
 
 import { WeirError } from '../src/base/error-code.ts'
+import { ErrorBoundary, type BoundaryNeeds } from '../src/error-boundary.ts'
 import type { MetadataDelta } from '../src/metadata/delta.ts'
-import type { Clock, Logger, Metrics, Timers } from '../src/ports.ts'
+import type { Clock, Logger, Metrics } from '../src/ports.ts'
 import type { ActiveController } from './active-controller.ts'
 import { BrokerSessions } from './broker-sessions.ts'
 import { DisconnectionMonitor } from './disconnection-monitor.ts'
 import type { Command } from './state/commands.ts'
 import { PreferredLeaderRebalancer } from './preferred-leader-rebalancer.ts'
 
-export interface MaintenanceNeeds {
+export interface MaintenanceNeeds extends BoundaryNeeds {
   readonly clusterId: string
   readonly clock: Clock
-  readonly timers: Timers
   readonly logger: Logger
   readonly metrics: Metrics
   readonly sessionTimeoutMs: number
@@ -27,23 +27,25 @@ export interface MaintenanceNeeds {
 export class Maintenance {
   readonly sessions: BrokerSessions
   readonly #needs: MaintenanceNeeds
+  readonly #boundary: ErrorBoundary
   readonly #rebalancer: PreferredLeaderRebalancer
   readonly #disconnections: DisconnectionMonitor
   /** Brokers for which a fence command is under way. */
   readonly #fencing = new Set<number>()
 
   constructor(needs: MaintenanceNeeds) {
-    const { clock, timers, logger, sessionTimeoutMs, fenceOnHints, graceMs, rebalanceDelayMs } = needs
+    const { clock, logger, sessionTimeoutMs, fenceOnHints, graceMs, rebalanceDelayMs } = needs
+    const timers = new ErrorBoundary(needs, { task: 'controller maintenance' })
     this.#needs = needs
+    this.#boundary = timers
     this.sessions = new BrokerSessions({
       clock, timers, logger, sessionTimeoutMs, hints: fenceOnHints, graceMs,
       expire: (brokerId, brokerEpoch, reason) => { this.#fence(brokerId, brokerEpoch, reason) } })
-    const submit = (command: Command) => { void this.#submitted(needs.controller().submit(command)) }
+    const submit = (command: Command) => { timers.spawn(this.#submit(command)) }
     this.#disconnections = new DisconnectionMonitor({
-      timers, logger, image: () => needs.controller().image,
+      boundary: timers, logger, image: () => needs.controller().image,
       reportedBy: (brokerId) => this.sessions.disconnectedPeers(brokerId),
-      avoid: (disconnections) => (
-        this.#submitted(needs.controller().submit({ kind: 'avoidDisconnections', disconnections }))) })
+      avoid: (disconnections) => this.#submit({ kind: 'avoidDisconnections', disconnections }) })
     this.#rebalancer = new PreferredLeaderRebalancer({
       clock, timers, delayMs: rebalanceDelayMs, image: () => needs.controller().image,
       disconnected: () => this.#disconnections.current().keys(),
@@ -67,10 +69,10 @@ export class Maintenance {
       this.sessions.started(id, epoch)
       if (!fenced) continue
       // The previous controller may have committed only some of the entries that fence or unfence this broker.
-      void this.#submitted(this.#needs.controller().submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch }))
+      this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch }))
     }
     if (image.clusterId !== '') return
-    void this.#submitted(this.#needs.controller().submit({ kind: 'formCluster', clusterId: this.#needs.clusterId }))
+    this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId: this.#needs.clusterId }))
   }
 
   /** Called when it stops being active. */
@@ -100,16 +102,19 @@ export class Maintenance {
     this.#needs.logger.warn('broker is fenced', { broker: brokerId, brokerEpoch, reason })
     this.#needs.metrics.count('weir_broker_fences_total')
     this.#fencing.add(brokerId)
-    void this.#submitted(controller.submit({ kind: 'fenceBroker', brokerId, brokerEpoch })
+    this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId, brokerEpoch })
       .finally(() => { this.#fencing.delete(brokerId) }))
   }
 
   /** Resolves with false when the command is refused. It is submitted again by the next check. */
-  #submitted(decision: Promise<unknown>): Promise<boolean> {
-    return decision.then(() => true, (error: unknown) => {
+  async #submit(command: Command): Promise<boolean> {
+    try {
+      await this.#needs.controller().submit(command)
+      return true
+    } catch (error) {
       if (!(error instanceof WeirError)) throw error
       this.#needs.logger.debug('own decision not taken', { code: error.name, reason: error.message })
       return false
-    })
+    }
   }
 }

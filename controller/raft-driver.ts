@@ -105,7 +105,7 @@ export class RaftDriver {
    */
   propose(data: Uint8Array): boolean {
     if (this.#closed || this.#node.term !== this.#leadership.term) return false
-    const taken = this.#node.propose([data])
+    const taken = this.#orDie(() => this.#node.propose([data]))
     this.#schedule()
     return taken !== undefined
   }
@@ -114,7 +114,7 @@ export class RaftDriver {
   readBarrier(): Promise<void> {
     const context = ++this.#lastRead
     const full = this.#closed || this.#reads.size >= PENDING_READS_MAX
-    if (full || !this.#node.readIndex(context)) return Promise.reject(notLeading())
+    if (full || !this.#orDie(() => this.#node.readIndex(context))) return Promise.reject(notLeading())
     const read = deferred<void>()
     this.#reads.set(context, read)
     this.#schedule()
@@ -125,7 +125,7 @@ export class RaftDriver {
   /** Transfers leadership to voter `to`. False when this node does not lead, or `to` may not. */
   transfer(to: number): boolean {
     if (this.#closed) return false
-    const begun = this.#node.transfer(to)
+    const begun = this.#orDie(() => this.#node.transfer(to))
     this.#schedule()
     return begun
   }
@@ -135,9 +135,11 @@ export class RaftDriver {
     if (this.#closed) return
     const node = this.#node
     const isNew = !node.canVote
-    for (const message of messages) node.step(message)
+    this.#orDie(() => { for (const message of messages) node.step(message) })
     // A new cluster has no leader to wait for.
-    if (isNew && node.canVote && node.term === 0 && this.#needs.nodeId === this.#needs.voters[0]) node.campaign()
+    if (isNew && node.canVote && node.term === 0 && this.#needs.nodeId === this.#needs.voters[0]) {
+      this.#orDie(() => { node.campaign() })
+    }
     const fromLeader = messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term)
     // A deposed leader whose write hangs needs a tick to stand down.
     this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#needs.nodeId)
@@ -147,19 +149,19 @@ export class RaftDriver {
   /** The connection from `nodeId` to this node broke. */
   connectionLost(nodeId: number): void {
     if (this.#closed) return
-    this.#node.leaderLost(nodeId)
+    this.#orDie(() => { this.#node.leaderLost(nodeId) })
     this.#ticker.changed(false)
   }
 
   unreachable(nodeId: number): void {
     if (this.#closed) return
-    this.#node.reportUnreachable(nodeId)
+    this.#orDie(() => { this.#node.reportUnreachable(nodeId) })
     this.#schedule()
   }
 
   snapshotSent(nodeId: number, ok: boolean): void {
     if (this.#closed) return
-    this.#node.reportSnapshot(nodeId, ok)
+    this.#orDie(() => { this.#node.reportSnapshot(nodeId, ok) })
     this.#schedule()
   }
 
@@ -187,6 +189,16 @@ export class RaftDriver {
     if (this.#closed) return
     this.#stop()
     this.#needs.die('the Raft state could not be written or applied', error)
+  }
+
+  /** Requests and streams call the Raft node. It must not go on after a broken invariant, as they would. */
+  #orDie<T>(change: () => T): T {
+    try {
+      return change()
+    } catch (error) {
+      this.#die(error)
+      throw error
+    }
   }
 
   // ---- loop -----------------------------------------------------------------------------------------------

@@ -6,6 +6,7 @@ import { authorizerBy } from '../src/access/access.ts'
 import { Audit } from '../src/access/audit.ts'
 import { OPEN_ACCESS, type Access, type Authorizer } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
+import { ErrorBoundary } from '../src/error-boundary.ts'
 import { DataDirectory } from '../src/observe/data-directory.ts'
 import { forKnownCallers } from '../src/login/callers.ts'
 import { loginsBy } from '../src/login/login-settings.ts'
@@ -119,7 +120,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const brokerStreams = new Set<BrokerStream>()
   const maintenance = new Maintenance({
     clusterId: config['cluster.id'], clock, timers, logger,
-    metrics: ports.metrics, controller: () => controller,
+    metrics: ports.metrics, onInternalError: ports.onInternalError, controller: () => controller,
     sessionTimeoutMs: config['broker.session.timeout.ms'],
     fenceOnHints: config['broker.fence.on.connection.loss'], graceMs: config['broker.connection.loss.grace.ms'],
     rebalanceDelayMs: config['leader.rebalance.delay.ms'] })
@@ -155,7 +156,8 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const authorizer = authorizerBy(config, () => controller.image, audit)
   const access = authorizer ?? OPEN_ACCESS
   const forwarder = new Forwarder({ controller, network, clock, delays, access, audit })
-  const logins = loginsBy(config, ports, () => controller.image, audit)
+  const loginTimers = new ErrorBoundary(ports, { task: 'authentication' })
+  const logins = loginsBy(config, { ...ports, timers: loginTimers }, () => controller.image, audit)
   const services = {
     access, authorizer, config, controller, controllers, delays, driver, feed, brokerStreams, forwarder, logins,
     quotas: new Quotas(clock, () => controller.image.quotas), recovery, sessions, transport }
@@ -211,12 +213,13 @@ interface Services {
   readonly transport: RaftTransport
 }
 
-function handlersOf({ clock, logger, network, random }: Ports, of: Services): readonly Handler[] {
+function handlersOf(ports: Ports, of: Services): readonly Handler[] {
+  const { clock, network, random } = ports
   const { access, config, controller, controllers, delays, driver, forwarder, logins, sessions, transport } = of
   const nodeId = config['node.id']
   return [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
-    ...forNodesOnly('broker', ({ brokerId }: WatchRequest) => brokerId, brokerService({ ...of, nodeId, logger })),
+    ...forNodesOnly('broker', ({ brokerId }: WatchRequest) => brokerId, brokerService({ ...ports, ...of, nodeId })),
     ...forKnownCallers(logins, [
       ...topicService({ ...of, random }),
       ...configService({ ...of, network }),

@@ -379,4 +379,9 @@ export interface Ports {
    * invariant. In production the process exits with code 70; in tests and the simulator the node stops as by kill -9.
    */
   readonly die: (reason: string, cause?: unknown) => void
+  /**
+   * Reports a bug whose effect was contained: see src/error-boundary.ts. In production it is logged and counted; in
+   * tests and the simulator it fails the run.
+   */
+  readonly onInternalError: (error: unknown, place: LogFields) => void
 }

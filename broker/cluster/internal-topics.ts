@@ -2,6 +2,7 @@
 // more replicas when it was made before enough brokers had joined.
 
 import { NODE } from '../../src/base/principal.ts'
+import { ErrorBoundary, type BoundaryNeeds } from '../../src/error-boundary.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
@@ -11,24 +12,26 @@ import { createMissingTopics, type MissingTopic, type TopicCreationNeeds } from 
 /** Time between two looks whether a topic could have more replicas. */
 const CHECK_MS = 1_000
 
-export interface InternalTopicsNeeds extends TopicCreationNeeds { readonly brokerId: number }
+export interface InternalTopicsNeeds extends TopicCreationNeeds, BoundaryNeeds { readonly brokerId: number }
 
 export class InternalTopics {
   readonly #needs: InternalTopicsNeeds
+  readonly #boundary: ErrorBoundary
   readonly #topics: ReadonlyMap<string, MissingTopic>
   readonly #underWay = new Map<string, Promise<void>>()
   #timer: Timer | undefined
 
   constructor(needs: InternalTopicsNeeds, topics: readonly MissingTopic[]) {
     this.#needs = needs
+    this.#boundary = new ErrorBoundary(needs, { task: 'internal topics' })
     this.#topics = new Map(topics.map((topic) => [topic.name, topic]))
   }
 
   start(): void {
-    this.#timer = this.#needs.timers.after(CHECK_MS, () => {
+    this.#timer = this.#boundary.after(CHECK_MS, () => {
       this.start()
       for (const topic of this.#topics.values()) {
-        if (this.#mayHaveMoreReplicas(topic)) void this.#create(topic)
+        if (this.#mayHaveMoreReplicas(topic)) this.#boundary.spawn(this.#create(topic))
       }
     })
   }

@@ -3,27 +3,28 @@
 // A record is appended before the shard replays it, in one turn, so the shard never knows more than its log does.
 // Whoever is answered waits until the replicas have the records as well.
 
-import { sleep } from '../../src/base/async.ts'
+import { deferred, noop, sleep } from '../../src/base/async.ts'
 import {
   ErrorCode, fault, ok, refuse, refuseWith, WeirError, type Fault, type Result
 } from '../../src/base/error-code.ts'
+import { ErrorBoundary, INTERNAL_ERROR, type BoundaryNeeds } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { Clock, Logger, Metrics, Random, Timers } from '../../src/ports.ts'
+import type { Clock, Logger, Metrics, Random } from '../../src/ports.ts'
 import { baseOffset, isControl, isTransactional, producerId } from '../../src/records/batch.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { batchesIn, markerAt, recordsOf } from '../../src/records/record.ts'
 import { LatestRecords, type KeyedRecord } from './latest-records.ts'
 import type { LedPartition, RecordCodec, Shard, ShardContext, TransactionalProducer } from './shard.ts'
+import type { ShardHandle } from './shard-calls.ts'
 import { ShardTimers } from './shard-timers.ts'
 import type { Turns } from './turns.ts'
 
-export interface CoordinatorNeeds<R, S extends Shard<R>> {
+export interface CoordinatorNeeds<R, S extends Shard<R>> extends BoundaryNeeds {
   /** The internal topic. */
   readonly topic: string
   readonly brokerId: number
   readonly codec: RecordCodec<R>
   readonly clock: Clock
-  readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
   readonly metrics: Metrics
@@ -42,47 +43,83 @@ const SLICE_RECORDS = 500
 /** Looked at in one turn, more or less, to find those that are replayed. */
 const SLICE_SKIMMED = 2_000
 
-export class RunningShard<R, S extends Shard<R>> {
+export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   readonly #needs: CoordinatorNeeds<R, S>
   /** Resolves when this shard may replay some records. */
   readonly #nextTurn: () => Promise<void>
   readonly #partition: LedPartition
+  readonly #boundary: ErrorBoundary
   readonly #timers: ShardTimers
+  /** Ends each request in progress. */
+  readonly #requests = new Set<() => void>()
   readonly #shard: S
   #state: 'loading' | 'serving' | 'stopped' = 'loading'
 
-  constructor(needs: CoordinatorNeeds<R, S>, turns: Turns, partition: LedPartition) {
+  /** `onFailure` is called at most once, after an unexpected error has stopped the shard. */
+  constructor(needs: CoordinatorNeeds<R, S>, turns: Turns, partition: LedPartition, onFailure: () => void) {
     this.#needs = needs
     this.#nextTurn = turns.begin()
     this.#partition = partition
-    this.#timers = new ShardTimers(needs.timers)
+    this.#boundary = new ErrorBoundary(needs, { coordinator: `${needs.topic}-${partition.index}` }, () => {
+      const wasStopped = this.#state === 'stopped'
+      this.stop()
+      // The shard may have lost track of requests that wait.
+      for (const end of this.#requests) end()
+      this.#requests.clear()
+      if (!wasStopped) onFailure()
+    })
+    this.#timers = new ShardTimers(this.#boundary)
     const { clock, random, metrics } = needs
     const logger = needs.logger.with({ topic: needs.topic, partition: partition.index })
     this.#shard = needs.newShard({
       partition: partition.index, leaderEpoch: partition.leaderEpoch, clock, timers: this.#timers, random, logger,
-      metrics, image: () => needs.image(),
+      metrics, image: () => needs.image(), spawn: (task) => { this.#boundary.spawn(task) },
       write: (records, producer) => this.#write(records, producer),
       replicated: () => this.#replicated()
     })
   }
 
-  /** The shard, once it serves. */
-  get shard(): Result<S> {
-    if (this.#state === 'serving') return ok(this.#shard)
-    return refuseWith(this.#state === 'loading' ? LOADING : NOT_COORDINATOR)
-  }
+  get isServing(): boolean { return this.#state === 'serving' }
+
+  /** Replays the whole log, then lets the shard serve. */
+  start(): void { this.#boundary.spawn(this.#load()) }
 
   stop(): void {
-    const wasServing = this.#state === 'serving'
+    const wasServing = this.isServing
     this.#state = 'stopped'
     this.#timers.close()
-    if (wasServing) this.#shard.stop()
+    if (wasServing) this.#boundary.run(() => { this.#shard.stop() })
+  }
+
+  call<T>(use: (shard: S) => T, refused: (reason: Fault) => T): T {
+    if (!this.isServing) return refused(NOT_COORDINATOR)
+    try {
+      return use(this.#shard)
+    } catch (error) {
+      this.#boundary.fail(error)
+      return refused(INTERNAL_ERROR)
+    }
+  }
+
+  async callAsync<T>(use: (shard: S) => Promise<T>, refused: (reason: Fault) => T): Promise<T> {
+    if (!this.isServing) return refused(NOT_COORDINATOR)
+    const { promise, reject, resolve } = deferred<T>()
+    const end = () => { resolve(refused(NOT_COORDINATOR)) }
+    this.#requests.add(end)
+    try {
+      use(this.#shard).then(resolve, reject)
+      return await promise
+    } catch (error) {
+      this.#boundary.fail(error)
+      return refused(INTERNAL_ERROR)
+    } finally {
+      this.#requests.delete(end)
+    }
   }
 
   // ---- load -------------------------------------------------------------------------------------------------
 
-  /** Replays the whole log, then lets the shard serve. */
-  async load(): Promise<void> {
+  async #load(): Promise<void> {
     const { clock, logger, topic } = this.#needs
     const { index, leaderEpoch, logStartOffset } = this.#partition
     const startMs = clock.monotonicMs()
@@ -172,7 +209,7 @@ export class RunningShard<R, S extends Shard<R>> {
   /** A marker was appended to the partition. */
   endTransaction(producer: number, isCommitted: boolean): void {
     // While it loads it will find the marker in the log.
-    if (this.#state === 'serving') this.#shard.endTransaction?.(producer, isCommitted)
+    this.call((shard) => { shard.endTransaction?.(producer, isCommitted) }, noop)
   }
 
   /** Only what is written there is lost: the other groups go on. */
@@ -213,10 +250,10 @@ export class RunningShard<R, S extends Shard<R>> {
         resolve(refuse('COORDINATOR_NOT_AVAILABLE', `the replicas of ${topic}-${this.#partition.index} did not say `
           + `within offsets.commit.timeout.ms=${writeTimeoutMs} who leads it`, 'retry'))
       })
-      void this.#partition.confirmLeadership().then((leads) => {
+      this.#boundary.spawn(this.#partition.confirmLeadership().then((leads) => {
         timers.cancel(timer)
         resolve(leads ? ok(undefined) : refuseWith(NOT_COORDINATOR))
-      })
+      }))
     })
   }
 

@@ -1,24 +1,37 @@
 // The coordinators on this broker: one shard for each partition of an internal topic that this broker leads. An id,
 // such as that of a consumer group, belongs to one partition, and so to one broker.
 
-import { sleep } from '../../src/base/async.ts'
+import { backoffMs, noop, sleep } from '../../src/base/async.ts'
 import { ok, refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { Timer } from '../../src/ports.ts'
 import { partitionOfId } from './partition-of-id.ts'
 import { LOADING, RunningShard, type CoordinatorNeeds } from './running-shard.ts'
 import type { LedPartition, Shard } from './shard.ts'
+import type { ShardHandle } from './shard-calls.ts'
 import { Turns } from './turns.ts'
 
 /** Longest wait for a shard that loads, ms. Clients that are sent away ask again after 100 ms at the soonest. */
 const LOADED_WITHIN_MS = 500
 const POLL_MS = 5
+/** The wait before a failed shard is loaded again doubles from the first to the maximum, ms. */
+const RELOAD_BACKOFF = { firstMs: 100, maxMs: 10_000 }
+/** The backoff starts over when a shard has run for this long, ms. */
+const STABLE_MS = 30_000
+
+/** A partition that this broker leads. While `reload` is set, `running` has failed. */
+interface Slot<R, S extends Shard<R>> {
+  readonly partition: LedPartition
+  readonly running: RunningShard<R, S>
+  reload: Timer | undefined
+}
 
 export class CoordinatorRuntime<R, S extends Shard<R>> {
   readonly #needs: CoordinatorNeeds<R, S>
   readonly #turns: Turns
-  readonly #running = new Map<number, RunningShard<R, S>>()
+  readonly #slots = new Map<number, Slot<R, S>>()
   /** One timer for all who wait for a shard. */
   #nextLook: Promise<void> | undefined
 
@@ -29,36 +42,53 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
 
   /** This broker has begun to lead `partition` of the internal topic. */
   lead(partition: LedPartition): void {
-    const running = new RunningShard(this.#needs, this.#turns, partition)
-    this.#running.get(partition.index)?.stop()
-    this.#running.set(partition.index, running)
+    this.#load(partition, 0)
     partition.onLost(() => {
-      running.stop()
-      if (this.#running.get(partition.index) === running) this.#running.delete(partition.index)
+      if (this.#slots.get(partition.index)?.partition === partition) this.#unload(partition.index)
     })
-    void running.load()
+  }
+
+  #load(partition: LedPartition, failures: number): void {
+    const { clock, random, timers } = this.#needs
+    const startedMs = clock.monotonicMs()
+    const running = new RunningShard(this.#needs, this.#turns, partition, () => {
+      const attempt = clock.monotonicMs() - startedMs < STABLE_MS ? failures : 0
+      const delayMs = backoffMs({ ...RELOAD_BACKOFF, attempt, unit: random.uint32() / 2 ** 32 })
+      slot.reload = timers.after(delayMs, () => { this.#load(partition, attempt + 1) })
+    })
+    const slot: Slot<R, S> = { partition, running, reload: undefined }
+    this.#unload(partition.index)
+    this.#slots.set(partition.index, slot)
+    running.start()
+  }
+
+  #unload(index: number): void {
+    const slot = this.#slots.get(index)
+    this.#slots.delete(index)
+    slot?.running.stop()
+    if (slot?.reload !== undefined) this.#needs.timers.cancel(slot.reload)
   }
 
   /** A marker was appended to partition `index` of the internal topic. */
   endTransaction(index: number, producerId: number, isCommitted: boolean): void {
-    this.#running.get(index)?.endTransaction(producerId, isCommitted)
+    this.#slots.get(index)?.running.endTransaction(producerId, isCommitted)
   }
 
   /** The shard that has `id`, or why it is not here. */
-  find(id: string): Result<S> {
+  find(id: string): Result<ShardHandle<S>> {
     const { topic: name } = this.#needs
     const topic = coordinatorTopic(this.#needs.image(), name)
     if (topic === undefined) return refuse('COORDINATOR_NOT_AVAILABLE', `there is no topic ${name} yet`, 'retry')
     const index = partitionOfId(id, topic.partitions.length)
-    const running = this.#running.get(index)
-    if (running !== undefined) return running.shard
+    const running = this.#slots.get(index)?.running
+    if (running !== undefined) return running.isServing ? ok(running) : refuseWith(LOADING)
     // This broker has been elected, and opens the log.
     if (topic.partitions[index]!.leader === this.#needs.brokerId) return refuseWith(LOADING)
     return refuse('NOT_COORDINATOR', `this broker does not lead ${name}-${index}`, 'look for the coordinator again')
   }
 
   /** As `find`, but waits a moment while the shard loads, as it does after the death of the coordinator before. */
-  async findLoaded(id: string): Promise<Result<S>> {
+  async findLoaded(id: string): Promise<Result<ShardHandle<S>>> {
     const { clock, timers } = this.#needs
     const deadlineMs = clock.monotonicMs() + LOADED_WITHIN_MS
     for (;;) {
@@ -70,28 +100,28 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     }
   }
 
-  /** The shards of all partitions that this broker leads, by partition. An error while any log is opened or read. */
-  allShards(): Result<readonly S[]> {
+  /** What `list` finds in all shards of this broker, by partition. An error while any log is opened or read. */
+  listAll<T>(list: (shard: S) => readonly T[]): Result<readonly T[]> {
     const { brokerId, topic } = this.#needs
     const partitions = coordinatorTopic(this.#needs.image(), topic)?.partitions ?? []
-    const opening = partitions.filter(({ leader }, index) => leader === brokerId && !this.#running.has(index)).length
+    const opening = partitions.filter(({ leader }, index) => leader === brokerId && !this.#slots.has(index)).length
     const serving = this.#serving()
-    const missing = opening + this.#running.size - serving.length
-    return missing === 0 ? ok(serving)
-      : refuse('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinators still read their logs`)
+    const missing = opening + this.#slots.size - serving.length
+    if (missing > 0) return refuse('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinators still read their logs`)
+    const lists = serving.map((handle) => handle.call<Result<readonly T[]>>((shard) => ok(list(shard)), refuseWith))
+    return lists.find((one) => !one.ok) ?? ok(lists.flatMap((one) => (one.ok ? one.value : [])))
   }
 
-  #serving(): S[] {
-    return [...this.#running].sort(([a], [b]) => a - b).flatMap(([, { shard }]) => (shard.ok ? [shard.value] : []))
+  #serving(): ShardHandle<S>[] {
+    return [...this.#slots].sort(([a], [b]) => a - b).flatMap(([, { running }]) => (running.isServing ? [running] : []))
   }
 
   /** Metadata subscriber. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
-    for (const shard of this.#serving()) shard.metadataChanged(delta, previous, next)
+    for (const handle of this.#serving()) handle.call((shard) => { shard.metadataChanged(delta, previous, next) }, noop)
   }
 
   close(): void {
-    for (const running of this.#running.values()) running.stop()
-    this.#running.clear()
+    for (const index of [...this.#slots.keys()]) this.#unload(index)
   }
 }

@@ -38,6 +38,8 @@ export interface ShardContext<R> {
   readonly logger: Logger
   readonly metrics: Metrics
   image(): MetadataImage
+  /** Takes a promise that nobody awaits. If it rejects, or if a timer throws, the shard is loaded again. */
+  spawn(task: Promise<unknown>): void
   /**
    * Appends `records` as one batch, which is in the log as a whole or not at all, and replays them, all in this turn.
    * Resolves when they are replicated. A fault that comes at once (COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR,

@@ -275,7 +275,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#enter('Empty')
     this.#emptySinceMs = this.#stateSinceMs
     this.#history.end(this.#generation, 0)
-    if (this.#isSaved) void this.#save()
+    if (this.#isSaved) this.#needs.context.spawn(this.#save())
   }
 
   #enter(state: GroupState): void {
@@ -322,7 +322,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
     }
     member.sync?.(refuse('REBALANCE_IN_PROGRESS', 'the member has sent another SyncGroup'))
     const answer = new Promise<Result<SyncAnswer>>((resolve) => { member.sync = resolve })
-    if (member.id === this.#leader && this.#saving !== this.#generation) void this.#assign(request)
+    if (member.id === this.#leader && this.#saving !== this.#generation) {
+      this.#needs.context.spawn(this.#assign(request))
+    }
     return answer
   }
 

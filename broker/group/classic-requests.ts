@@ -142,7 +142,7 @@ export function leaveConsumerGroup(
   const found = findMember(group, { instanceId: groupInstanceId, memberId: holder?.id ?? memberId })
   if (!found.ok) return { memberId, groupInstanceId, fault: found.fault }
   const { id } = found.value
-  void group.remove(id, 'left')
+  group.expel(id, 'left')
   const refused = group.members.has(id)
     ? fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${group.id} now`, 'retry') : undefined
   return { memberId, groupInstanceId, fault: refused }

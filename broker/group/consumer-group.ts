@@ -90,7 +90,7 @@ export class ConsumerGroup implements Group {
     this.#needs = needs
     this.#history = new RebalanceHistory(context)
     this.#live = new ConsumerMembers({
-      timers: context.timers, settings, onGone: (memberId, cause) => this.remove(memberId, cause),
+      timers: context.timers, settings, onGone: (memberId, cause) => { this.expel(memberId, cause) },
       hasNews: (memberId) => this.hasNews(memberId) })
   }
 
@@ -201,6 +201,9 @@ export class ConsumerGroup implements Group {
     return written
   }
 
+  /** As `remove`, for callers that do not wait for the write. */
+  expel(memberId: string, cause: RebalanceCause): void { this.#needs.context.spawn(this.remove(memberId, cause)) }
+
   /** Whether the next request of the member would lead it a step on. */
   hasNews(memberId: string): boolean {
     const member = this.#state.members.get(memberId)
@@ -227,7 +230,7 @@ export class ConsumerGroup implements Group {
     if (subscriptionHash(draft, this.#needs.context.image()) === this.#state.metadataHash) return
     this.#assign(draft, expressions)
     this.#outdated = expressions
-    void this.#write(draft.records)
+    this.#needs.context.spawn(this.#write(draft.records))
     if (this.#state.epoch === draft.epoch) this.#beginRebalance('topics changed', '')
   }
 
@@ -249,7 +252,7 @@ export class ConsumerGroup implements Group {
       if (this.#state.epoch === this.#state.assignmentEpoch) return
       const draft = new ConsumerDraft(this.#state)
       this.#assignNow(draft)
-      void this.#write(draft.records)
+      this.#needs.context.spawn(this.#write(draft.records))
       if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(RETRY_MS)
     })
   }

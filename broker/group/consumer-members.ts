@@ -22,7 +22,7 @@ export interface ConsumerMembersNeeds {
   readonly settings: GroupSettings
   hasNews(memberId: string): boolean
   /** May leave the member in the group, when its end cannot be written now: this asks again. */
-  onGone(memberId: string, cause: RebalanceCause): unknown
+  onGone(memberId: string, cause: RebalanceCause): void
 }
 
 export class ConsumerMembers {

@@ -7,6 +7,7 @@ import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } fro
 import type { Principal } from '../../src/base/principal.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import type { TransactionalProducer } from '../coordinator/shard.ts'
+import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
 import { refusedJoin } from './classic-join.ts'
 import type { GroupShard } from './group-shard.ts'
 import type { GroupRecord } from './records.ts'
@@ -19,6 +20,8 @@ import type {
 /** The longest string that Kafka's records can hold. */
 const GROUP_ID_BYTES_MAX = 32_767
 const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
+
+type FoundShard = Result<ShardHandle<GroupShard>>
 
 interface Place { readonly topic: string; readonly partition: number }
 
@@ -33,7 +36,7 @@ export interface CommitTransaction extends TransactionalProducer {
 export interface GroupAdmission {
   mustWait(producer: TransactionalProducer): boolean
   run(producer: TransactionalProducer, ask: () => Promise<Fault | undefined>,
-    admit: (refused: Fault | undefined) => void): void
+    admit: (refused: Fault | undefined) => void): Promise<void>
   ask(transaction: CommitTransaction, producer: TransactionalProducer): Promise<Fault | undefined>
 }
 
@@ -54,12 +57,12 @@ export class GroupCoordinator {
    * The shard of a group in which members join, for somebody who may do `action`. A group of simple consumers may have
    * an empty name.
    */
-  #shardFor(who: Principal, action: ActionName, groupId: string, mayBeEmpty = false): Result<GroupShard> {
+  #shardFor(who: Principal, action: ActionName, groupId: string, mayBeEmpty = false): FoundShard {
     const refused = this.#access.fault(who, action, groupId)
     return refused === undefined ? this.#shard(groupId, mayBeEmpty) : refuseWith(refused)
   }
 
-  #shard(groupId: string, mayBeEmpty = false): Result<GroupShard> {
+  #shard(groupId: string, mayBeEmpty = false): FoundShard {
     const bytes = Buffer.byteLength(groupId)
     if ((bytes === 0 && !mayBeEmpty) || bytes > GROUP_ID_BYTES_MAX) {
       return refuse('INVALID_GROUP_ID', `a group id of ${bytes} bytes: 1 to ${GROUP_ID_BYTES_MAX}`)
@@ -68,7 +71,7 @@ export class GroupCoordinator {
   }
 
   /** Calls `use` in this turn, or as soon as the shard of the group is loaded, if it is about to be. */
-  #whenLoaded<T>(who: Principal, action: ActionName, groupId: string, use: (shard: Result<GroupShard>) => Promise<T>
+  #whenLoaded<T>(who: Principal, action: ActionName, groupId: string, use: (shard: FoundShard) => Promise<T>
   ): Promise<T> {
     const shard = this.#shardFor(who, action, groupId, action !== 'joinGroup')
     const isLoading = !shard.ok && shard.fault.code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
@@ -78,24 +81,24 @@ export class GroupCoordinator {
   // ---- classic protocol -------------------------------------------------------------------------------------
 
   join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
-    return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) => (
-      shard.ok ? shard.value.groups.join(request, client)
-        : Promise.resolve(refusedJoin(shard.fault, request.memberId))))
+    return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) => callShardAsync(
+      shard, ({ groups }) => groups.join(request, client), (refused) => refusedJoin(refused, request.memberId)))
   }
 
   sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
     const shard = this.#shardFor(client.principal, 'joinGroup', request.groupId)
-    return shard.ok ? shard.value.groups.sync(request, client) : Promise.resolve(shard)
+    return callShardAsync(shard, ({ groups }) => groups.sync(request, client), refuseWith)
   }
 
   heartbeat(request: MemberIdentity, client: GroupClient): Fault | undefined {
     const shard = this.#shardFor(client.principal, 'joinGroup', request.groupId)
-    return shard.ok ? shard.value.groups.heartbeat(request, client) : shard.fault
+    return callShard(shard, ({ groups }) => groups.heartbeat(request, client), asFault)
   }
 
   leave(groupId: string, members: readonly LeavingMember[], who: Principal): Result<readonly LeftMember[]> {
     const shard = this.#shardFor(who, 'joinGroup', groupId)
-    return shard.ok ? { ok: true, value: shard.value.groups.leave(groupId, members) } : shard
+    return callShard(
+      shard, ({ groups }): Result<readonly LeftMember[]> => ok(groups.leave(groupId, members)), refuseWith)
   }
 
   // ---- new protocol -----------------------------------------------------------------------------------------
@@ -105,8 +108,8 @@ export class GroupCoordinator {
     const forbidden = subscribedTopicNames?.map((name) => this.#access.fault(client.principal, 'describeTopic', name))
       .find((refused) => refused !== undefined)
     if (forbidden !== undefined) return Promise.resolve(refuseWith(forbidden))
-    return this.#whenLoaded(client.principal, 'joinGroup', groupId, async (shard) => (
-      shard.ok ? shard.value.groups.consumerHeartbeat(request, client) : shard))
+    return this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) => (
+      callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), refuseWith)))
   }
 
   /**
@@ -115,7 +118,7 @@ export class GroupCoordinator {
    */
   watchMember(groupId: string, memberId: string, onChange: () => void): () => void {
     const shard = this.#shard(groupId)
-    const unwatch = shard.ok ? shard.value.groups.watchMember(groupId, memberId, onChange) : undefined
+    const unwatch = callShard(shard, ({ groups }) => groups.watchMember(groupId, memberId, onChange), () => undefined)
     if (unwatch !== undefined) return unwatch
     let isWatching = true
     queueMicrotask(() => { if (isWatching) onChange() })
@@ -130,36 +133,34 @@ export class GroupCoordinator {
     const refused = transaction && this.#access.fault(who, 'commitInTransaction', transaction.transactionalId)
     if (refused !== undefined) return refuseWith(refused)
     const faults = request.offsets.map(({ topic }) => this.#access.fault(who, 'fetch', topic))
-    const committed = await this.#whenLoaded(who, 'commitOffsets', request.groupId, async (shard) => (
-      shard.ok ? this.#commit(shard.value, {
-        ...request, offsets: request.offsets.filter((_offset, index) => faults[index] === undefined) }, transaction)
-        : shard))
+    const allowed = { ...request, offsets: request.offsets.filter((_offset, index) => faults[index] === undefined) }
+    const committed = await this.#whenLoaded(who, 'commitOffsets', request.groupId, (found) => (
+      this.#commit(found, allowed, transaction)))
     return committed.ok ? ok(answersFor(request.offsets, faults, committed.value, refusedPartition)) : committed
   }
 
-  #commit(shard: GroupShard, request: CommitRequest, transaction: CommitTransaction | undefined):
+  #commit(found: FoundShard, request: CommitRequest, transaction: CommitTransaction | undefined):
     Promise<Result<readonly CommitAnswer[]>> {
-    if (transaction === undefined) return shard.commit(request)
+    const commit = (producer?: TransactionalProducer) => (
+      callShardAsync(found, (shard) => shard.commit(request, producer), refuseWith))
+    if (transaction === undefined || !found.ok) return commit()
     const admission = this.#admission(request.groupId)
     if (admission === undefined) return Promise.resolve(refuseWith(MOVED))
     const producer = { producerId: transaction.producerId, producerEpoch: transaction.producerEpoch }
-    if (!admission.mustWait(producer)) return shard.commit(request, producer)
-    return new Promise((resolve) => {
+    if (!admission.mustWait(producer)) return commit(producer)
+    return new Promise((resolve, reject) => {
       admission.run(producer, () => admission.ask(transaction, producer), (refused) => {
-        // A shard that has stopped meanwhile has forgotten its groups, and would reject the member.
-        const now = this.#shard(request.groupId, true)
-        const rejected = refused ?? (now.ok && now.value === shard ? undefined : MOVED)
-        resolve(rejected === undefined ? shard.commit(request, producer) : refuseWith(rejected))
-      })
+        resolve(refused === undefined ? commit(producer) : refuseWith(refused))
+      }).catch(reject)
     })
   }
 
   async fetchOffsets(request: OffsetFetchRequest, who: Principal): Promise<Result<readonly FetchedOffset[]>> {
     const { groupId, partitions } = request
     const faults = partitions?.map(({ topic }) => this.#access.fault(who, 'describeTopic', topic)) ?? []
-    const fetched = await this.#whenLoaded(who, 'fetchOffsets', groupId, async (shard) => (
-      shard.ok ? shard.value.fetch({
-        ...request, partitions: partitions?.filter((_place, index) => faults[index] === undefined) ?? null }) : shard))
+    const allowed = partitions?.filter((_place, index) => faults[index] === undefined) ?? null
+    const fetched = await this.#whenLoaded(who, 'fetchOffsets', groupId, (found) => (
+      callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), refuseWith)))
     if (!fetched.ok) return fetched
     return ok(partitions === null ? fetched.value.filter(({ topic }) => this.#access.may(who, 'describeTopic', topic))
       : answersFor(partitions, faults, fetched.value, (place, refused) => (
@@ -168,11 +169,11 @@ export class GroupCoordinator {
 
   async deleteOffsets(groupId: string, partitions: readonly Place[], who: Principal):
     Promise<Result<readonly CommitAnswer[]>> {
-    const shard = this.#shardFor(who, 'deleteOffsets', groupId)
-    if (!shard.ok) return shard
+    const found = this.#shardFor(who, 'deleteOffsets', groupId)
+    if (!found.ok) return found
     const faults = partitions.map(({ topic }) => this.#access.fault(who, 'fetch', topic))
-    const deleted = await shard.value.deleteOffsets(
-      groupId, partitions.filter((_place, index) => faults[index] === undefined))
+    const allowed = partitions.filter((_place, index) => faults[index] === undefined)
+    const deleted = await callShardAsync(found, (shard) => shard.deleteOffsets(groupId, allowed), refuseWith)
     return deleted.ok ? ok(answersFor(partitions, faults, deleted.value, refusedPartition)) : deleted
   }
 
@@ -180,23 +181,22 @@ export class GroupCoordinator {
 
   /** The groups of this broker that `who` may see. Each broker has others. */
   list(who: Principal): Result<readonly GroupListing[]> {
-    const shards = this.#runtime.allShards()
-    if (!shards.ok) return shards
-    const groups = shards.value.flatMap((shard) => shard.list())
+    const listed = this.#runtime.listAll((shard) => shard.list())
+    if (!listed.ok) return listed
+    const groups = listed.value
     const seesAll = this.#access.may(who, 'describeCluster')
     return ok(seesAll ? groups : groups.filter(({ groupId }) => this.#access.may(who, 'describeGroup', groupId)))
   }
 
   describe(groupId: string, who: Principal): Result<GroupDescription> {
-    const shard = this.#shardFor(who, 'describeGroup', groupId, true)
-    if (!shard.ok) return shard
-    const group = shard.value.describe(groupId)
-    return group === undefined ? refuseWith(noGroup(groupId)) : { ok: true, value: group }
+    return callShard(this.#shardFor(who, 'describeGroup', groupId, true), (shard) => {
+      const group = shard.describe(groupId)
+      return group === undefined ? refuseWith(noGroup(groupId)) : ok(group)
+    }, refuseWith)
   }
 
-  async delete(groupId: string, who: Principal): Promise<Fault | undefined> {
-    const shard = this.#shardFor(who, 'deleteGroup', groupId, true)
-    return shard.ok ? shard.value.delete(groupId) : shard.fault
+  delete(groupId: string, who: Principal): Promise<Fault | undefined> {
+    return callShardAsync(this.#shardFor(who, 'deleteGroup', groupId, true), (shard) => shard.delete(groupId), asFault)
   }
 }
 

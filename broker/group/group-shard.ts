@@ -137,7 +137,7 @@ export class GroupShard implements Shard<GroupRecord> {
   /** What cannot be written now is found again: at the next check, or by the next coordinator. */
   #writeInBatches(records: readonly GroupRecord[]): void {
     for (let at = 0; at < records.length; at += BATCH_RECORDS_MAX) {
-      void this.#context.write(records.slice(at, at + BATCH_RECORDS_MAX))
+      this.#context.spawn(this.#context.write(records.slice(at, at + BATCH_RECORDS_MAX)))
     }
   }
 

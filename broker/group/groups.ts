@@ -76,7 +76,7 @@ export class Groups {
     for (const group of this.#groups.values()) {
       if (!(group instanceof ConsumerGroup)) continue
       group.start()
-      void this.#matchTopics(group)
+      this.#context.spawn(this.#matchTopics(group))
     }
     for (const id of [...this.#saved.keys()]) this.#revive(id)
   }
@@ -108,7 +108,9 @@ export class Groups {
     const sizeIn = (image: MetadataImage, topicId: string) => image.topics.get(topicId)?.partitions.length
     const hasGrown = [...delta.changedTopicIds].some((topicId) => sizeIn(previous, topicId) !== sizeIn(next, topicId))
     if (!hasGrown && delta.deletedTopics.size === 0) return
-    for (const group of this.#groups.values()) if (group instanceof ConsumerGroup) void this.#matchTopics(group)
+    for (const group of this.#groups.values()) {
+      if (group instanceof ConsumerGroup) this.#context.spawn(this.#matchTopics(group))
+    }
   }
 
   async #matchTopics(group: ConsumerGroup): Promise<void> {
@@ -144,7 +146,7 @@ export class Groups {
     }
     if (memberId !== '' && !(known instanceof ClassicGroup)) return refused(unknownMember(groupId))
     // An empty group has no protocol.
-    if (known instanceof ConsumerGroup) void this.#context.write(known.tombstones())
+    if (known instanceof ConsumerGroup) this.#context.spawn(this.#context.write(known.tombstones()))
     const group = this.ensure(groupId)
     return group instanceof ClassicGroup ? group.join(request, client)
       : refused(fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${groupId} now`, 'retry'))
@@ -221,7 +223,7 @@ export class Groups {
   #upgrade(classic: ClassicGroup): Result<ConsumerGroup> {
     const records = upgradeRecords(classic, this.#needs.settings, this.#context.image())
     if (!records.ok) return records
-    void this.#context.write(records.value)
+    this.#context.spawn(this.#context.write(records.value))
     const group = this.#groups.get(classic.id)
     if (!(group instanceof ConsumerGroup)) {
       return refuse('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${classic.id} now`, 'retry')
@@ -236,7 +238,7 @@ export class Groups {
     if (!allowsDowngrade(this.#needs.settings)) return
     const { clock } = this.#context
     const value = classicRecordOf(group, this.#context.image(), clock.wallMs())
-    void this.#context.write([...group.tombstones(), { kind: 'classicGroup', group: group.id, value }])
+    this.#context.spawn(this.#context.write([...group.tombstones(), { kind: 'classicGroup', group: group.id, value }]))
     const classic = this.#revive(group.id)
     if (classic === undefined) return
     group.stop()

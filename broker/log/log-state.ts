@@ -4,7 +4,7 @@
 // next log that is opened on them.
 
 import { refuse, type Refused } from '../../src/base/error-code.ts'
-import { DiskError, type Logger, type Metrics } from '../../src/ports.ts'
+import { DiskError, type LogFields, type Logger, type Metrics } from '../../src/ports.ts'
 
 export interface LogStateNeeds {
   readonly topic: string
@@ -37,13 +37,22 @@ export class LogState {
   /** Takes the log offline because of a DiskError; throws every other error. */
   fail(error: unknown): void {
     if (!(error instanceof DiskError)) throw error
+    this.#goOffline({ code: error.code, path: error.path, reason: error.message })
+  }
+
+  /** As `fail`, but any error takes the log offline: the request that gets it cannot undo half of a write. */
+  failWrite(error: unknown): void {
+    if (!(error instanceof DiskError)) this.#goOffline({ reason: String(error) })
+    this.fail(error)
+  }
+
+  #goOffline(cause: LogFields): void {
     if (this.#isOffline) return
     this.#isOffline = true
-    this.#isLost = error.code === 'ENOENT'
+    this.#isLost = cause['code'] === 'ENOENT'
     this.#needs.metrics.count('weir_log_offline_total')
     this.#needs.logger.error('partition log is offline', {
-      topic: this.#needs.topic, partition: this.#needs.partition, code: error.code, path: error.path,
-      reason: error.message })
+      topic: this.#needs.topic, partition: this.#needs.partition, ...cause })
     this.#onOffline()
   }
 

@@ -201,11 +201,11 @@ export class PartitionLog {
     if (stamped) setLogAppendTime(batch, 0, logAppendTimeMs)
     try {
       this.#write(batch, 0, batch.length)
+      this.#tail.append(batch, first, this.#logEndOffset)
     } catch (error) {
-      this.#state.fail(error)
+      this.#state.failWrite(error)
       return this.#state.refusal()
     }
-    this.#tail.append(batch, first, this.#logEndOffset)
     this.#flushSchedule.appended()
     return ok({ baseOffset: first, lastOffset: first + lastOffsetDelta(batch, 0), logAppendTimeMs })
   }

@@ -3,7 +3,7 @@
 
 import { ErrorCode, errorName, ok, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { Fifo } from '../../src/base/fifo.ts'
-import type { Timers } from '../../src/ports.ts'
+import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Partition } from './partition.ts'
 import { PushStream, type PushPolicy, type Subscription } from './push-stream.ts'
 
@@ -115,7 +115,7 @@ export class FollowerStream {
     readonly brokerEpoch: number
     /** Most bytes without acknowledgement in one subscription. */
     readonly windowBytes: number
-    readonly timers: Timers
+    readonly boundary: ErrorBoundary
     readonly emit: PushPolicy['emit']
   }) {
     this.replicaId = of.replicaId
@@ -130,7 +130,7 @@ export class FollowerStream {
       spent: ({ id, offset }, bytes) => { this.#windows.get(id)?.sent(offset, bytes) },
       highWatermarkDelayMs: HIGH_WATERMARK_DELAY_MS,
       emit: of.emit
-    }, of.timers)
+    }, of.boundary)
   }
 
   /** Number of subscriptions. */

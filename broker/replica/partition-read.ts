@@ -2,14 +2,14 @@
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
-import type { Logger } from '../../src/ports.ts'
+import type { Ports } from '../../src/ports.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { DamageError } from '../log/damage.ts'
 import { damageFault } from './damage-fault.ts'
 import { findReadable, type LookupNeeds, type ReadScope, type Wanted } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
-export interface ReadNeeds extends LookupNeeds { readonly logger: Logger }
+export interface ReadNeeds extends LookupNeeds, Pick<Ports, 'onInternalError'> {}
 
 export interface ReadFrom extends Wanted { readonly offset: number }
 
@@ -72,9 +72,8 @@ export async function readPartition(needs: ReadNeeds, from: ReadFrom, limits: Re
     return await read(needs, from, limits)
   } catch (error) {
     if (error instanceof DamageError) return refused(from, damageFault(from.topic, from.partition, error))
-    needs.logger.error('a read failed in a way nobody expected', {
-      topic: from.topic, partition: from.partition, offset: from.offset,
-      error: error instanceof Error ? error.stack ?? error.message : String(error) })
+    needs.onInternalError(error, {
+      request: 'fetch', topic: from.topic, partition: from.partition, offset: from.offset })
     return refused(from, fault('KAFKA_STORAGE_ERROR',
       `${from.topic}-${from.partition} cannot be read at ${from.offset}`, 'see the log of this broker'))
   }

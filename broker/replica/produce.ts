@@ -7,7 +7,8 @@ import type { Quotas } from '../../src/access/quotas.ts'
 import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, fault, isRetriable, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
-import type { Clock, Metrics, Timer, Timers } from '../../src/ports.ts'
+import { ErrorBoundary, INTERNAL_ERROR, type BoundaryNeeds } from '../../src/error-boundary.ts'
+import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
 import { validateProduceBatch } from '../../src/records/validate.ts'
@@ -19,9 +20,8 @@ import type {
   JoinTransaction, TransactionalProducer, TransactionGuard, TransactionName
 } from './transaction-admission.ts'
 
-export interface ProduceNeeds extends LookupNeeds {
+export interface ProduceNeeds extends LookupNeeds, BoundaryNeeds {
   readonly clock: Clock
-  readonly timers: Timers
   readonly metrics: Metrics
   readonly quotas: Quotas
   readonly joinTransaction: JoinTransaction
@@ -33,8 +33,7 @@ export interface ProducePartition {
   /** -1 = unchecked. */
   readonly leaderEpoch: number
   /**
-   * One RecordBatch v2; patched in place, and never changed again: readers may get these bytes. A Fault: the listener
-   * could not build it.
+   * One RecordBatch v2. It is patched in place, and the log stores a copy. A Fault: the listener could not build it.
    */
   readonly batch: Uint8Array | Fault
 }
@@ -61,8 +60,8 @@ export interface ProduceOutcome {
 
 /**
  * Appends in the turn of the call, unless a batch has to wait for decompression, its transaction or recompression.
- * Calls `done` once, in this turn or later, with one outcome for each partition, in order. A fault after the append
- * (timeout, leadership lost) leaves the outcome unknown: the batch may still commit.
+ * Calls `done`, which must not throw, once, in this turn or later, with one outcome for each partition, in order. A
+ * fault after the append (timeout, leadership lost) leaves the outcome unknown: the batch may still commit.
  */
 export function produce(
   needs: ProduceNeeds, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void): void {
@@ -73,8 +72,10 @@ export function produce(
   }
   needs.quotas.use(request, 'producer_byte_rate', bytesOf(request))
   const pending = new PendingProduce(needs, request, done)
-  for (const [index, wanted] of request.partitions.entries()) append(needs, request, wanted, pending, index)
-  pending.allAppended()
+  pending.boundary.run(() => {
+    for (const [index, wanted] of request.partitions.entries()) append(needs, request, wanted, pending, index)
+    pending.allAppended()
+  })
 }
 
 function bytesOf({ partitions }: ProduceRequest): number {
@@ -99,12 +100,12 @@ function append(
   const queue = needs.replicas.expansionQueue
   if (!isOverBudget && !queue.has(partition)) return admit(needs, request, valid, pending, index)
   const guard = guardTransaction(valid)
-  const full = queue.defer(partition, batch.length, () => {
-    const rejected = guard?.release() ?? pending.timeout ?? checkSameLeader(needs, request, valid)
+  const full = queue.defer(partition, batch.length, pending.boundary.guard(() => {
+    const rejected = guard?.release() ?? pending.failure ?? checkSameLeader(needs, request, valid)
       ?? (isOverBudget ? validate(needs, partition, batch) : undefined)
     if (rejected === undefined) admit(needs, request, valid, pending, index)
     else pending.settle(index, rejectAfterWait(valid, rejected))
-  })
+  }))
   if (full === undefined) return
   guard?.release()
   pending.settle(index, rejectAfterWait(valid, full))
@@ -135,11 +136,12 @@ function admit(
   const producer = producerOf(batch)
   if (!partition.admission.mustWait(producer)) return store(needs, request, valid, pending, index)
   const place = { topic: partition.topic, partition: partition.index }
-  partition.admission.run(producer, () => needs.joinTransaction(transaction, producer, place), (why) => {
+  const join = () => needs.joinTransaction(transaction, producer, place)
+  pending.boundary.spawn(partition.admission.run(producer, join, pending.boundary.guard((why) => {
     const rejected = why ?? checkSameLeader(needs, request, valid)
     if (rejected === undefined) store(needs, request, valid, pending, index)
     else pending.settle(index, rejectAfterWait(valid, rejected))
-  })
+  })))
 }
 
 function producerOf(batch: Uint8Array): TransactionalProducer {
@@ -192,14 +194,14 @@ function store(
     return pending.settle(index, TOO_MANY_COMPRESS)
   }
   const guard = guardTransaction(valid)
-  void recompression.run(batch, type, (stored) => {
+  pending.boundary.spawn(recompression.run(batch, type, (stored) => {
     const late = guard?.release()
     if (!(stored instanceof Uint8Array)) return pending.settle(index, rejectAfterWait(valid, stored))
     // Compressed by another codec it may be larger.
     const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(needs, request, valid)
     if (rejected === undefined) write(needs, request, { ...valid, batch: stored }, pending, index)
     else pending.settle(index, rejectAfterWait(valid, rejected))
-  }, compressionLevel(config))
+  }, compressionLevel(config)))
 }
 
 /** Appends a valid batch, compressed as it is to be stored. */
@@ -245,8 +247,12 @@ function refusedOutcome(refused: Fault): ProduceOutcome {
   return { fault: refused, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 }
 }
 
+const PLACE = { request: 'produce' }
+
 /** A request between its appends and its response. */
 class PendingProduce {
+  /** An error in it fails the partitions that have no outcome yet. */
+  readonly boundary: ErrorBoundary
   readonly #needs: ProduceNeeds
   readonly #request: ProduceRequest
   readonly #done: (outcomes: ProduceOutcome[]) => void
@@ -256,9 +262,10 @@ class PendingProduce {
   readonly #startedMs: number
   #timer: Timer | undefined
   #finished = false
-  #timeout: Fault | undefined
+  #failure: Fault | undefined
 
   constructor(needs: ProduceNeeds, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void) {
+    this.boundary = new ErrorBoundary(needs, PLACE, () => { this.#failRemaining(INTERNAL_ERROR) })
     this.#needs = needs
     this.#request = request
     this.#done = done
@@ -267,8 +274,8 @@ class PendingProduce {
     this.#startedMs = needs.clock.monotonicMs()
   }
 
-  /** Set once the request has timed out. */
-  get timeout(): Fault | undefined { return this.#timeout }
+  /** Set once the request has timed out or failed as a whole. */
+  get failure(): Fault | undefined { return this.#failure }
 
   settle(index: number, refused: Fault): void {
     this.#settle(index, refusedOutcome(refused))
@@ -282,19 +289,19 @@ class PendingProduce {
       fault: undefined, baseOffset: result.baseOffset, logAppendTimeMs: result.logAppendTimeMs,
       logStartOffset: partition.log.logStartOffset }
     if (this.#request.acks === 1 && partition.log.flushSchedule.isOverMessageLimit) {
-      void partition.log.flushTo(result.lastOffset + 1).then((isFlushed) => {
+      this.boundary.spawn(partition.log.flushTo(result.lastOffset + 1).then((isFlushed) => {
         this.#settle(index, isFlushed ? outcome : refusedOutcome(NOT_FLUSHED))
-      })
+      }))
       return
     }
     if (this.#request.acks !== -1) return this.#settle(index, outcome)
-    const cancel = leader.awaitHighWatermark(result.lastOffset + 1, (code) => {
+    const cancel = leader.awaitHighWatermark(result.lastOffset + 1, this.boundary.guard((code) => {
       if (code !== 0) {
         outcome.fault = leadershipFault(this.#needs.image(), partition.topicId, wanted, code)
         outcome.baseOffset = -1
       }
       this.#settle(index, outcome)
-    })
+    }))
     if (cancel !== undefined) {
       this.#cancels.push(cancel)
       return
@@ -310,7 +317,7 @@ class PendingProduce {
   /** All appends are done: now only the replicas or the deadline end the request. */
   allAppended(): void {
     if (this.#open === 0) this.#finish()
-    else this.#timer = this.#needs.timers.after(this.#request.timeoutMs, () => { this.#timedOut() })
+    else this.#timer = this.boundary.after(this.#request.timeoutMs, () => { this.#timedOut() })
   }
 
   #settle(index: number, outcome: ProduceOutcome): void {
@@ -321,11 +328,15 @@ class PendingProduce {
   }
 
   #timedOut(): void {
-    const timeout = fault('REQUEST_TIMED_OUT',
+    this.#failRemaining(fault('REQUEST_TIMED_OUT',
       `the in-sync replicas did not confirm within timeout_ms=${this.#request.timeoutMs}: the records may still commit`,
-      'retry with an idempotent producer')
-    this.#timeout = timeout
-    for (let index = 0; index < this.#outcomes.length; index++) this.#outcomes[index] ??= refusedOutcome(timeout)
+      'retry with an idempotent producer'))
+  }
+
+  #failRemaining(failure: Fault): void {
+    if (this.#finished) return
+    this.#failure = failure
+    for (let index = 0; index < this.#outcomes.length; index++) this.#outcomes[index] ??= refusedOutcome(failure)
     this.#finish()
   }
 

@@ -2,7 +2,7 @@
 // far as the reader's budget and the stream's buffer allow. Followers and consumers differ only in `PushPolicy`.
 
 import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
-import type { Timers } from '../../src/ports.ts'
+import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import { codecOf } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import { giveBack } from '../log/buffer-pool.ts'
@@ -77,7 +77,7 @@ function hasCompressed(batches: Uint8Array): boolean {
 
 export class PushStream {
   readonly #policy: PushPolicy
-  readonly #timers: Timers
+  readonly #boundary: ErrorBoundary
   readonly #entries = new Map<number, Entry>()
   readonly #ready = new Set<Entry>()
   readonly #movedOffsets = new Set<Entry>()
@@ -87,9 +87,10 @@ export class PushStream {
   #blocked = false
   #closed = false
 
-  constructor(policy: PushPolicy, timers: Timers) {
+  /** `boundary` is that of the stream. */
+  constructor(policy: PushPolicy, boundary: ErrorBoundary) {
     this.#policy = policy
-    this.#timers = timers
+    this.#boundary = boundary
   }
 
   get size(): number { return this.#entries.size }
@@ -103,13 +104,14 @@ export class PushStream {
   /** The caller has checked leadership and position. A subscription with a known id replaces the former. */
   add(subscription: Subscription): void {
     this.remove(subscription.id)
+    const offsetsMoved = this.#boundary.guard(() => { this.#offsetsMoved(entry) })
     const entry: Entry = {
       subscription, reading: false, ended: false,
       watcher: {
-        ...(this.#policy.followsAppends ? { appended: () => { this.#readSoon(entry) } } : {}),
-        highWatermarkMoved: () => { this.#offsetsMoved(entry) },
-        logStartMoved: () => { this.#offsetsMoved(entry) },
-        lost: (code) => { this.#end(entry, code) }
+        ...(this.#policy.followsAppends ? { appended: this.#boundary.guard(() => { this.#readSoon(entry) }) } : {}),
+        highWatermarkMoved: offsetsMoved,
+        logStartMoved: offsetsMoved,
+        lost: this.#boundary.guard((code) => { this.#end(entry, code) })
       }
     }
     this.#entries.set(subscription.id, entry)
@@ -166,7 +168,7 @@ export class PushStream {
   #schedule(): void {
     if (this.#scheduled || this.#blocked || this.#closed || this.#mustAwaitRead) return
     this.#scheduled = true
-    this.#timers.soon(() => {
+    this.#boundary.soon(() => {
       this.#scheduled = false
       this.#pump()
     })
@@ -182,7 +184,7 @@ export class PushStream {
   #scheduleOffsets(): void {
     if (this.#offsetsScheduled || this.#policy.highWatermarkDelayMs === undefined) return
     this.#offsetsScheduled = true
-    this.#timers.after(this.#policy.highWatermarkDelayMs, () => {
+    this.#boundary.after(this.#policy.highWatermarkDelayMs, () => {
       this.#offsetsScheduled = false
       this.#pushOffsets()
     })
@@ -246,7 +248,7 @@ export class PushStream {
     entry.reading = true
     const { generation } = partition.log.aborted
     this.#readsInProgress++
-    read.then(
+    this.#boundary.spawn(read.then(
       (result) => {
         this.#readEnded(entry)
         if (entry.ended || this.#closed) return
@@ -256,10 +258,10 @@ export class PushStream {
       },
       (error: unknown) => {
         this.#readEnded(entry)
-        if (!(error instanceof DamageError)) return this.#end(entry, ErrorCode.KAFKA_STORAGE_ERROR)
+        if (!(error instanceof DamageError)) throw error
         const damage = damageFault(partition.topic, partition.index, error)
         if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), damage }])
-      })
+      }))
     return undefined
   }
 

@@ -2,6 +2,7 @@
 // will there be a marker that ends it. Later batches of the producer wait behind the first.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
+import { INTERNAL_ERROR } from '../../src/error-boundary.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 
 /** A transaction as a produce request names it. */
@@ -50,22 +51,25 @@ export class TransactionAdmission {
       || this.#log.producer(producerId)?.epoch !== producerEpoch
   }
 
-  /** Calls `admit` later, in the order of the calls. */
-  run(producer: TransactionalProducer, ask: () => Promise<Fault | undefined>, admit: Admit): void {
-    const known = this.#asking.get(producer.producerId)
-    if (known?.producerEpoch === producer.producerEpoch) known.waiting.push(admit)
-    else void this.#ask(producer, ask, admit)
-  }
-
-  async #ask(producer: TransactionalProducer, ask: () => Promise<Fault | undefined>, first: Admit): Promise<void> {
+  /** Calls `admit` later, in the order of the calls; it must not throw. Rejects when `ask` does. */
+  async run(producer: TransactionalProducer, ask: () => Promise<Fault | undefined>, admit: Admit): Promise<void> {
     const { producerEpoch, producerId } = producer
-    const asking: Asking = { producerEpoch, waiting: [first] }
+    const known = this.#asking.get(producerId)
+    if (known?.producerEpoch === producerEpoch) {
+      known.waiting.push(admit)
+      return
+    }
+    const asking: Asking = { producerEpoch, waiting: [admit] }
     this.#asking.set(producerId, asking)
     const guard = this.guard(producer)
-    const refused = await ask()
-    const late = guard.release()
-    if (this.#asking.get(producerId) === asking) this.#asking.delete(producerId)
-    for (const admit of asking.waiting) admit(refused ?? late)
+    let refused: Fault | undefined = INTERNAL_ERROR
+    try {
+      refused = await ask()
+    } finally {
+      const late = guard.release()
+      if (this.#asking.get(producerId) === asking) this.#asking.delete(producerId)
+      for (const waiting of asking.waiting) waiting(refused ?? late)
+    }
   }
 
   /** Every wait between the arrival of a transactional batch and its append needs a guard. */

@@ -7,6 +7,7 @@ import type { Principal } from '../../src/base/principal.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
+import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
 import type { TransactionRecord, TransactionState } from './records.ts'
 import { unknownId, type TransactionListing, type TransactionShard } from './transaction-shard.ts'
 import type { End, Place, Producer } from './transitions.ts'
@@ -15,6 +16,8 @@ import type { End, Place, Producer } from './transitions.ts'
 const ID_BYTES_MAX = 32_767
 
 export type TransactionRuntime = CoordinatorRuntime<TransactionRecord, TransactionShard>
+
+type FoundShard = Result<ShardHandle<TransactionShard>>
 
 export class TransactionCoordinator {
   readonly #runtime: TransactionRuntime
@@ -27,12 +30,12 @@ export class TransactionCoordinator {
     this.#image = image
   }
 
-  async #shardFor(who: Principal, action: ActionName, id: string): Promise<Result<TransactionShard>> {
+  async #shardFor(who: Principal, action: ActionName, id: string): Promise<FoundShard> {
     const refused = this.#access.fault(who, action, id)
     return refused === undefined ? this.#shard(id) : refuseWith(refused)
   }
 
-  #shard(id: string): Promise<Result<TransactionShard>> {
+  #shard(id: string): Promise<FoundShard> {
     const bytes = Buffer.byteLength(id)
     if (bytes > 0 && bytes <= ID_BYTES_MAX) return this.#runtime.findLoaded(id)
     return Promise.resolve(refuse('INVALID_REQUEST', `a transactional id of ${bytes} bytes: 1 to ${ID_BYTES_MAX}`))
@@ -42,39 +45,39 @@ export class TransactionCoordinator {
 
   async initialize(id: string, timeoutMs: number, former: Producer | undefined, who: Principal):
     Promise<Result<Producer>> {
-    const shard = await this.#shardFor(who, 'useTransaction', id)
-    return shard.ok ? shard.value.initialize(id, timeoutMs, former) : shard
+    const found = await this.#shardFor(who, 'useTransaction', id)
+    return callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, former), refuseWith)
   }
 
   /** Why the partitions are not in the transaction, for each of them. */
   async addPartitions(id: string, producer: Producer, places: readonly Place[], who: Principal):
     Promise<readonly (Fault | undefined)[]> {
-    const shard = await this.#shardFor(who, 'addPartitionsToTransaction', id)
-    if (!shard.ok) return places.map(() => shard.fault)
+    const found = await this.#shardFor(who, 'addPartitionsToTransaction', id)
+    if (!found.ok) return places.map(() => found.fault)
     const image = this.#image()
     const faults = places.map((place) => (
       this.#access.fault(who, 'produce', place.topic) ?? checkPartitionExists(image, place)))
     if (faults.some((one) => one !== undefined)) return faults.map((one) => one ?? NOT_ATTEMPTED)
-    const refused = await shard.value.join(id, producer, places)
+    const refused = await callShardAsync(found, (shard) => shard.join(id, producer, places), asFault)
     return places.map(() => refused)
   }
 
   /** `place`: where the group keeps its offsets. */
   async addOffsets(id: string, producer: Producer, place: Place, who: Principal): Promise<Fault | undefined> {
-    const shard = await this.#shardFor(who, 'addOffsetsToTransaction', id)
-    return shard.ok ? shard.value.join(id, producer, [place]) : shard.fault
+    const found = await this.#shardFor(who, 'addOffsetsToTransaction', id)
+    return callShardAsync(found, (shard) => shard.join(id, producer, [place]), asFault)
   }
 
   async end(id: string, end: End, who: Principal): Promise<Result<Producer>> {
-    const shard = await this.#shardFor(who, 'useTransaction', id)
-    return shard.ok ? shard.value.end(id, end) : shard
+    const found = await this.#shardFor(who, 'useTransaction', id)
+    return callShardAsync(found, (shard) => shard.end(id, end), refuseWith)
   }
 
   /** For the leader of `place`, which has a batch of the producer. With `joins` the place becomes part of it. */
   async admit(id: string, producer: Producer, place: Place, joins: boolean): Promise<Fault | undefined> {
-    const shard = await this.#shard(id)
-    if (!shard.ok) return shard.fault
-    return joins ? shard.value.join(id, producer, [place]) : shard.value.verify(id, producer, place)
+    const found = await this.#shard(id)
+    return callShardAsync(
+      found, (shard) => (joins ? shard.join(id, producer, [place]) : shard.verify(id, producer, place)), asFault)
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
@@ -82,22 +85,23 @@ export class TransactionCoordinator {
   /** The transactional ids of this broker that `who` may see. Each broker has others. */
   list(who: Principal): Result<readonly TransactionListing[]> {
     // The list must be complete: a transaction that is missing from it can be aborted as a hanging one.
-    const shards = this.#runtime.allShards()
-    if (!shards.ok) return shards
-    return ok(shards.value.flatMap((shard) => shard.list())
+    const listed = this.#runtime.listAll((shard) => shard.list())
+    if (!listed.ok) return listed
+    return ok(listed.value
       .filter(({ transactionalId }) => this.#access.may(who, 'describeTransaction', transactionalId)))
   }
 
   async describe(id: string, who: Principal): Promise<Result<TransactionState>> {
-    const shard = await this.#shardFor(who, 'describeTransaction', id)
-    if (!shard.ok) return shard
-    const state = shard.value.describe(id)
-    return state === undefined ? refuseWith(unknownId(id)) : ok(state)
+    const found = await this.#shardFor(who, 'describeTransaction', id)
+    return callShard(found, (shard) => {
+      const state = shard.describe(id)
+      return state === undefined ? refuseWith(unknownId(id)) : ok(state)
+    }, refuseWith)
   }
 
   async abort(id: string, who: Principal): Promise<Fault | undefined> {
-    const shard = await this.#shardFor(who, 'useTransaction', id)
-    return shard.ok ? shard.value.abort(id) : shard.fault
+    const found = await this.#shardFor(who, 'useTransaction', id)
+    return callShardAsync(found, (shard) => shard.abort(id), asFault)
   }
 }
 

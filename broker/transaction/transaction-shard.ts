@@ -88,7 +88,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (status === 'Ongoing') {
       const leftMs = Math.max(startMs + timeoutMs - clock.wallMs(), 0)
       transaction.timer = timers.after(leftMs, () => { this.#timedOut(transaction) })
-    } else if (status === 'PrepareCommit' || status === 'PrepareAbort') void this.#complete(transaction)
+    } else if (status === 'PrepareCommit' || status === 'PrepareAbort') this.#context.spawn(this.#complete(transaction))
     if (ending(transaction.state) !== undefined) return
     for (const wake of transaction.waiting.splice(0)) wake()
   }
@@ -111,7 +111,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (state.status !== 'Ongoing') return
     this.#context.logger.info('a transaction took too long, and is aborted', {
       transactionalId: id, producerId: state.producerId, timeoutMs: state.timeoutMs })
-    void this.#abort(transaction)
+    this.#context.spawn(this.#abort(transaction))
   }
 
   /** Fences the producer. What cannot be written now is tried again, since nothing else would end the transaction. */
@@ -167,7 +167,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
       state.lastUpdateMs < beforeMs && state.status !== 'Ongoing' && ending(state) === undefined))
     for (let at = 0; at < over.length; at += TOMBSTONES_MAX) {
       const some = over.slice(at, at + TOMBSTONES_MAX)
-      void this.#context.write(some.map(({ id }) => ({ transactionalId: id, value: null })))
+      this.#context.spawn(this.#context.write(some.map(({ id }) => ({ transactionalId: id, value: null }))))
     }
   }
 

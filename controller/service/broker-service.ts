@@ -2,6 +2,7 @@
 // ids. A standby refuses with NOT_CONTROLLER and names the active controller.
 
 import { fault, WeirError, weirError, type Fault } from '../../src/base/error-code.ts'
+import { streamBoundary, type BoundaryNeeds } from '../../src/error-boundary.ts'
 import { stream, unary, type Handler, type Logger, type MessageStream } from '../../src/ports.ts'
 import type {
   AlterPartitionsRequest, AlterPartitionsResponse, RegisterBrokerRequest, RegisterBrokerResponse, WatchRequest,
@@ -20,7 +21,7 @@ const PARTITIONS_MAX = 10_000
 /** Longest wait until the other brokers know the new leaders. */
 const DRAIN_WAIT_MS = 2_000
 
-export interface BrokerServiceNeeds {
+export interface BrokerServiceNeeds extends BoundaryNeeds {
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
   readonly feed: MetadataFeed
@@ -185,11 +186,12 @@ export class BrokerStream {
   #submitOnce(act: () => Promise<unknown>): void {
     if (this.#submitting || this.#shouldShutdown) return
     this.#submitting = true
-    act().catch((error: unknown) => {
+    const boundary = streamBoundary(this.#needs, methods.brokerLink.watch.path, this.#stream)
+    boundary.spawn(act().catch((error: unknown) => {
       if (!(error instanceof WeirError)) throw error
       this.#needs.logger.debug('decision about a broker not taken', {
         broker: this.#broker!.id, code: error.name, reason: error.message })
-    }).finally(() => { this.#submitting = false })
+    }).finally(() => { this.#submitting = false }))
   }
 
   // ---- answers --------------------------------------------------------------------------------------------

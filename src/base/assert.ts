@@ -1,4 +1,4 @@
-// Assertions, for programmer errors only: a failed one is not caught and ends the process (src/os/process.ts).
+// Assertions, for programmer errors only. A failed one is an internal error: see src/error-boundary.ts.
 
 export class AssertionError extends Error {
   constructor(message: string) {

@@ -7,6 +7,7 @@ import { isLoopback } from '../base/address.ts'
 import { noop } from '../base/async.ts'
 import { WeirError } from '../base/error-code.ts'
 import { startEndpoint, type Endpoint, type Health } from '../observe/endpoint.ts'
+import { internalErrorReporter } from '../observe/internal-errors.ts'
 import { createLogger, type LogLevel } from '../observe/logger.ts'
 import { createMetrics } from '../observe/metrics.ts'
 import { reportLostLines, writeError } from '../os/error-output.ts'
@@ -71,6 +72,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
   })
   const clock = systemClock()
   const timers = systemTimers()
+  const onInternalError = internalErrorReporter({ clock, logger, metrics }, readEnv())
   let node: RunningNode | undefined
   let endpoint: Endpoint | undefined
   let endWatch = noop
@@ -81,17 +83,14 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
     const health = () => node?.health() ?? { ok: false, detail: 'starting' }
     const faultOf = (visitor: Visitor) => node?.visitorFault(visitor) ?? Promise.resolve('the node still starts')
     if (common.http !== '') {
-      endpoint = await startEndpoint({ address: common.http, metrics, health, tls: tls?.accept, faultOf })
+      endpoint = await startEndpoint({
+        address: common.http, metrics, health, tls: tls?.accept, faultOf, onInternalError })
     }
     node = await program.start(config, {
       clock, timers, random: systemRandom(), disk: nodeDisk(),
       openKeyValueStore: async (path) => (await import('../os/level-kv.ts')).levelStore(path), network: grpcNetwork({
-        maxRequestBytes: common['max.request.bytes'], tls,
-        onUnexpected: (error, path) => {
-          logger.error('a call failed in a way nobody expected', { path, ...textOf(error) })
-        }
-      }),
-      tcp: systemTcp(tls?.accept), logger, metrics, die: dieWith(logger) }, endpoint?.address ?? '')
+        maxRequestBytes: common['max.request.bytes'], tls, onInternalError }),
+      tcp: systemTcp(tls?.accept), logger, metrics, die: dieWith(logger), onInternalError }, endpoint?.address ?? '')
   } catch (error) {
     endWatch()
     await endpoint?.close()
@@ -135,10 +134,6 @@ function readConfig<T extends KeyTable>(program: NodeProgram<T>, file: string): 
     for (const fault of error.faults) writeError(`${fault}\n`)
     return undefined
   }
-}
-
-function textOf(error: unknown): { readonly error: string } {
-  return { error: error instanceof Error ? error.stack ?? error.message : String(error) }
 }
 
 /** Reports an expected error in one or two lines. Any other one is a bug and is thrown, so that its stack is shown. */

@@ -6,7 +6,7 @@ import { createServer as createSecureServer } from 'node:https'
 import { contextOptions } from '../os/certificates.ts'
 import { bind } from '../os/sockets.ts'
 import { verifiedName, type TlsAcceptance } from '../os/tls-server.ts'
-import type { Visitor } from '../ports.ts'
+import type { Ports, Visitor } from '../ports.ts'
 import type { RenderedMetrics } from './metrics.ts'
 
 const MAX_HEADER_BYTES = 8 * 1024
@@ -28,6 +28,7 @@ export interface EndpointOptions {
   readonly address: string
   readonly metrics: Pick<RenderedMetrics, 'render' | 'contentType'>
   readonly health: () => Health
+  readonly onInternalError: Ports['onInternalError']
   /** Without it, and while it allows plain connections, the endpoint has no TLS. */
   readonly tls?: TlsAcceptance | undefined
   /** Why somebody may not read more than /health, which probes need; undefined when it may. Only with TLS. */
@@ -87,6 +88,7 @@ async function answer(options: EndpointOptions, request: IncomingMessage, respon
   try {
     await route(options, request, response)
   } catch (error) {
+    options.onInternalError(error, { url: request.url })
     const reason = error instanceof Error ? error.message : String(error)
     if (response.headersSent) response.destroy()
     else sendJson(response, 500, { error: reason })

@@ -27,6 +27,10 @@ export const METRICS: readonly MetricRow[] = [
     help: 'Days until the certificate of this node ends; none without TLS.'
   },
   {
+    name: 'weir_internal_errors_total', kind: 'counter',
+    help: 'Bugs that failed a request, closed a stream or reloaded a coordinator. The log has their stacks.'
+  },
+  {
     name: 'weir_controller_commands_total', kind: 'counter',
     help: 'Commands that the active controller proposed to the metadata log.'
   },

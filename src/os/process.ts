@@ -55,7 +55,7 @@ export function onSignals(actions: {
   })
 }
 
-/** Logs uncaught errors and exits with code 70, since a bug may have damaged the state of the process. */
+/** Logs errors outside every error boundary and exits with code 70: the state of a log or of Raft may be damaged. */
 export function installCrashPolicy(logger: Logger): void {
   process.on('uncaughtException', (error: unknown) => { crash(logger, 'uncaught exception', error) })
   process.on('unhandledRejection', (error: unknown) => { crash(logger, 'unhandled rejection', error) })

@@ -2,27 +2,23 @@
 
 import type { StatusObject } from '@grpc/grpc-js'
 
-import { AssertionError } from '../base/assert.ts'
 import { fault, WeirError } from '../base/error-code.ts'
+import { INTERNAL_ERROR } from '../error-boundary.ts'
+import type { Ports } from '../ports.ts'
 import { statusOfFault } from './grpc-status.ts'
 
 export class ErrorResponses {
-  readonly #onUnexpected: (error: unknown, path: string) => void
+  readonly #onInternalError: Ports['onInternalError']
 
-  /**
-   * `onUnexpected` is called with every error that is no WeirError, so that it is logged and not only sent to the
-   * caller.
-   */
-  constructor(onUnexpected: (error: unknown, path: string) => void) {
-    this.#onUnexpected = onUnexpected
+  constructor(onInternalError: Ports['onInternalError']) {
+    this.#onInternalError = onInternalError
   }
 
-  /** For any error of a handler. A failed assertion is thrown again, which ends the process, as it would elsewhere. */
+  /** For any error of a handler. One that is not a WeirError is a bug, whose details the caller must not see. */
   of(error: unknown, path: string): StatusObject {
     if (error instanceof WeirError) return statusOfFault(error.fault())
-    if (error instanceof AssertionError) queueMicrotask(() => { throw error })
-    else this.#onUnexpected(error, path)
-    return statusOfFault(fault('UNKNOWN_SERVER_ERROR', `${path} failed: ${String(error)}`))
+    this.#onInternalError(error, { method: path })
+    return statusOfFault({ ...INTERNAL_ERROR, message: `${path} failed: ${INTERNAL_ERROR.message}` })
   }
 
   ofDecoding(error: unknown, path: string): StatusObject {

@@ -9,7 +9,7 @@ import { assert } from '../base/assert.ts'
 import { noop } from '../base/async.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
 import { certificateName } from '../os/tls-server.ts'
-import type { Handler, Listener, Method } from '../ports.ts'
+import type { Handler, Listener, Method, Ports } from '../ports.ts'
 import { asBuffer } from './call-stream.ts'
 import { addHealth, HEALTH_SERVICE } from './health.ts'
 import { defaultDeadlineMs, IncomingCall, type Identity } from './incoming-call.ts'
@@ -30,7 +30,7 @@ export interface ListenerOptions {
   readonly maxMessageBytes: number
   /** Largest message accepted. */
   readonly maxRequestBytes: number
-  readonly onUnexpected: (error: unknown, path: string) => void
+  readonly onInternalError: Ports['onInternalError']
   /** The streams that are also served on direct connections. */
   readonly direct: DirectMethods
   readonly tls: ServerTls | undefined
@@ -39,7 +39,7 @@ export interface ListenerOptions {
 /** Rejects with NetworkError. */
 export async function listenGrpc(
   address: string, handlers: readonly Handler[], options: ListenerOptions): Promise<Listener> {
-  const errors = new ErrorResponses(options.onUnexpected)
+  const errors = new ErrorResponses(options.onInternalError)
   const { tls } = options
   const streams = new Map<string, StreamHandler>()
   const server = new Server({

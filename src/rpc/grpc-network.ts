@@ -2,7 +2,7 @@
 
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import type { Certificates } from '../os/certificates.ts'
-import type { Handler, Network } from '../ports.ts'
+import type { Handler, Network, Ports } from '../ports.ts'
 import { GrpcPeer } from './grpc-peer.ts'
 import { directMethods, type DirectMethods } from './direct-methods.ts'
 import type { ServerTls } from './node-certificate.ts'
@@ -24,7 +24,7 @@ export interface GrpcNetworkOptions {
   /** Largest message a listener accepts. Default `maxMessageBytes`. */
   readonly maxRequestBytes?: number
   /** Called when a handler fails with an error that is no WeirError. Its caller gets UNKNOWN_SERVER_ERROR. */
-  readonly onUnexpected?: (error: unknown, path: string) => void
+  readonly onInternalError?: Ports['onInternalError']
   /** The streams that use direct connections. Default: those that carry records or heartbeats. */
   readonly direct?: DirectMethods
   /** Default: all connections are plain. */
@@ -44,14 +44,14 @@ export function grpcNetwork(options: GrpcNetworkOptions = {}): Network {
   const maxMessageBytes = options.maxMessageBytes ?? MESSAGE_BYTES
   const maxRequestBytes = options.maxRequestBytes ?? maxMessageBytes
   const direct = options.direct ?? directMethods
-  const onUnexpected = options.onUnexpected ?? (() => {})
+  const onInternalError = options.onInternalError ?? (() => {})
   const { tls } = options
   return {
     listen: async (address: string, handlers: readonly Handler[]) => {
       // Clients start faster without the server's side.
       const { listenGrpc } = await import('./grpc-listener.ts')
       return listenGrpc(address, handlers, {
-        maxMessageBytes, maxRequestBytes, onUnexpected, direct, tls: tls?.accept })
+        maxMessageBytes, maxRequestBytes, onInternalError, direct, tls: tls?.accept })
     },
     dial: (address: string) => new GrpcPeer(address, {
       maxMessageBytes, windowBytes: RESPONSE_WINDOW_BYTES, direct, certificates: tls?.dial,

@@ -9,11 +9,13 @@ import { weirError } from '../base/error-code.ts'
 import { loadConfig } from '../config/config.ts'
 import { LOCAL_GROUPS } from '../config/local-settings.ts'
 import { BROKER_KEYS, CONTROLLER_KEYS } from '../config/keys.ts'
+import { internalErrorReporter } from '../observe/internal-errors.ts'
 import { createLogger } from '../observe/logger.ts'
 import { createMetrics } from '../observe/metrics.ts'
 import { writeError } from '../os/error-output.ts'
 import { levelStore } from '../os/level-kv.ts'
 import { nodeDisk } from '../os/node-disk.ts'
+import { readEnv } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
 import type { Disk, OpenKeyValueStore, Ports } from '../ports.ts'
@@ -102,10 +104,12 @@ export class TestNode {
       level: this.#shape.options.logLevel ?? 'silent', destination: { write: writeError } })
     const clock = systemClock()
     const tls = nodeTls(program.config, { clock, logger })
+    const metrics = createMetrics()
+    const onInternalError = internalErrorReporter({ clock, logger, metrics }, readEnv())
     const control = nodePorts({
       clock, timers: systemTimers(), random: systemRandom(), disk: this.#data.disk,
-      openKeyValueStore: this.#data.openKeyValueStore, metrics: createMetrics(),
-      network: grpcNetwork({ maxRequestBytes: program.config['max.request.bytes'], tls }),
+      openKeyValueStore: this.#data.openKeyValueStore, metrics, onInternalError,
+      network: grpcNetwork({ maxRequestBytes: program.config['max.request.bytes'], tls, onInternalError }),
       tcp: systemTcp(tls?.accept), logger,
       die: () => { /* nodePorts calls the one below */ }
     }, (reason, cause) => {

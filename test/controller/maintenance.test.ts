@@ -10,7 +10,7 @@ import type { BrokerStorage } from '../../controller/broker-sessions.ts'
 import { topicByName } from '../../src/metadata/image.ts'
 import type { Metrics } from '../../src/ports.ts'
 import { failureOf } from '../support/failures.ts'
-import { FakeLogger } from '../support/fake-ports.ts'
+import { failOnInternalError, FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { creation, newTopic, registration } from './state/cluster.ts'
 
@@ -61,7 +61,8 @@ class Bench {
       } }
     this.maintenance = new Maintenance({
       clusterId: 'c', clock: time, timers: time, logger, metrics, sessionTimeoutMs: SESSION_MS, fenceOnHints: false,
-      graceMs: 20, rebalanceDelayMs: REBALANCE_MS, controller: () => watched, ...more })
+      graceMs: 20, rebalanceDelayMs: REBALANCE_MS, controller: () => watched,
+      onInternalError: failOnInternalError, ...more })
   }
 
   #append(data: Uint8Array): void {

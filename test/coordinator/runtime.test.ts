@@ -4,8 +4,11 @@ import { expect } from 'chai'
 
 import type { LedPartition, RecordCodec, Shard, ShardContext } from '../../broker/coordinator/shard.ts'
 import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
-import { ErrorCode, errorName, ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { callShard, callShardAsync } from '../../broker/coordinator/shard-calls.ts'
+import { ErrorCode, errorName, ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
+import { MetadataDelta } from '../../src/metadata/delta.ts'
+import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { CoordinatorBench } from '../group/coordinator-bench.ts'
@@ -22,15 +25,21 @@ const codec: RecordCodec<string> = {
   }
 }
 
+function bug(): never { throw new Error('bug') }
+
 class Remembering implements Shard<string> {
   readonly context: ShardContext<string>
   readonly replayed: string[] = []
   state = 'new'
   constructor(context: ShardContext<string>) { this.context = context }
-  replay(record: string): void { this.replayed.push(record) }
+  replay(record: string): void {
+    if (record === 'poison') bug()
+    this.replayed.push(record)
+  }
   start(): void { this.state = 'started' }
   stop(): void { this.state = 'stopped' }
   metadataChanged(): void { /* nothing depends on it */ }
+  endTransaction(): void { /* it has no transactions */ }
 }
 
 /** A log in memory, with the hands of its replicas and of its disk in those of the test. */
@@ -73,16 +82,19 @@ describe('coordinator runtime', () => {
   let time: FakeTime
   let logger: FakeLogger
   let shards: Remembering[]
+  let internalErrors: string[]
   let runtime: CoordinatorRuntime<string, Remembering>
 
   beforeEach(() => {
     time = new FakeTime()
     logger = new FakeLogger()
     shards = []
+    internalErrors = []
     const { image } = new CoordinatorBench()
     runtime = new CoordinatorRuntime({
       topic: OFFSETS_TOPIC, brokerId: 1, codec, clock: time, timers: time, random: seededRandom(1), logger,
       metrics: noMetrics, writeTimeoutMs: TIMEOUT_MS, image: () => image,
+      onInternalError: (error) => { internalErrors.push((error as Error).message) },
       newShard: (context) => {
         shards.push(new Remembering(context))
         return shards.at(-1)!
@@ -92,6 +104,7 @@ describe('coordinator runtime', () => {
   afterEach(() => {
     runtime.close()
     expect(time.pending).to.equal(0)
+    expect(internalErrors).to.deep.equal([])
   })
 
   async function lead(partition: TestPartition): Promise<Remembering> {
@@ -100,10 +113,8 @@ describe('coordinator runtime', () => {
     return shards.at(-1)!
   }
 
-  const found = () => {
-    const shard = runtime.find('any')
-    return shard.ok ? shard.value.state : errorName(shard.fault.code)
-  }
+  const nameOf = ({ code }: Fault) => errorName(code)
+  const found = (handle = runtime.find('any')) => callShard(handle, ({ state }) => state, nameOf)
 
   /** What `answer` is by now: `ok`, the name of an error, or `waiting`. */
   async function stateOf(answer: Promise<Result<undefined>>): Promise<string> {
@@ -117,16 +128,13 @@ describe('coordinator runtime', () => {
     it('replays its log before anybody is served', async () => {
       expect(found()).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
       const loading = lead(new TestPartition(['a', 'b'], ['c']))
-      expect([found(), runtime.allShards().ok]).to.deep.equal(['COORDINATOR_LOAD_IN_PROGRESS', false])
+      expect([found(), runtime.listAll(() => []).ok]).to.deep.equal(['COORDINATOR_LOAD_IN_PROGRESS', false])
       expect((await loading).replayed).to.deep.equal(['a', 'b', 'c'])
-      expect([found(), runtime.allShards().ok]).to.deep.equal(['started', true])
+      expect([found(), runtime.listAll(() => []).ok]).to.deep.equal(['started', true])
     })
 
     it('lets requests wait a moment for it, and then sends them away', async () => {
-      const states = async (waiting: Promise<Result<Remembering>>) => {
-        const shard = await time.result(waiting)
-        return shard.ok ? shard.value.state : errorName(shard.fault.code)
-      }
+      const states = async (waiting: ReturnType<typeof runtime.findLoaded>) => found(await time.result(waiting))
       const many = [runtime.findLoaded('any'), runtime.findLoaded('any')]
       await time.settle()
       expect(time.pending, 'one timer for all').to.equal(1)
@@ -236,5 +244,76 @@ describe('coordinator runtime', () => {
     partition.lose()
     await time.advance(20)
     expect(fired).to.deep.equal([])
+  })
+
+  describe('after an internal error', () => {
+    const failures: Readonly<Record<string, (shard: Remembering) => unknown>> = {
+      'a request': () => { expect(callShard(runtime.find('any'), (): string => bug(), nameOf)).to.equal('UNKNOWN_SERVER_ERROR') },
+      'the awaited part of a request': async () => {
+        const answer = callShardAsync<Remembering, string>(
+          runtime.find('any'), () => Promise.resolve().then(bug), nameOf)
+        expect(await answer).to.equal('UNKNOWN_SERVER_ERROR')
+      },
+      'a listing': () => { expect(runtime.listAll(bug).ok).to.equal(false) },
+      'a timer': ({ context }) => context.timers.after(0, bug),
+      'a deferred callback': ({ context }) => { context.timers.soon(bug) },
+      'a promise that nobody awaits': ({ context }) => { context.spawn(Promise.resolve().then(bug)) },
+      'a metadata change': (shard) => {
+        shard.metadataChanged = bug
+        runtime.metadataChanged(new MetadataDelta(EMPTY_IMAGE), EMPTY_IMAGE, EMPTY_IMAGE)
+      },
+      'a transaction marker': (shard) => {
+        shard.endTransaction = bug
+        runtime.endTransaction(0, 1, true)
+      }
+    }
+    for (const [place, fail] of Object.entries(failures)) {
+      it(`in ${place}, loads the shard again from its log`, async () => {
+        const failed = await lead(new TestPartition(['a']))
+        failed.replayed.push('half a change')
+        await fail(failed)
+        await time.advance(1)
+        expect([failed.state, found()]).to.deep.equal(['stopped', 'COORDINATOR_LOAD_IN_PROGRESS'])
+        await time.advance(100)
+        expect([found(), shards.at(-1)!.replayed]).to.deep.equal(['started', ['a']])
+        expect(internalErrors.splice(0)).to.deep.equal(['bug'])
+      })
+    }
+
+    it('answers the requests that wait, even if the shard cannot be stopped', async () => {
+      const failed = await lead(new TestPartition())
+      const waiting = callShardAsync(runtime.find('any'), () => new Promise<string>(() => undefined), nameOf)
+      failed.stop = bug
+      failed.context.timers.soon(bug)
+      expect(await time.result(waiting)).to.equal('NOT_COORDINATOR')
+      await time.advance(100)
+      expect([shards.length, found()]).to.deep.equal([2, 'started'])
+      expect(internalErrors.splice(0)).to.deep.equal(['bug', 'bug'])
+    })
+
+    it('in the replay, never serves half of the log, and backs off to one attempt in 5 to 10 s', async () => {
+      await lead(new TestPartition(['a'], ['poison']))
+      await time.advance(60_000)
+      const attempts = internalErrors.splice(0).length
+      expect(attempts).to.be.within(12, 19)
+      expect(shards.map(({ state }) => state)).to.deep.equal(new Array(attempts).fill('new'))
+      expect(found()).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
+    })
+
+    it('does not load a partition again that has another leader by then', async () => {
+      const partition = new TestPartition(['poison'])
+      await lead(partition)
+      partition.lose()
+      await time.advance(60_000)
+      expect(internalErrors.splice(0)).to.deep.equal(['bug'])
+    })
+
+    it('leaves the new shard alone when a promise of the old one rejects late', async () => {
+      const { context } = await lead(new TestPartition())
+      await lead(new TestPartition())
+      context.spawn(Promise.resolve().then(bug))
+      await time.advance(1_000)
+      expect([shards.length, found(), internalErrors.splice(0)]).to.deep.equal([2, 'started', ['bug']])
+    })
   })
 })

@@ -9,7 +9,7 @@ import { TransactionCoordinator } from '../../broker/transaction/transaction-coo
 import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
 import { newState, type Producer } from '../../broker/transaction/transitions.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { errorName, ok, valueOf } from '../../src/base/error-code.ts'
+import { errorName, ok, refuseWith, valueOf, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
@@ -17,7 +17,7 @@ import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
 import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { topic } from '../replica/replica-bench.ts'
-import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
+import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 const ID = 'billing'
@@ -38,6 +38,7 @@ function elected() {
   const runtime = new CoordinatorRuntime<TransactionRecord, TransactionShard>({
     topic: TRANSACTIONS_TOPIC, brokerId: 1, codec: transactionCodec, clock: time, timers: time, random: seededRandom(1),
     logger: new FakeLogger(), metrics: noMetrics, writeTimeoutMs: 5_000, image: () => image,
+    onInternalError: failOnInternalError,
     newShard: (context) => new TransactionShard(context, {
       settings: { timeoutMaxMs: TIMEOUT_MS, expirationMs: 2 ** 40 }, markers: { write: () => Promise.resolve() },
       newProducerId: () => Promise.resolve(ok(nextId++)) })
@@ -51,7 +52,7 @@ function elected() {
         return () => undefined
       }
     })
-    return valueOf(runtime.find(ID))
+    return valueOf(valueOf(runtime.find(ID)).call<Result<TransactionShard>>(ok, refuseWith))
   }
   return { time, openLog, coordinator: new TransactionCoordinator(runtime, OPEN_ACCESS, () => image) }
 }

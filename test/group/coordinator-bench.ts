@@ -21,7 +21,7 @@ import type { GroupRecord } from '../../broker/group/records.ts'
 import type { CommitRequest, GroupClient, LeavingMember, OffsetFetchRequest } from '../../broker/group/requests.ts'
 import type { GroupSettings } from '../../broker/group/settings.ts'
 import { compileTopicPattern } from '../../broker/topic-pattern.ts'
-import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
+import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 const BROKER = 1
@@ -120,7 +120,8 @@ export class CoordinatorBench {
     return new CoordinatorRuntime({
       topic: OFFSETS_TOPIC, brokerId: BROKER, codec: recordCodec, clock: this.time, timers: this.time,
       random: seededRandom(this.batches.length + 1), logger: this.logger, metrics: noMetrics, writeTimeoutMs: 5_000,
-      image: () => this.#image, newShard: (context) => new GroupShard(context, this.#settings, compileTopicPattern)
+      image: () => this.#image, newShard: (context) => new GroupShard(context, this.#settings, compileTopicPattern),
+      onInternalError: failOnInternalError
     })
   }
 

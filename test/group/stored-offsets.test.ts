@@ -13,7 +13,7 @@ import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { topic } from '../replica/replica-bench.ts'
-import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
+import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { CoordinatorBench, SETTINGS } from './coordinator-bench.ts'
 
@@ -42,7 +42,7 @@ class Coordinator {
     this.shard = new GroupShard({
       partition: 0, leaderEpoch: 0, clock: this.time, timers: this.time, random: seededRandom(1),
       logger: new FakeLogger(), metrics: noMetrics, image: () => this.#image,
-      replicated: () => Promise.resolve(ok(undefined)),
+      spawn: (task) => { task.catch(failOnInternalError) }, replicated: () => Promise.resolve(ok(undefined)),
       write: (records, producer) => {
         if (this.rejectsWrites) return Promise.resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too few replicas'))
         for (const record of records) this.append(record, producer?.producerId)
@@ -183,7 +183,7 @@ describe('an offset commit that waits for its transaction coordinator', () => {
     const bench = await new CoordinatorBench().start()
     bench.admission = {
       mustWait: () => true, ask: () => bench.failOver().then(() => undefined),
-      run: (_producer, ask, admit) => { void ask().then(admit) } }
+      run: (_producer, ask, admit) => ask().then(admit) }
     const committed = await bench.groups.commit({
       groupId: 'g', memberId: 'm', groupInstanceId: null, generationIdOrMemberEpoch: 1, retentionTimeMs: -1,
       isTxnOffsetCommit: true, offsets: [{ ...PARTITION, offset: 5, leaderEpoch: -1, metadata: '' }]

@@ -14,7 +14,7 @@ import { initProducerId, produce } from '../../src/kafka/messages/record-message
 import type { Sent, Shape } from '../../src/kafka/schema.ts'
 import type { Connection, ConnectionHandlers, Tcp } from '../../src/ports.ts'
 import { quotaKey } from '../../src/metadata/quota.ts'
-import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
+import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 const LIMITS: KafkaLimits = { requestBytes: 10_000, connections: 3, connectionsPerAddress: 2, idleMs: 60_000 }
@@ -95,9 +95,10 @@ async function bench(
     }
   }
   const quotas = new Quotas(time, () => quotaValues)
+  const onInternalError = failOnInternalError
   const server = new KafkaListener({
-    tcp, clock: time, timers: time, logger, metrics: noMetrics, limits: { ...LIMITS, ...limits },
-    dispatch: new Dispatch(handlers, { logger, clock: time, quotas }), quotas, isRevoked: () => false })
+    onInternalError, tcp, clock: time, timers: time, logger, metrics: noMetrics, limits: { ...LIMITS, ...limits },
+    dispatch: new Dispatch(handlers, { onInternalError, clock: time, quotas }), quotas, isRevoked: () => false })
   await server.listen('127.0.0.1:9092', place)
   server.serve()
   return { time, logger, server, held, connect: (peer = '10.0.0.1') => new Peer(accept!, peer) }

@@ -11,7 +11,7 @@ import { ANONYMOUS } from '../../src/base/principal.ts'
 import { readResponse, writeRequest, type Api } from '../../src/kafka/api.ts'
 import { initProducerId, produce } from '../../src/kafka/messages/record-messages.ts'
 import { apiVersions } from '../../src/kafka/messages/cluster-messages.ts'
-import { FakeLogger } from '../support/fake-ports.ts'
+import { failOnInternalError } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { APIS } from './apis.ts'
 import { sampleStruct } from './samples.ts'
@@ -52,8 +52,9 @@ describe('Kafka error responses', () => {
 
   for (const api of APIS.filter(({ key }) => key !== apiVersions.key)) {
     it(api.name, async () => {
-      const logger = new FakeLogger()
-      const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), { logger, clock: time, quotas })
+      const places: object[] = []
+      const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), {
+        onInternalError: (_error, place) => { places.push(place) }, clock: time, quotas })
       for (let version = api.first; version <= api.last; version++) {
         const told = new Set<number>()
         for (let sample = 0; sample < SAMPLES; sample++) {
@@ -64,23 +65,21 @@ describe('Kafka error responses', () => {
         }
         expect([...told], `v${version}`).to.deep.equal([clientErrorCode(api, version, ErrorCode.UNKNOWN_SERVER_ERROR)])
       }
-      expect(logger.lines[0]!.fields).to.deep.include({ api: api.name, peer: '10.0.0.1' })
+      expect(places[0]).to.deep.include({ request: api.name, peer: '10.0.0.1' })
     })
   }
 
-  it('has the error code of a refusal, which is not logged', async () => {
-    const logger = new FakeLogger()
+  it('has the error code of a refusal, which is not an internal error', async () => {
     const dispatch = new Dispatch(failing(weirError('UNSUPPORTED_VERSION', 'no transactions')), {
-      logger, clock: time, quotas })
+      onInternalError: failOnInternalError, clock: time, quotas })
     const response = await ask(dispatch, initProducerId, 4, {
       transactionalId: 'x', transactionTimeoutMs: 0 })
     expect(codesIn(response).map(errorName)).to.deep.equal(['UNSUPPORTED_VERSION'])
-    expect(logger.lines).to.deep.equal([])
   })
 
   it('closes the connection of a producer that expects no response', async () => {
     const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), {
-      logger: new FakeLogger(), clock: time, quotas })
+      onInternalError: () => undefined, clock: time, quotas })
     const answer = await ask(dispatch, produce, 9, {
       transactionalId: null, acks: 0, timeoutMs: 0, topicData: [] })
     expect(answer).to.be.instanceOf(CloseConnection)

@@ -13,11 +13,13 @@ describe('startEndpoint', () => {
   let health: () => Health
   let endpoint: Endpoint
   const metrics = createMetrics()
+  const internalErrors: unknown[] = []
+  const onInternalError = (error: unknown) => { internalErrors.push(error) }
 
   beforeEach(async () => {
     health = () => ({ ok: true, detail: 'active' })
     endpoint = await startEndpoint({
-      address: '127.0.0.1:0', metrics, health: () => health()
+      address: '127.0.0.1:0', metrics, health: () => health(), onInternalError
     })
   })
   afterEach(() => endpoint.close())
@@ -62,6 +64,7 @@ describe('startEndpoint', () => {
     const failed = await ask('/health')
     expect(failed.status).to.equal(500)
     expect(await failed.json()).to.deep.equal({ error: 'no health' })
+    expect(internalErrors.map(String)).to.deep.equal(['Error: no health'])
     const head = await ask('/metrics', { method: 'HEAD' })
     expect([head.status, await head.text()]).to.deep.equal([200, ''])
   })
@@ -78,17 +81,17 @@ describe('startEndpoint', () => {
     const closed = once(socket, 'close')
     await endpoint.close()
     await closed
-    const again = await startEndpoint({ address: endpoint.address, metrics, health })
+    const again = await startEndpoint({ address: endpoint.address, metrics, health, onInternalError })
     await again.close()
   })
 
   it('says why it cannot listen', async () => {
-    const taken = await failureOf(startEndpoint({ address: endpoint.address, metrics, health }))
+    const taken = await failureOf(startEndpoint({ address: endpoint.address, metrics, health, onInternalError }))
     expect(taken).to.be.instanceOf(NetworkError)
     expect(taken).to.include({ code: 'EADDRINUSE' })
     expect((taken as Error).message).to.include(endpoint.address)
     for (const address of ['', 'localhost', '127.0.0.1:', '127.0.0.1:65536', ':9', '::1:9', 'a b:9']) {
-      expect(await failureOf(startEndpoint({ address, metrics, health })), address)
+      expect(await failureOf(startEndpoint({ address, metrics, health, onInternalError })), address)
         .to.include({ code: 'INVALID_ADDRESS' })
     }
   })

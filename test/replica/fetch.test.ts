@@ -271,15 +271,16 @@ describe('fetch, faults', () => {
     await reading.broker.stop()
   })
 
-  it('what nobody expected is the fault of its partition, and logged', async () => {
+  it('an internal error fails its partition only, and is reported', async () => {
     const reading = await new Reading().start()
     reading.append(1, 10)
     reading.append(1, 10, 1)
     await reading.committed()
+    const internalErrors = reading.broker.ports.captureInternalErrors()
     reading.partition().log.read = () => { throw new Error('boom') }
     const { afterMs, outcomes } = await reading.fetch([{}, { partition: 1 }])
     expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([0, 'KAFKA_STORAGE_ERROR', '0-0'])
-    expect(reading.broker.ports.logger.texts('error')).to.deep.equal(['a read failed in a way nobody expected'])
+    expect(internalErrors.map(String)).to.deep.equal(['Error: boom'])
     await reading.broker.stop()
   })
 })

@@ -7,7 +7,8 @@ import type { Partition } from '../../broker/replica/partition.ts'
 import type { Push } from '../../broker/replica/push-stream.ts'
 import { errorName, ok } from '../../src/base/error-code.ts'
 import { batch } from '../log/samples.ts'
-import { fakeData } from '../support/fake-ports.ts'
+import { ErrorBoundary } from '../../src/error-boundary.ts'
+import { failOnInternalError, fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { start, topic, type ReplicaBench } from './replica-bench.ts'
 
@@ -30,7 +31,8 @@ class Followed {
     this.broker = await start(this.time, fakeData(this.time))
     await this.broker.apply(...topic(TOPIC_ID, 'orders', [1, 2]))
     this.stream = new FollowerStream({
-      replicaId: 2, brokerEpoch: 2, windowBytes, timers: this.time,
+      replicaId: 2, brokerEpoch: 2, windowBytes,
+      boundary: new ErrorBoundary({ timers: this.time, onInternalError: failOnInternalError }, {}),
       emit: (pushes) => {
         this.sent.push(...pushes.map((push) => this.#outline(push)))
         return this.hasRoom

@@ -8,7 +8,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 import type { ReplicaRequest } from '../../src/rpc/messages.ts'
 import { batch } from '../log/samples.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
-import { fakeData, type FakeData } from '../support/fake-ports.ts'
+import { failOnInternalError, fakeData, type FakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { brokers, registered, start, topic, type ReplicaBench } from './replica-bench.ts'
 
@@ -26,7 +26,7 @@ class Pair {
     for (const [index, data] of this.data.entries()) {
       const broker = await start(this.time, data, {}, { brokerId: index + 1, network: this.network })
       await broker.ports.network.listen(`b${index + 1}`, replicaService({
-        brokerId: index + 1, timers: this.time, windowBytes: 1024 * 1024,
+        brokerId: index + 1, timers: this.time, windowBytes: 1024 * 1024, onInternalError: failOnInternalError,
         partition: (topicId, partition) => broker.replicas.partition(topicId, partition), onFollowerLost: () => {} }))
       this.brokers.push(broker)
     }

@@ -2,6 +2,7 @@
 
 import { Client, credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js'
 import { expect } from 'chai'
+import { AssertionError } from '../../src/base/assert.ts'
 import { service as health } from 'grpc-health-check'
 import { once } from 'node:events'
 import { networkInterfaces } from 'node:os'
@@ -25,7 +26,7 @@ type Run = (request: ListOffsetsRequest, caller: Caller) => Promise<ListOffsetsR
 describe('calls over gRPC', () => {
   const unexpected: unknown[] = []
   const network = grpcNetwork({
-    maxMessageBytes: 100_000, maxRequestBytes: 10_000, onUnexpected: (error) => { unexpected.push(error) } })
+    maxMessageBytes: 100_000, maxRequestBytes: 10_000, onInternalError: (error) => { unexpected.push(error) } })
   const listeners: Listener[] = []
   const peers: Peer[] = []
 
@@ -87,12 +88,14 @@ describe('calls over gRPC', () => {
     expect(unexpected).to.deep.equal([])
   })
 
-  it('answers an unexpected error with UNKNOWN_SERVER_ERROR, and reports it', async () => {
-    const surprise = new TypeError('undefined is not a function')
-    const peer = await serve(() => Promise.reject(surprise))
-    expect(await failureOf(call(peer))).to.be.instanceOf(WeirError).with.property('name', 'UNKNOWN_SERVER_ERROR')
-    expect(unexpected).to.deep.equal([surprise])
-  })
+  for (const surprise of [new TypeError('a secret is not a function'), new AssertionError('a secret holds')]) {
+    it(`reports a ${surprise.name} of a handler, and answers UNKNOWN_SERVER_ERROR without its text`, async () => {
+      const failure = await failureOf(call(await serve(() => Promise.reject(surprise))))
+      expect(failure).to.be.instanceOf(WeirError).with.property('name', 'UNKNOWN_SERVER_ERROR')
+      expect(String(failure)).not.to.include('secret')
+      expect(unexpected).to.deep.equal([surprise])
+    })
+  }
 
   it('times out, and lets the handler know', async () => {
     let aborted: (() => void) | undefined

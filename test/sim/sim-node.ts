@@ -193,6 +193,7 @@ export class SimNode {
       disk: this.disk.port(lifetime), openKeyValueStore: this.stores.port(lifetime),
       network: this.#network.port(this.name, lifetime), tcp: tcpPort(this.#network, this.name, lifetime),
       logger: this.#logger(lifetime), metrics: noMetrics,
+      onInternalError: (error) => { if (lifetime.alive) this.#failed('died', `internal error: ${describe(error)}`) },
       die: (reason, cause) => {
         if (lifetime.alive) this.#failed('died', `${reason}${cause === undefined ? '' : `: ${describe(cause)}`}`)
       }

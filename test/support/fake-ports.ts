@@ -35,6 +35,11 @@ export class FakeMetrics implements Metrics {
 
 export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: () => {} }
 
+/** An error that a node contains still fails the test: Mocha reports it as uncaught. */
+export function failOnInternalError(error: unknown): void {
+  queueMicrotask(() => { throw error })
+}
+
 /** What survives a restart. */
 export interface FakeData {
   readonly disk: MemoryDisk
@@ -64,6 +69,8 @@ export interface FakePorts extends Ports {
   readonly logger: FakeLogger
   /** Why this node died. */
   readonly deaths: { readonly reason: string; readonly cause: unknown }[]
+  /** From now on, contained errors are added to the returned list and do not fail the test. */
+  captureInternalErrors(): unknown[]
 }
 
 const noTcp: Tcp = { listen: () => Promise.reject(new Error('no sockets here')) }
@@ -74,11 +81,16 @@ export function fakePorts(options: {
 }): FakePorts {
   const { time, network, name, data, seed } = options
   const deaths: FakePorts['deaths'] = []
+  let captured: unknown[] | undefined
   return {
     clock: time, timers: time, random: seededRandom(seed), disk: data.disk,
     openKeyValueStore: data.openKeyValueStore, network: network.node(name), tcp: noTcp,
     logger: new FakeLogger(),
-    metrics: noMetrics, deaths,
+    metrics: noMetrics, deaths, captureInternalErrors: () => captured = [],
+    onInternalError: (error) => {
+      if (captured === undefined) failOnInternalError(error)
+      else captured.push(error)
+    },
     die: (reason, cause) => {
       deaths.push({ reason, cause })
       network.kill(name)

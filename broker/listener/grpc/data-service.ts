@@ -9,6 +9,7 @@ import type { QuotaName } from '../../../src/access/quotas.ts'
 import { fault, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import { streamBoundary } from '../../../src/error-boundary.ts'
 import { stream, unary, type Caller, type Handler, type MessageStream } from '../../../src/ports.ts'
 import type {
   FetchPartition, FetchRequest as WireFetch, FetchResponse, FetchResult, GetMetadataRequest, GetMetadataResponse,
@@ -47,15 +48,7 @@ export interface DataServiceNeeds extends FetchNeeds, ProduceNeeds {
 
 export function dataService(needs: DataServiceNeeds): readonly Handler[] {
   return [
-    unary(methods.data.produce, (request, { principal }) => new Promise<ProduceResponse>((resolve, reject) => {
-      const malformed = checkProduce(request)
-      if (malformed !== undefined) reject(new WeirError(malformed))
-      else {
-        startProduce(needs, principal, request, (response) => {
-          afterWait(needs, principal, 'producer_byte_rate', () => { resolve(response) })
-        })
-      }
-    })),
+    unary(methods.data.produce, (request, { principal }) => serveProduce(needs, principal, request)),
     stream(methods.data.produceStream, (incoming, caller) => { serveProduceStream(needs, caller, incoming) }),
     unary(methods.data.fetch, (request, caller) => serveFetch(needs, request, caller)),
     stream(methods.data.fetchStream, (incoming, caller) => { serveFetchStream(needs, caller, incoming) }),
@@ -84,8 +77,19 @@ function checkProduce(request: WireProduce): Fault | undefined {
   return undefined
 }
 
+async function serveProduce(
+  needs: DataServiceNeeds, principal: Principal, request: WireProduce): Promise<ProduceResponse> {
+  const malformed = checkProduce(request)
+  if (malformed !== undefined) throw new WeirError(malformed)
+  const outcomes = await new Promise<ProduceOutcome[]>((resolve) => {
+    startProduce(needs, principal, request, resolve)
+  })
+  await new Promise<void>((resolve) => { afterWait(needs, principal, 'producer_byte_rate', resolve) })
+  return responseTo(request, outcomes)
+}
+
 function startProduce(needs: DataServiceNeeds, principal: Principal, request: WireProduce,
-  answer: (response: ProduceResponse) => void): void {
+  done: (outcomes: ProduceOutcome[]) => void): void {
   const nowMs = needs.clock.wallMs()
   const partitions = request.partitions.map((wire) => fromWire(wire, request.transaction ?? undefined, nowMs))
   const { transactionalId } = request.transaction ?? {}
@@ -93,9 +97,11 @@ function startProduce(needs: DataServiceNeeds, principal: Principal, request: Wi
     principal, acks: request.acks, partitions,
     transaction: transactionalId === undefined ? undefined : { transactionalId, joins: true },
     timeoutMs: request.timeoutMs === 0 ? PRODUCE_TIMEOUT_MS : request.timeoutMs
-  }, (outcomes) => {
-    answer({ partitions: outcomes.map((outcome, index) => toWire(partitions[index]!, outcome)) })
-  })
+  }, done)
+}
+
+function responseTo({ partitions }: WireProduce, outcomes: readonly ProduceOutcome[]): ProduceResponse {
+  return { partitions: outcomes.map((outcome, index) => toWire(partitions[index]!, outcome)) }
 }
 
 function fromWire(wire: WirePartition, transaction: Transaction | undefined, nowMs: number): ProducePartition {
@@ -117,7 +123,7 @@ function batchOf(wire: WirePartition, transaction: Transaction | undefined, nowM
       'count what was sent to the partition in this epoch, from 0')
 }
 
-function toWire(wanted: ProducePartition, outcome: ProduceOutcome): ProduceResponse['partitions'][number] {
+function toWire(wanted: WirePartition, outcome: ProduceOutcome): ProduceResponse['partitions'][number] {
   return {
     topic: wanted.topic, partition: wanted.partition,
     status: outcome.fault === undefined ? okStatus : statusOf(outcome.fault),
@@ -131,6 +137,7 @@ interface Slot { response: ProduceResponse | undefined; readonly bytes: number }
 /** Who the caller is may be known only with the first message. */
 function serveProduceStream(
   needs: DataServiceNeeds, caller: Caller, incoming: MessageStream<ProduceResponse, WireProduce>): void {
+  const boundary = streamBoundary(needs, methods.data.produceStream.path, incoming)
   const slots = new Fifo<Slot>(STREAM_REQUESTS_MAX)
   let bytes = 0
   /** True while the client does not read its responses. */
@@ -165,15 +172,15 @@ function serveProduceStream(
       const slot: Slot = { response: undefined, bytes: sizeOf(request) }
       if (!slots.push(slot)) return incoming.destroy(`more than ${STREAM_REQUESTS_MAX} requests without an answer`)
       bytes += slot.bytes
-      startProduce(needs, caller.principal, request, (response) => {
-        slot.response = response
+      startProduce(needs, caller.principal, request, boundary.guard((outcomes) => {
+        slot.response = responseTo(request, outcomes)
         if (slots.peek() === slot) flush()
-      })
+      }))
       isThrottled = true
-      afterWait(needs, caller.principal, 'producer_byte_rate', () => {
+      afterWait(needs, caller.principal, 'producer_byte_rate', boundary.guard(() => {
         isThrottled = false
         pauseOrResume()
-      })
+      }))
       pauseOrResume()
     },
     drain: () => {

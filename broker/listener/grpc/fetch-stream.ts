@@ -2,8 +2,10 @@
 // the high watermark. An error ends the subscription, and the client subscribes again at the leader.
 
 import type { Fault } from '../../../src/base/error-code.ts'
+import { streamBoundary, type ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Caller, MessageStream } from '../../../src/ports.ts'
 import type { FetchPartition, FetchResult, FetchStreamRequest, FetchStreamResponse } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
 import { consumerPolicy, type FetchNeeds } from '../../replica/fetch.ts'
 import { findLeader, leadershipFault } from '../../replica/lookup.ts'
@@ -33,10 +35,13 @@ interface Consumer {
 
 export function serveFetchStream(needs: FetchNeeds, caller: ConsumerCaller, incoming: ConsumerStream): void {
   let consumer: Consumer | undefined
-  const unwatch = needs.access.watch(() => { if (consumer !== undefined) endForbidden(needs, consumer, incoming) })
+  const boundary = streamBoundary(needs, methods.data.fetchStream.path, incoming)
+  const unwatch = needs.access.watch(boundary.guard(() => {
+    if (consumer !== undefined) endForbidden(needs, consumer, incoming)
+  }))
   incoming.handle({
     message: (message) => {
-      if (consumer === undefined) consumer = open(needs, caller, message, incoming)
+      if (consumer === undefined) consumer = open(needs, caller, message, incoming, boundary)
       else take(needs, message, consumer, incoming)
     },
     drain: () => {
@@ -61,8 +66,8 @@ function endForbidden(needs: FetchNeeds, { caller, session }: Consumer, incoming
   }
 }
 
-function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamRequest, incoming: ConsumerStream
-): Consumer | undefined {
+function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamRequest, incoming: ConsumerStream,
+  boundary: ErrorBoundary): Consumer | undefined {
   const hello = message.open
   if (hello === null || hello === undefined
     || hello.creditBytes < CREDIT_BYTES_MIN || hello.creditBytes > CREDIT_BYTES_MAX) {
@@ -79,7 +84,7 @@ function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamReq
     const delayMs = isWaiting ? 0 : needs.quotas.delayMs(caller, 'consumer_byte_rate')
     if (delayMs === 0) return
     isWaiting = true
-    needs.timers.after(delayMs, () => {
+    boundary.after(delayMs, () => {
       isWaiting = false
       session.replenished()
       goOnAfterWait()
@@ -115,7 +120,7 @@ function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamReq
     return incoming.send({ partitions }, whenSent)
   }
   const session = new PushStream(
-    { ...consumerPolicy(needs, caller, credit, isolation, emit), decodes: !raw }, needs.timers)
+    { ...consumerPolicy(needs, caller, credit, isolation, emit), decodes: !raw }, boundary)
   return { caller, session, credit, raw }
 }
 

@@ -146,8 +146,7 @@ export class GroupMembership {
         this.leave()
       })
     }
-    const failure = await this.#serve()
-    this.#session?.stop()
+    const failure = await this.#serve().finally(() => { this.#session?.stop() })
     this.#end(failure ?? this.#expired)
   }
 
@@ -159,13 +158,18 @@ export class GroupMembership {
     const unwatch = this.#needs.groups.watchMember(group, memberId, wakeUp)
     // The next heartbeat says whether it may still be a member.
     const unwatchAccess = this.#needs.access.watch(wakeUp)
-    while (failure === undefined && this.#state === 'joined') {
-      failure = await this.#tell()
-      if (failure === undefined) await this.#untilNextHeartbeat()
-      if (failure === undefined && this.#state === 'joined') failure = await this.#beat(() => this.#regularHeartbeat())
+    try {
+      while (failure === undefined && this.#state === 'joined') {
+        failure = await this.#tell()
+        if (failure === undefined) await this.#untilNextHeartbeat()
+        if (failure === undefined && this.#state === 'joined') {
+          failure = await this.#beat(() => this.#regularHeartbeat())
+        }
+      }
+    } finally {
+      unwatch()
+      unwatchAccess()
     }
-    unwatch()
-    unwatchAccess()
     if (failure === undefined && this.#state === 'leaving') {
       const leaveCause = this.#expired === undefined ? 'left' : 'timed out'
       const memberEpoch = instanceId === '' || leaveCause === 'timed out' ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH

@@ -2,14 +2,16 @@
 
 import { refuse, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import { streamBoundary, type BoundaryNeeds } from '../../../src/error-boundary.ts'
 import type { Caller, Random } from '../../../src/ports.ts'
+import { methods } from '../../../src/rpc/protos.ts'
 import type { CommitAnswer } from '../../group/requests.ts'
 import {
   GroupMembership, type GroupMembershipNeeds, type JoinStream, type MemberCommit
 } from './group-membership.ts'
 import type { CoordinatorRouting } from './coordinator-routing.ts'
 
-export interface GroupMembershipsNeeds extends GroupMembershipNeeds { readonly random: Random }
+export interface GroupMembershipsNeeds extends GroupMembershipNeeds, BoundaryNeeds { readonly random: Random }
 
 export class GroupMemberships {
   readonly #needs: GroupMembershipsNeeds
@@ -23,19 +25,22 @@ export class GroupMemberships {
   }
 
   serve(incoming: JoinStream, caller: Caller): void {
+    const boundary = streamBoundary(this.#needs, methods.groups.join.path, incoming)
     let member: GroupMembership | undefined
     incoming.handle({
       message: ({ confirm, heartbeat, join }) => {
         if (member === undefined && join !== null && join !== undefined) {
           const memberId = join.memberId === '' ? this.#needs.random.id() : join.memberId
           const name = nameOf(join.group, memberId)
-          const joined: GroupMembership = new GroupMembership(this.#needs, this.#routing, {
+          const joined: GroupMembership = new GroupMembership({ ...this.#needs, timers: boundary }, this.#routing, {
             memberId, join, incoming, caller,
             hasReturned: () => this.#members.has(name) && this.#members.get(name) !== joined })
           member = joined
           this.#members.get(name)?.replaced()
           this.#members.set(name, joined)
-          void joined.run().finally(() => { if (this.#members.get(name) === joined) this.#members.delete(name) })
+          boundary.spawn(joined.run().finally(() => {
+            if (this.#members.get(name) === joined) this.#members.delete(name)
+          }))
         } else if (member !== undefined && typeof confirm === 'number') {
           member.confirm(confirm)
         } else if (member !== undefined && typeof heartbeat === 'number') {

@@ -2,7 +2,8 @@
 // receives acknowledgements. This file only translates messages; replica/follower-stream.ts has the logic.
 
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
-import { stream, unary, type Handler, type MessageStream, type Timers } from '../../../src/ports.ts'
+import { streamBoundary, type BoundaryNeeds } from '../../../src/error-boundary.ts'
+import { stream, unary, type Handler, type MessageStream } from '../../../src/ports.ts'
 import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { Partition } from '../../replica/partition.ts'
@@ -16,9 +17,8 @@ const SUBSCRIPTIONS_MAX = 100_000
 
 const NOTHING = new Uint8Array(0)
 
-export interface ReplicaServiceNeeds {
+export interface ReplicaServiceNeeds extends BoundaryNeeds {
   readonly brokerId: number
-  readonly timers: Timers
   readonly windowBytes: number
   partition(topicId: string, index: number): Partition | undefined
   /** The stream of a follower was lost. */
@@ -61,7 +61,8 @@ function open(request: ReplicaRequest, incoming: Incoming, needs: ReplicaService
     return undefined
   }
   return new FollowerStream({
-    replicaId: hello.replicaId, brokerEpoch: hello.brokerEpoch, windowBytes: needs.windowBytes, timers: needs.timers,
+    replicaId: hello.replicaId, brokerEpoch: hello.brokerEpoch, windowBytes: needs.windowBytes,
+    boundary: streamBoundary(needs, methods.replica.fetchStream.path, incoming),
     emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent) })
 }
 

@@ -7,10 +7,11 @@
 import type { Quotas } from '../../../src/access/quotas.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
 import { AUTHENTICATION_ENDED, userPrincipal, type Principal } from '../../../src/base/principal.ts'
+import { ErrorBoundary, type BoundaryNeeds } from '../../../src/error-boundary.ts'
 import type { Login } from '../../../src/login/logins.ts'
 import type { SaslExchange } from '../../../src/login/sasl.ts'
 import type {
-  Clock, Connection, ConnectionHandlers, LogFields, Logger, Metrics, Protection, Tcp, TcpListener, Timer, Timers
+  Clock, Connection, ConnectionHandlers, LogFields, Logger, Metrics, Protection, Tcp, TcpListener, Timer
 } from '../../../src/ports.ts'
 import { CloseConnection, NO_RESPONSE, type DispatchResult, type Client, type Dispatch } from './dispatch.ts'
 import { Frames } from './frames.ts'
@@ -44,10 +45,9 @@ export interface KafkaLimits {
   readonly idleMs: number
 }
 
-export interface KafkaListenerNeeds {
+export interface KafkaListenerNeeds extends BoundaryNeeds {
   readonly tcp: Tcp
   readonly clock: Clock
-  readonly timers: Timers
   readonly logger: Logger
   readonly metrics: Metrics
   readonly limits: KafkaLimits
@@ -101,7 +101,7 @@ export class KafkaListener {
   serve(): void {
     if (this.#serving) return
     this.#serving = true
-    for (const client of this.#clients) client.processPending()
+    for (const client of this.#clients) client.boundary.run(() => { client.processPending() })
   }
 
   /** Starts no more requests. Those in progress are answered within `graceMs`, or their connections are destroyed. */
@@ -123,12 +123,22 @@ export class KafkaListener {
   }
 
   #accept(connection: Connection, place: ListenerPlace): ConnectionHandlers {
+    const client = new ClientConnection(this, connection, place)
+    const { boundary } = client
+    boundary.run(() => { this.#admit(client) })
+    return {
+      data: boundary.guard((bytes) => { client.data(bytes) }),
+      drain: boundary.guard(() => { client.drain() }),
+      close: boundary.guard(() => { client.close() })
+    }
+  }
+
+  #admit(client: ClientConnection): void {
     const { limits, metrics, quotas } = this.needs
     const reason = this.#closing !== undefined ? 'this broker stops'
       : this.#clients.size >= limits.connections ? `max.connections=${limits.connections} reached`
-        : this.#connectionsFrom(connection.peer) >= limits.connectionsPerAddress
+        : this.#connectionsFrom(client.peer) >= limits.connectionsPerAddress
           ? `max.connections.per.ip=${limits.connectionsPerAddress} reached` : undefined
-    const client = new ClientConnection(this, connection, place)
     if (reason === undefined) {
       this.#clients.add(client)
       metrics.gauge('weir_kafka_connections', this.#clients.size)
@@ -137,7 +147,6 @@ export class KafkaListener {
     } else {
       client.abort('too many connections, or too late', { reason })
     }
-    return client
   }
 
   /** Logs why a connection was closed, once in `LOG_INTERVAL_MS`: a flood of connections must not fill the disk. */
@@ -170,7 +179,7 @@ export class KafkaListener {
 
   #scheduleTimeoutCheck(): void {
     this.#timeoutCheck = this.needs.timers.after(TIMEOUT_CHECK_MS, () => {
-      for (const client of this.#clients) client.enforceTimeouts(this.nowMs)
+      for (const client of this.#clients) client.boundary.run(() => { client.enforceTimeouts(this.nowMs) })
       this.#scheduleTimeoutCheck()
     })
   }
@@ -179,6 +188,8 @@ export class KafkaListener {
 interface Slot { readonly bytes: number; answer: DispatchResult | undefined }
 
 class ClientConnection implements ConnectionHandlers, Client {
+  /** An error in it closes this connection. */
+  readonly boundary: ErrorBoundary
   clientId = ''
   readonly listener: string
   readonly needsLogin: boolean
@@ -210,6 +221,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   #frameSinceMs: number
 
   constructor(listener: KafkaListener, connection: Connection, { name, needsLogin }: ListenerPlace) {
+    this.boundary = new ErrorBoundary(listener.needs, { peer: connection.peer }, () => { this.abort('internal error') })
     this.listener = name
     this.needsLogin = needsLogin
     this.#listener = listener
@@ -281,7 +293,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     const untilMs = this.#listener.nowMs + delayMs
     if (delayMs === 0 || untilMs <= this.#throttledUntilMs) return
     this.#throttledUntilMs = untilMs
-    this.#listener.needs.timers.after(delayMs, () => { this.processPending() })
+    this.boundary.after(delayMs, () => { this.processPending() })
   }
 
   #takeFrame(): Uint8Array | undefined {
@@ -312,9 +324,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     this.#slots.push(slot)
     this.#slotBytes += slot.bytes
     this.#frameSinceMs = this.#listener.nowMs
-    dispatch.serve(frame, this).then(
-      (answer) => { this.#finish(slot, answer) },
-      (error: unknown) => { this.#finish(slot, new CloseConnection(`an unexpected error: ${String(error)}`)) })
+    this.boundary.spawn(dispatch.serve(frame, this).then((answer) => { this.#finish(slot, answer) }))
   }
 
   #finish(finished: Slot, answer: DispatchResult): void {

@@ -1,7 +1,6 @@
 // Decodes a request, runs the handler of its API and encodes the response. Knows no sockets.
 
 import type { Quotas } from '../../../src/access/quotas.ts'
-import { AssertionError } from '../../../src/base/assert.ts'
 import { ByteReader } from '../../../src/base/bytes.ts'
 import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -13,7 +12,7 @@ import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
 import type { Login } from '../../../src/login/logins.ts'
 import type { SaslExchange } from '../../../src/login/sasl.ts'
-import type { Clock, Logger } from '../../../src/ports.ts'
+import type { Clock, Ports } from '../../../src/ports.ts'
 import { translateErrors } from './error-codes.ts'
 import { errorResponse } from './error-responses.ts'
 
@@ -90,7 +89,7 @@ export function handler<Req extends Shape, Res extends Shape>(
 }
 
 export interface DispatchNeeds {
-  readonly logger: Logger
+  readonly onInternalError: Ports['onInternalError']
   readonly clock: Clock
   readonly quotas: Quotas
   /** Why a client may not send a request to `api`; undefined when it may. */
@@ -163,10 +162,7 @@ export class Dispatch {
 
   #codeOf(error: unknown, api: Api, { version }: RequestHeader, { peer }: Client): number {
     if (error instanceof WeirError) return error.code
-    // A broken invariant must end the process. Rethrown outside of this promise, it does.
-    if (error instanceof AssertionError) queueMicrotask(() => { throw error })
-    this.#needs.logger.error('a Kafka request failed in a way nobody expected', {
-      api: api.name, version, peer, error: error instanceof Error ? error.stack ?? error.message : String(error) })
+    this.#needs.onInternalError(error, { request: api.name, version, peer })
     return ErrorCode.UNKNOWN_SERVER_ERROR
   }
 }

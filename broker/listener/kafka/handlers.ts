@@ -61,14 +61,14 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
     access, config, ports, quotas, replicas, producerIds, groups, internalTopics, calls, image, joinTransaction, logins,
     onMarker, transactions
   } = needs
-  const { tcp, clock, timers, random, logger, metrics } = ports
+  const { tcp, clock, timers, random, logger, metrics, onInternalError } = ports
   const lookup = { access, replicas, image }
-  const data = { ...lookup, quotas, clock, timers, logger, metrics, joinTransaction }
+  const data = { ...lookup, quotas, clock, timers, logger, metrics, onInternalError, joinTransaction }
   const admin = { calls, random, image }
   const autoCreation = new AutoCreation({
     enabled: config['auto.create.topics.enable'], clock, timers, logger, calls, image, access })
   return new KafkaListener({
-    tcp, clock, timers, logger, metrics, quotas,
+    tcp, clock, timers, logger, metrics, onInternalError, quotas,
     limits: {
       requestBytes: config['max.request.bytes'], connections: config['max.connections'],
       connectionsPerAddress: config['max.connections.per.ip'], idleMs: config['connections.max.idle.ms'] },
@@ -96,6 +96,6 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
       ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),
       ...reassignmentHandlers(admin),
       quorumHandler({ ...admin, clock })
-    ], { logger, clock, quotas, faultOf: (api, client) => loginFault(logins, api, client) })
+    ], { onInternalError, clock, quotas, faultOf: (api, client) => loginFault(logins, api, client) })
   })
 }

@@ -27,26 +27,27 @@ const ZSTD_FROM = 7
 const NO_BYTES = new Uint8Array(0)
 
 export function produceHandler(needs: ProduceNeeds): Handler {
-  return handler(produceApi, (request, { version, client, frame }) => new Promise((resolve) => {
+  return handler(produceApi, async (request, { version, client, frame }) => {
     const partitions = partitionsOf(request, version)
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
-    produce(needs, {
-      principal: client.principal, clientId: client.clientId, acks: request.acks, timeoutMs, partitions,
-      transaction: request.transactionalId === null ? undefined
-        : { transactionalId: request.transactionalId, joins: version >= JOINING_FROM }
-    }, (outcomes) => {
-      const failed = outcomes.find((outcome) => outcome.fault !== undefined)
-      // After a timeout a batch may still wait for its compression or its transaction.
-      if (failed === undefined) free(frame)
-      if (request.acks !== 0) {
-        return resolve({
-          responses: responsesOf(needs, client.principal, request, outcomes),
-          nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client) })
-      }
-      // With acks=0 there is no response: closing the connection is the only way to report an error.
-      resolve(failed === undefined ? NO_RESPONSE : new CloseConnection(`produce with acks=0: ${failed.fault!.message}`))
+    const outcomes = await new Promise<ProduceOutcome[]>((resolve) => {
+      produce(needs, {
+        principal: client.principal, clientId: client.clientId, acks: request.acks, timeoutMs, partitions,
+        transaction: request.transactionalId === null ? undefined
+          : { transactionalId: request.transactionalId, joins: version >= JOINING_FROM }
+      }, resolve)
     })
-  }))
+    const failed = outcomes.find((outcome) => outcome.fault !== undefined)
+    // After a timeout a batch may still wait for its compression or its transaction.
+    if (failed === undefined) free(frame)
+    if (request.acks !== 0) {
+      return {
+        responses: responsesOf(needs, client.principal, request, outcomes),
+        nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client) }
+    }
+    // With acks=0 there is no response: closing the connection is the only way to report an error.
+    return failed === undefined ? NO_RESPONSE : new CloseConnection(`produce with acks=0: ${failed.fault!.message}`)
+  })
 }
 
 function partitionsOf({ topicData }: ProduceRequest, version: number): ProducePartition[] {

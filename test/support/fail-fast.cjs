@@ -1,0 +1,4 @@
+// Mocha loads this first. Every node that a test starts, in this process or another, fails on an internal error
+// instead of containing it.
+
+process.env.WEIR_FAIL_FAST = '1'
