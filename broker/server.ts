@@ -181,7 +181,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     clock, timers, network, logger, controllers: options.controllers ?? (() => config.controllers) })
   const incarnationId = random.id()
   const lifecycle: BrokerLifecycle = new BrokerLifecycle({
-    clock, timers, logger, link, metadata, heartbeatMs: config['broker.heartbeat.interval.ms'],
+    clock, timers, logger, link, metadata, heartbeatMs: config['broker.heartbeat.interval.ms'], stored: logs.stored,
     registration: () => ({
       clusterId: config['cluster.id'], brokerId, incarnationId, address, httpAddress: options.httpAddress ?? '',
       kafkaAddress, rack: config.rack, previousBrokerEpoch: logs.previousBrokerEpoch, directoryId: logs.directoryId }),

@@ -4,6 +4,7 @@
 
 import { deferred, sleep } from '../../src/base/async.ts'
 import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
+import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
 import { NetworkError, type Clock, type Logger, type MessageStream, type Timer, type Timers } from '../../src/ports.ts'
 import type { RegisterBrokerRequest, WatchRequest, WatchResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -27,7 +28,9 @@ export interface BrokerLifecycleNeeds {
   readonly metadata: MetadataLoader
   readonly heartbeatMs: number
   /** The registration to send; `previousBrokerEpoch` is known only after a clean stop. */
-  registration(): RegisterBrokerRequest
+  registration(): Omit<RegisterBrokerRequest, 'hasState' | 'topicIds'>
+  /** What the data directory held when this process started. */
+  readonly stored: { readonly hasReplicas: boolean; readonly topicIds: readonly string[] }
   /** State of the data directory, for each heartbeat. */
   storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged'>
   /** See `PeerMonitor`. */
@@ -125,7 +128,7 @@ export class BrokerLifecycle {
   async #register(): Promise<boolean> {
     try {
       const response = await this.#needs.link.call(
-        methods.brokerLink.register, this.#needs.registration(), REGISTER_TIMEOUT_MS)
+        methods.brokerLink.register, { ...this.#needs.registration(), ...this.#heldState() }, REGISTER_TIMEOUT_MS)
       const code = response.status?.code ?? 0
       if (code !== 0) {
         this.#registrationRefused(code, response.status?.message ?? '')
@@ -140,6 +143,13 @@ export class BrokerLifecycle {
       else if (!(error instanceof NetworkError)) throw error
       return false
     }
+  }
+
+  /** Lets the controller check that its metadata continue those that this broker has acted on. */
+  #heldState(): Pick<RegisterBrokerRequest, 'hasState' | 'topicIds'> {
+    const { metadata, stored } = this.#needs
+    if (metadata.receivedOffset < 0) return { hasState: stored.hasReplicas, topicIds: stored.topicIds }
+    return { hasState: true, topicIds: [...metadata.image.topics.keys()].slice(0, REGISTRATION_TOPIC_IDS_MAX) }
   }
 
   #registrationRefused(code: number, message: string): void {
@@ -229,8 +239,10 @@ export class BrokerLifecycle {
     const unreachable = [...this.#unreachable]
     const { receivedOffset, publishedOffset } = this.#needs.metadata
     const metadataOffset = position === 'received' ? receivedOffset : publishedOffset
+    const { brokerId, incarnationId } = this.#needs.registration()
     const sent = this.#stream?.send({
-      brokerId: this.#needs.registration().brokerId,
+      brokerId,
+      incarnationId,
       brokerEpoch: this.#brokerEpoch,
       metadataOffset,
       wantShutdown: this.#wantShutdown,

@@ -5,12 +5,12 @@
 // nothing else is left, so that a record deletion or a new leader epoch can be saved.
 
 import { DiskError, type Disk, type Logger, type Metrics } from '../../src/ports.ts'
+import { RESERVE_FILE } from '../../src/storage/file-names.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
 
 const MIB = 1024 * 1024
 const AUTO_PART = 20
 const AUTO_BYTES_MAX = 256 * MIB
-const RESERVE_FILE = '.reserve'
 const RESERVE_BYTES_MAX = MIB
 
 export interface FreeSpaceNeeds {

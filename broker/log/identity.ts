@@ -66,6 +66,9 @@ export async function claimDirectory(
     throw weirError('KAFKA_STORAGE_ERROR', `${path} is not an identity file of version 1`,
       'restore the file from a backup, or start with an empty data.dir')
   }
+  if (found.get('role') === 'controller') {
+    throw weirError('KAFKA_STORAGE_ERROR', `${path} belongs to a controller`, 'give this broker a data.dir of its own')
+  }
   if (clusterId !== wanted.clusterId) {
     throw weirError('INCONSISTENT_CLUSTER_ID',
       `${path} belongs to cluster.id ${clusterId}, this node is configured for ${wanted.clusterId}`,
@@ -90,16 +93,9 @@ async function syncParents(disk: Disk, dir: string): Promise<void> {
   }
 }
 
-/**
- * Resolves with the broker epoch of the last process if it shut down cleanly, else with -1. The clean-shutdown file is
- * durably removed by then, so that a crash from now on is seen as one. A damaged file counts as none.
- */
-export async function takeCleanShutdown(disk: Disk, dir: string): Promise<number> {
-  const path = `${dir}/${CLEAN_SHUTDOWN_FILE}`
-  const text = await readSmallFile(disk, path)
-  if (text === undefined) return -1
-  await disk.remove(path)
-  await disk.syncDir(dir)
+/** The broker epoch of the last process if it shut down cleanly, else -1. A damaged file counts as none. */
+export async function readCleanShutdown(disk: Disk, dir: string): Promise<number> {
+  const text = await readSmallFile(disk, `${dir}/${CLEAN_SHUTDOWN_FILE}`) ?? ''
   const epoch = /^\{"version":0,"brokerEpoch":(\d{1,16})\}$/.exec(text.trim())?.[1]
   return epoch === undefined ? -1 : Number(epoch)
 }

@@ -7,6 +7,7 @@ import {
   DiskError, type Clock, type Disk, type DiskLock, type Logger, type Metrics, type Random, type Timer, type Timers
 } from '../../src/ports.ts'
 import { parsePartitionDir, partitionDirName } from '../../src/storage/file-names.ts'
+import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import { Checkpoints } from './checkpoints.ts'
 import { segmentFilesWithin } from './file-budget.ts'
@@ -14,7 +15,7 @@ import { FilePool } from './file-pool.ts'
 import { Flusher } from './flusher.ts'
 import { FreeSpace } from './free-space.ts'
 import { LOGS_AT_ONCE, type HostedLog } from './hosted-log.ts'
-import { claimDirectory, lockDirectory, takeCleanShutdown, writeCleanShutdown } from './identity.ts'
+import { claimDirectory, lockDirectory, readCleanShutdown, writeCleanShutdown } from './identity.ts'
 import { LogCleaner } from './log-cleaner.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogScrubber, type ScrubSettings } from './log-scrubber.ts'
@@ -23,7 +24,8 @@ import { PartitionDirs } from './partition-dirs.ts'
 import { PartitionLog, type PartitionLogNeeds } from './partition-log.ts'
 import { createLog, loadLog, summarizedLog, type LoadedLog, type LoadHints } from './recovery.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
-import { takeSummaries, writeSummaries } from './summary-file.ts'
+import { readStoredTopics, type StoredTopics } from './stored-topics.ts'
+import { readSummaries, writeSummaries } from './summary-file.ts'
 import { TailBudget } from './tail-cache.ts'
 
 const SPACE_CHECK_MS = 1_000
@@ -70,6 +72,7 @@ interface Opened {
   readonly lock: DiskLock
   readonly directoryId: string
   readonly previousBrokerEpoch: number
+  readonly stored: StoredTopics
   readonly checkpoints: Checkpoints
   readonly space: FreeSpace
   /** Of the logs that are not open yet, by directory name. */
@@ -119,29 +122,27 @@ export class LogManager {
   }
 
   /**
-   * Takes the directory for this node. Rejects with WeirError when it is in use or belongs to another node or cluster,
-   * and with DiskError.
+   * Takes the directory for this node. What it holds stays unchanged until the first log is opened or set aside, since
+   * the controller may still reject this broker. Rejects with WeirError when it is in use or belongs to Kafka, another
+   * node or another cluster, and with DiskError.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {
     const { disk, dir } = options
     await disk.makeDir(dir)
+    await rejectKafkaDirectory(disk, dir)
     const lock = await lockDirectory(disk, dir)
     try {
       const { directoryId } = await claimDirectory(disk, dir, options, options.random)
       const space = new FreeSpace(options)
       // The start itself has to write, and may need the reserve on a full volume.
       await space.measure()
-      const previousBrokerEpoch = await takeCleanShutdown(disk, dir)
+      const previousBrokerEpoch = await readCleanShutdown(disk, dir)
       const names = new Set(await disk.list(dir))
-      const summaries = await takeSummaries(options, previousBrokerEpoch, names)
-      for (const name of names) {
-        if (parsePartitionDir(name)?.suffix === 'delete') await disk.remove(`${dir}/${name}`)
-      }
-      // Also directories that a killed process made a moment ago must survive a power loss from now on.
-      await disk.syncDir(dir)
+      const summaries = await readSummaries(options, previousBrokerEpoch, names)
+      const stored = await readStoredTopics(disk, dir, names, summaries)
       const checkpoints = await Checkpoints.load(disk, dir, options.logger)
       const manager = new LogManager(
-        options, { lock, directoryId, previousBrokerEpoch, checkpoints, space, summaries }, names)
+        options, { lock, directoryId, previousBrokerEpoch, stored, checkpoints, space, summaries }, names)
       manager.#every(options.checkpointIntervalMs, () => manager.checkpoint())
       manager.#every(options.retentionCheckIntervalMs, () => manager.#upkeep.applyRetention())
       manager.#every(COLD_MS, () => Promise.resolve(manager.#files.closeCold()))
@@ -160,6 +161,8 @@ export class LogManager {
   get directoryId(): string { return this.#opened.directoryId }
   /** Broker epoch of the last clean stop, -1 when the last process did not stop cleanly. */
   get previousBrokerEpoch(): number { return this.#opened.previousBrokerEpoch }
+  /** What the directory held at the start. */
+  get stored(): StoredTopics { return this.#opened.stored }
 
   /** True while no records are accepted for lack of space. */
   get isFull(): boolean { return this.#opened.space.isFull }
@@ -176,6 +179,7 @@ export class LogManager {
 
   async #open(of: Claim, name: string): Promise<PartitionLog> {
     if (this.#closed) throw new DiskError('ESHUTDOWN', this.#options.dir, `${this.#options.dir} is closed`)
+    await this.#dirs.beginChanges()
     const known = this.#hosted.get(name)
     assert(known === undefined || known.topicId === of.topicId, () => `${name} is deleted before it is opened anew`)
     if (known !== undefined && !known.log.offline) {
@@ -284,6 +288,7 @@ export class LogManager {
 
   /** Sets aside the directories of partitions that are not `expected` here: kept for a person to look at. */
   async setAsideStrays(expected: (topic: string, partition: number) => boolean): Promise<void> {
+    await this.#dirs.beginChanges()
     this.#opened.checkpoints.retainOnly(expected)
     for (const name of await this.#dirs.list()) {
       const { topic, partition } = parsePartitionDir(name)!
@@ -297,6 +302,7 @@ export class LogManager {
 
   /** Writes recovery points, log starts and high watermarks, if they moved. Rejects with DiskError. */
   async checkpoint(): Promise<void> {
+    if (!this.#dirs.hasBegunChanges) return
     const unprepared = [...this.#unsaved].filter(({ log }) => log.needsPreparation)
     // Two at a time leave most of the thread pool to the flushes that producers wait for.
     await forEachYielding(this.#options.timers, unprepared, 2, ({ log }) => log.prepareCheckpoint())
@@ -356,7 +362,7 @@ export class LogManager {
 
   /**
    * Flushes and closes every log. With a broker epoch, and when every log could be flushed, the clean-shutdown file
-   * is written; without (never registered) the next start scans.
+   * is written. Without one (never registered), a directory in which nothing was changed stays as it was found.
    */
   async close(brokerEpoch: number | undefined): Promise<void> {
     if (this.#closed) return
@@ -370,8 +376,10 @@ export class LogManager {
       if (!await log.close()) isClean = false
     })
     try {
-      await this.#checkpointing.run(() => this.#writeCheckpoints())
-      if (brokerEpoch !== undefined && brokerEpoch >= 0 && isClean && await this.#othersAreClean()) {
+      const wasRegistered = brokerEpoch !== undefined && brokerEpoch >= 0
+      if (wasRegistered) await this.#dirs.beginChanges()
+      if (this.#dirs.hasBegunChanges) await this.#checkpointing.run(() => this.#writeCheckpoints())
+      if (wasRegistered && isClean && await this.#othersAreClean()) {
         await writeSummaries(this.#options, brokerEpoch, this.#hosted.values())
         await writeCleanShutdown(this.#options.disk, this.#options.dir, brokerEpoch)
       }

@@ -2,7 +2,9 @@
 // aside. Methods reject with DiskError.
 
 import type { Disk, Logger, Random } from '../../src/ports.ts'
-import { LOG_SUFFIX, parseOffsetFileName, parsePartitionDir, suffixedDirName } from '../../src/storage/file-names.ts'
+import {
+  CLEAN_SHUTDOWN_FILE, LOG_SUFFIX, LOG_SUMMARIES_FILE, parseOffsetFileName, parsePartitionDir, suffixedDirName
+} from '../../src/storage/file-names.ts'
 import {
   decodePartitionMetadata, encodePartitionMetadata, PARTITION_METADATA_FILE
 } from '../../src/storage/properties.ts'
@@ -24,11 +26,37 @@ export class PartitionDirs {
   readonly #sync: DirectorySync
   /** The directories that were there at the start, or were claimed since: a new one costs no look at the disk. */
   readonly #known: Set<string>
+  #beginning: Promise<void> | undefined
+  #hasBegunChanges = false
 
   constructor(needs: PartitionDirsNeeds, names: ReadonlySet<string>) {
     this.#known = new Set(names)
     this.#needs = needs
     this.#sync = new DirectorySync(needs.disk, needs.dir)
+  }
+
+  get hasBegunChanges(): boolean { return this.#hasBegunChanges }
+
+  /**
+   * Must resolve before the first change to a log or checkpoint. It durably removes the files of the clean shutdown, so
+   * that a crash from now on is seen as one, and finishes interrupted deletions. After a failure it may be tried again.
+   */
+  beginChanges(): Promise<void> {
+    this.#beginning ??= this.#removeLeftovers().then(() => { this.#hasBegunChanges = true }, (error: unknown) => {
+      this.#beginning = undefined
+      throw error
+    })
+    return this.#beginning
+  }
+
+  async #removeLeftovers(): Promise<void> {
+    const { disk, dir } = this.#needs
+    for (const name of this.#known) {
+      const isOfShutdown = name === CLEAN_SHUTDOWN_FILE || name === LOG_SUMMARIES_FILE
+      if (isOfShutdown || parsePartitionDir(name)?.suffix === 'delete') await disk.remove(`${dir}/${name}`)
+    }
+    // Directories that a killed process created a moment ago must also survive a power loss from now on.
+    await disk.syncDir(dir)
   }
 
   /** Makes the directory that of this topic id. Awaits `forgetOffsets` before a log begins anew in it. */

@@ -1,4 +1,4 @@
-// Writes the summaries of all logs at a clean shutdown, and takes them at the next start.
+// Writes the summaries of all logs at a clean shutdown, and reads them at the next start.
 
 import { DiskError, type Disk, type Logger } from '../../src/ports.ts'
 import { LOG_SUMMARIES_FILE } from '../../src/storage/file-names.ts'
@@ -20,10 +20,10 @@ function* summariesOf(logs: Iterable<HostedLog>): Iterable<readonly [string, Log
 }
 
 /**
- * The summaries of those logs whose directories are among `names`, and removes the file. None when it is not from the
- * clean shutdown in `brokerEpoch`, which is -1 after any other end. Rejects with DiskError.
+ * The summaries of those logs whose directories are among `names`. None when the file is not from the clean shutdown in
+ * `brokerEpoch`, which is -1 after any other end.
  */
-export async function takeSummaries(
+export async function readSummaries(
   { dir, disk, logger }: DataDir, brokerEpoch: number, names: ReadonlySet<string>): Promise<Map<string, LogSummary>> {
   if (!names.has(LOG_SUMMARIES_FILE)) return new Map()
   const path = `${dir}/${LOG_SUMMARIES_FILE}`
@@ -33,7 +33,6 @@ export async function takeSummaries(
       if (error instanceof DiskError) return error.message
       throw error
     })
-  await disk.remove(path)
   if (typeof found === 'string') {
     logger.warn('the summaries of the logs do not fit: each directory is read', { path, reason: found })
     return new Map()

@@ -62,7 +62,7 @@ async function register(
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = request
   const { brokerEpoch } = await needs.controller.submit({
     kind: 'registerBroker', clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack,
-    directoryId })
+    directoryId, hasState: request.hasState, topicIds: request.topicIds })
   needs.sessions.started(brokerId, brokerEpoch)
   return { status: okStatus, brokerEpoch, clusterId }
 }
@@ -127,7 +127,10 @@ export class BrokerStream {
       return this.#refuse(fault('INCONSISTENT_CLUSTER_ID',
         `its metadata, at offset ${metadataOffset}, are from before the quorum was recovered: start it again`))
     }
-    if (controller.image.brokers.get(brokerId)?.epoch !== brokerEpoch) return this.#refuseStale(brokerId, brokerEpoch)
+    const registered = controller.image.brokers.get(brokerId)
+    // Brokers of earlier releases send no incarnation id.
+    const isOtherProcess = message.incarnationId !== undefined && message.incarnationId !== registered?.incarnationId
+    if (registered?.epoch !== brokerEpoch || isOtherProcess) return this.#refuseStale(brokerId, brokerEpoch)
     if (metadataOffset > feed.endOffset) {
       return this.#refuse(fault('INVALID_REQUEST',
         `metadata offset ${metadataOffset} is ahead of ${feed.endOffset}`, 'find the active controller again'))

@@ -5,6 +5,7 @@
 // two entries it is therefore fenced, the new controller completes its removal, and its next heartbeat unfences it.
 
 import { refuse, refuseWith, type Refused } from '../../src/base/error-code.ts'
+import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch, notRegistered } from './broker-epoch.ts'
@@ -26,6 +27,10 @@ export interface RegisterBroker {
   readonly kafkaAddress: string
   readonly rack: string
   readonly directoryId: string
+  /** The broker has replicas on disk or metadata in memory. */
+  readonly hasState: boolean
+  /** Some of the topics that it has. */
+  readonly topicIds: readonly string[]
 }
 
 export interface RegisterReply { readonly brokerEpoch: number }
@@ -37,7 +42,7 @@ export interface RegisterReply { readonly brokerEpoch: number }
  */
 export function registerBroker(
   image: MetadataImage, command: RegisterBroker, keepAlive: KeepAlive): CommandResult<RegisterReply> {
-  const refused = checkRegistration(image, command)
+  const refused = checkRegistration(image, command) ?? checkSameHistory(image, command)
   if (refused !== undefined) return refused
   const { brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
   const before = image.brokers.get(brokerId)
@@ -70,7 +75,29 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Refus
     return refuse('INVALID_REQUEST', `registration of broker ${brokerId}: id from 0, incarnation id, rack `
       + `and directory id up to ${ID_LENGTH_MAX}, addresses up to ${ADDRESS_LENGTH_MAX} characters`)
   }
+  if (command.topicIds.length > REGISTRATION_TOPIC_IDS_MAX) {
+    return refuse('INVALID_REQUEST', `registration of broker ${brokerId} has ${command.topicIds.length} topic ids, `
+      + `the limit is ${REGISTRATION_TOPIC_IDS_MAX}`)
+  }
   return undefined
+}
+
+/**
+ * A broker gives up every replica that the metadata do not assign to it, so they must be the metadata that created its
+ * replicas. Neither cluster.id nor offsets prove that: controllers that start empty reuse both. Directory ids and topic
+ * ids are random, so a quorum that knows one of them shares its history with the broker. A rejection stores nothing,
+ * so the next attempt is rejected too.
+ */
+function checkSameHistory(image: MetadataImage, command: RegisterBroker): Refused | undefined {
+  const { brokerId, directoryId, hasState, topicIds } = command
+  if (!hasState || image.brokers.get(brokerId)?.directoryId === directoryId) return undefined
+  if (topicIds.some((topicId) => image.topics.has(topicId))) return undefined
+  return refuse('INCONSISTENT_CLUSTER_ID',
+    `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They may `
+    + `have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are `
+    + 'unchanged. Check the setting controllers, and start the controllers with their original disks, or run '
+    + '`weir quorum recover` on one that still has its disk. To give up the data instead, start this broker with an '
+    + 'empty data.dir')
 }
 
 // ---- fence and unfence ----------------------------------------------------------------------------------

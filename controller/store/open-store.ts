@@ -7,6 +7,7 @@ import {
   DiskError, type Disk, type DiskLock, type KeyValueStore, type KvOp, type Logger, type OpenKeyValueStore, type Random,
   type Timers
 } from '../../src/ports.ts'
+import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
 import { FullVolume } from './full-volume.ts'
 import { lockDirectory, lockPathIn, readIdentity, writeIdentity } from './directory-identity.ts'
 import { ReopeningStore } from './reopening-store.ts'
@@ -66,6 +67,7 @@ const NOT_OURS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 export async function openStore(options: RaftStoreOptions): Promise<OpenedStore> {
   const { disk, dir } = options
   await disk.makeDir(dir)
+  await rejectKafkaDirectory(disk, dir)
   const undo: (() => Promise<void>)[] = []
   try {
     const lock = await lockDirectory(disk, dir)

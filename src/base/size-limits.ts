@@ -8,3 +8,6 @@ export const PRODUCED_BATCH_BYTES_MAX = 64 * 1024 * 1024
  * nearly double a batch of tiny records, because a delete horizon adds up to 7 bytes to the timestamp of each.
  */
 export const STORED_BATCH_BYTES_MAX = 2 * PRODUCED_BATCH_BYTES_MAX
+
+/** Most topic ids that a broker names in its registration. */
+export const REGISTRATION_TOPIC_IDS_MAX = 100

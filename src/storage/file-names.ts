@@ -12,6 +12,8 @@ export const PURGED_OFFSETS_FILE = 'purged-offset-checkpoint'
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 /** What a clean shutdown knew of all logs. It counts only beside the clean-shutdown file of the same process. */
 export const LOG_SUMMARIES_FILE = 'log-summaries'
+/** Space that a broker gives back when its volume is full. */
+export const RESERVE_FILE = '.reserve'
 
 /** Suffixes of files that have an offset as their name. */
 export const LOG_SUFFIX = '.log'

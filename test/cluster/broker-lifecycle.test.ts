@@ -72,6 +72,7 @@ async function bench() {
     link: new ControllerLink({
       clock: time, timers: time, network: network.node('b7'), logger,
       controllers: () => controllers.map(({ id }) => ({ id, address: `c${id}` })) }),
+    stored: { hasReplicas: false, topicIds: [] },
     registration: () => ({
       clusterId: 'c', brokerId: 7, incarnationId: 'i', address: 'b7', httpAddress: '', kafkaAddress: '', rack: '',
       previousBrokerEpoch: -1, directoryId: 'd' }),

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { ErrorCode } from '../../src/base/error-code.ts'
 import { recordsOf } from '../../src/metadata/image.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { failureOf } from '../support/failures.ts'
@@ -49,12 +50,21 @@ describe('broker service', () => {
       await alone()
       const failure = await failureOf(bench.call(methods.brokerLink.register, {
         clusterId: 'x', brokerId: 1, incarnationId: 'i', address: 'b1:1', httpAddress: '', kafkaAddress: '', rack: '',
-        previousBrokerEpoch: -1, directoryId: 'd' }))
+        previousBrokerEpoch: -1, directoryId: 'd', hasState: false, topicIds: [] }))
       expect(failure).to.include({ name: 'INCONSISTENT_CLUSTER_ID' })
     })
   })
 
   describe('the stream', () => {
+    it('is refused for another process with the same broker epoch, as one from a lost quorum may have', async () => {
+      await alone()
+      const broker = await bench.registered(1)
+      broker.heartbeatFields = { incarnationId: 'of a lost quorum' }
+      broker.open()
+      await bench.time.advance(50)
+      expect(broker.responses.map(({ status }) => status?.code)).to.deep.equal([ErrorCode.STALE_BROKER_EPOCH])
+    })
+
     it('begins with an image, and unfences only when the broker acts on its own registration', async () => {
       await alone()
       const broker = await bench.registered(1)

@@ -154,7 +154,8 @@ export class FakeBroker {
     const peer = this.#network.dial((on ?? this.#bench.activeNode!).address)
     const { brokerEpoch } = await this.#bench.time.result(peer.call(methods.brokerLink.register, {
       clusterId: 'c', brokerId: this.id, incarnationId: `${this.id}-${this.#incarnation}`, address: `b${this.id}:1`,
-      httpAddress: '', kafkaAddress: '', rack: '', previousBrokerEpoch: -1, directoryId: `d${this.id}` }, 5_000))
+      httpAddress: '', kafkaAddress: '', rack: '', previousBrokerEpoch: -1, directoryId: `d${this.id}`,
+      hasState: false, topicIds: [] }, 5_000))
     this.epoch = brokerEpoch
     this.image = EMPTY_IMAGE
   }

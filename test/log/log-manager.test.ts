@@ -79,7 +79,7 @@ describe('log manager, the directory', () => {
 })
 
 describe('log manager, clean stops', () => {
-  it('are known by a file that exists between the stop and the next start only', async () => {
+  it('are known by a file that exists from the stop until a log is opened again', async () => {
     const bench = dirBench()
     const first = await bench.open()
     expect(first.previousBrokerEpoch).to.equal(-1)
@@ -87,9 +87,12 @@ describe('log manager, clean stops', () => {
     await first.close(41)
     bench.disk.losePower()
     expect(text(bench, MARK)).to.equal('{"version":0,"brokerEpoch":41}')
+    const unregistered = await bench.open()
+    await unregistered.checkpoint()
+    await unregistered.close(undefined)
     const second = await bench.open()
     expect(second.previousBrokerEpoch).to.equal(41)
-    // Gone for good before any log is opened.
+    await second.open(orders())
     bench.disk.losePower()
     const third = await bench.open()
     expect(third.previousBrokerEpoch).to.equal(-1)
@@ -276,6 +279,7 @@ describe('log manager, partitions', () => {
       deaths++
       bench.disk.losePower()
       const manager = await bench.open()
+      await manager.setAsideStrays(() => true)
       expect(await dirs(bench), `effect ${at}`).to.be.deep.oneOf([[], ['orders-0']])
       expect((await manager.open(orders({}, OTHER_ID))).logEndOffset, `effect ${at}`).to.equal(0)
     }

@@ -93,6 +93,7 @@ export class StateCluster {
 
 export function registration(id: number): CommandOf<'registerBroker'> {
   return {
+    hasState: false, topicIds: [],
     kind: 'registerBroker', clusterId: 'c', brokerId: id, incarnationId: `i${id}`, address: `h${id}:1`,
     httpAddress: '', kafkaAddress: '', rack: '', directoryId: `d${id}` }
 }

@@ -12,6 +12,8 @@ export interface RegisterBrokerRequest {
   'previousBrokerEpoch'?: (number | string | Long);
   'directoryId'?: (string);
   'kafkaAddress'?: (string);
+  'hasState'?: (boolean);
+  'topicIds'?: (string)[];
 }
 
 export interface RegisterBrokerRequest__Output {
@@ -24,4 +26,6 @@ export interface RegisterBrokerRequest__Output {
   'previousBrokerEpoch': (number);
   'directoryId': (string);
   'kafkaAddress': (string);
+  'hasState': (boolean);
+  'topicIds': (string)[];
 }

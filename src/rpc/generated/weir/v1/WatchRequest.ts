@@ -15,7 +15,9 @@ export interface WatchRequest {
   'failedReplicas'?: (number);
   'disconnected'?: (number)[];
   'acceptsParts'?: (boolean);
+  'incarnationId'?: (string);
   'damaged'?: (_weir_v1_DamagedRange)[];
+  '_incarnationId'?: "incarnationId";
 }
 
 export interface WatchRequest__Output {
@@ -30,5 +32,7 @@ export interface WatchRequest__Output {
   'failedReplicas': (number);
   'disconnected': (number)[];
   'acceptsParts': (boolean);
+  'incarnationId'?: (string);
   'damaged': (_weir_v1_DamagedRange__Output)[];
+  '_incarnationId'?: "incarnationId";
 }
