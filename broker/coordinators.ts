@@ -25,7 +25,7 @@ export type Coordinators = ReturnType<typeof coordinatorsOf>
 export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: CoordinatorNeeds) {
   const { access, brokerCalls, image, partition } = needs
   const { clock, timers } = ports
-  const groupShards = groupRuntime(config, ports, image)
+  const groupShards = groupRuntime(config, ports, image, access)
   const transactionShards = transactionRuntime(config, ports, needs)
   const joinTransaction = joinTransactionOver({ brokerCalls, clock, timers, image })
   /** Offsets that a group commits in a transaction are let in as records of the partition that keeps them. */

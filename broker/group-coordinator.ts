@@ -1,5 +1,6 @@
 // Builds the group coordinator of a broker, and the topic where it keeps its state, from the broker's configuration.
 
+import type { Access } from '../src/access/authorizer.ts'
 import type { BrokerConfig } from '../src/config/keys.ts'
 import { COORDINATOR_POLICY } from '../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
@@ -16,13 +17,14 @@ import { compileTopicPattern } from './topic-pattern.ts'
 const MINUTE_MS = 60_000
 
 export function groupRuntime(
-  config: BrokerConfig, ports: Ports, image: () => MetadataImage): CoordinatorRuntime<GroupRecord, GroupShard> {
+  config: BrokerConfig, ports: Ports, image: () => MetadataImage, access: Access
+): CoordinatorRuntime<GroupRecord, GroupShard> {
   const { clock, timers, random, logger, metrics, onInternalError } = ports
   const settings = groupSettings(config)
   return new CoordinatorRuntime({
     topic: OFFSETS_TOPIC, brokerId: config['node.id'], codec: recordCodec, clock, timers, random, logger, metrics,
     image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
-    newShard: (context) => new GroupShard(context, settings, compileTopicPattern)
+    newShard: (context) => new GroupShard(context, settings, compileTopicPattern, access)
   })
 }
 

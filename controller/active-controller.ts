@@ -118,6 +118,11 @@ export class ActiveController {
   get leadership(): Leadership { return this.#leadership }
   get pendingCommands(): number { return this.#pending.length }
 
+  /** Whether a command with this request id has changed the state, committed or not. */
+  hasRequest(requestId: string): boolean {
+    return (this.#role.kind === 'active' ? this.#role.speculative : this.#image).requests.has(requestId)
+  }
+
   // ---- commands -----------------------------------------------------------------------------------------
 
   /**

@@ -20,6 +20,7 @@ import { includedIn, samePartitions, type Partitions } from './partitions.ts'
 import { RebalanceHistory } from './rebalance-history.ts'
 import { isReconciled, reconcile, UNASSIGNED } from './reconciliation.ts'
 import { MemberState, type ConsumerMemberRecord, type CurrentAssignment, type GroupRecord } from './records.ts'
+import type { RegexPermissions } from './regex-permissions.ts'
 import type {
   CommitRequest, GroupClient, GroupDescription, GroupState, OffsetFetchRequest, RebalanceCause
 } from './requests.ts'
@@ -38,6 +39,7 @@ const RETRY_MS = 1_000
 export interface ConsumerGroupNeeds {
   readonly context: ShardContext<GroupRecord>
   readonly settings: GroupSettings
+  readonly permissions: RegexPermissions
   /** Only members of the classic protocol are left. */
   onOnlyClassic(group: ConsumerGroup): void
 }
@@ -222,12 +224,16 @@ export class ConsumerGroup implements Group {
 
   // ---- assignment -------------------------------------------------------------------------------------------
 
-  /** A topic was created, deleted or has grown, or could have. */
+  /** A topic was created, deleted or has grown, or the ACLs have changed. It may not concern this group. */
   topicsChanged(expressions: MatchingTopics): void {
     if (this.#state.members.size === 0) return
     const draft = new ConsumerDraft(this.#state)
     this.#matchTopics(draft, expressions)
-    if (subscriptionHash(draft, this.#needs.context.image()) === this.#state.metadataHash) return
+    if (subscriptionHash(draft, this.#needs.context.image(), this.#needs.permissions) === this.#state.metadataHash) {
+      // No member may describe the new matches, but a later one might.
+      if (draft.records.length > 0) void this.#write(draft.records)
+      return
+    }
     this.#assign(draft, expressions)
     this.#outdated = expressions
     this.#needs.context.spawn(this.#write(draft.records))
@@ -260,9 +266,11 @@ export class ConsumerGroup implements Group {
   #assignNow(draft: ConsumerDraft): void {
     const group = this.id
     const image = this.#needs.context.image()
+    const { permissions } = this.#needs
     const epoch = draft.epoch + 1
-    draft.add({ kind: 'groupEpoch', group, value: { epoch, metadataHash: subscriptionHash(draft, image) } })
-    for (const [memberId, topicPartitions] of assignPartitions(draft, image)) {
+    const metadataHash = subscriptionHash(draft, image, permissions)
+    draft.add({ kind: 'groupEpoch', group, value: { epoch, metadataHash } })
+    for (const [memberId, topicPartitions] of assignPartitions(draft, image, permissions)) {
       if (samePartitions(draft.members.get(memberId)!.target, topicPartitions)) continue
       draft.add({ kind: 'targetAssignment', group, memberId, value: { topicPartitions } })
     }
@@ -315,7 +323,7 @@ export class ConsumerGroup implements Group {
 
   // ---- for offsets and administration -----------------------------------------------------------------------
 
-  subscribedTopics(): ReadonlySet<string> { return subscribedTopics(this.#state) }
+  subscribedTopics(): ReadonlySet<string> { return subscribedTopics(this.#state, this.#needs.permissions) }
 
   checkCommit({ generationIdOrMemberEpoch: memberEpoch, memberId, offsets }: CommitRequest): Fault | undefined {
     if (memberEpoch < 0 && this.#state.members.size === 0) return undefined

@@ -1,6 +1,7 @@
 // Requests of members that speak the new protocol: one kind for joining, staying and leaving.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import type { Principal } from '../../src/base/principal.ts'
 import type { Random } from '../../src/ports.ts'
 import { JOIN_EPOCH, STATIC_LEAVE_EPOCH, checkEpoch } from './consumer-checks.ts'
 import type { ConsumerGroup, MatchingTopics, MemberStep } from './consumer-group.ts'
@@ -18,6 +19,8 @@ export interface HeartbeatNeeds {
   readonly settings: GroupSettings
   /** The topics of the expression to which the member subscribes. */
   readonly expressions: MatchingTopics
+  /** Whose ACLs limit that subscription; undefined when ACLs are not enforced. */
+  readonly subscriber: Principal | undefined
 }
 
 /** `before` are records to write in front. Whatever the group does, it has done when this returns. */
@@ -30,8 +33,8 @@ export async function heartbeat(
   if (!found.ok) return found
   const { member } = found.value
   const { current, mustSend, written } = group.advance({
-    ...found.value, metadata: metadataAfter(member.metadata, request, client), owned: request.topicPartitions,
-    expressions: needs.expressions }, client, before)
+    ...found.value, metadata: metadataAfter(member.metadata, request, client, needs.subscriber),
+    owned: request.topicPartitions, expressions: needs.expressions }, client, before)
   const replicated = await written
   return !replicated.ok ? replicated : ok({
     memberId: member.id, memberEpoch: current.memberEpoch,

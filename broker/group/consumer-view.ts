@@ -1,25 +1,29 @@
 // What a member of the new protocol tells about itself, and what others are told about its group.
 
+import type { Principal } from '../../src/base/principal.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { ConsumerMember, ConsumerState } from './consumer-state.ts'
 import { union, type Partitions } from './partitions.ts'
 import type { ConsumerMemberRecord } from './records.ts'
+import { subscriberKey } from './regex-permissions.ts'
 import type {
   ConsumerHeartbeat, GroupClient, GroupDescription, GroupState, MemberDescription, Rebalance
 } from './requests.ts'
 import { chosenAssignor } from './target-assignment.ts'
 
-/** `before` itself when the heartbeat changes nothing. */
+/** `before` itself when the heartbeat changes nothing. `subscriber`: see `regexSubscriber`. */
 export function metadataAfter(
-  before: ConsumerMemberRecord, request: ConsumerHeartbeat, client: GroupClient): ConsumerMemberRecord {
+  before: ConsumerMemberRecord, request: ConsumerHeartbeat, client: GroupClient, subscriber: Principal | undefined
+): ConsumerMemberRecord {
   const { rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex } = request
+  // An empty expression ends the subscription by one.
+  const regex = subscribedTopicRegex === '' ? null : subscribedTopicRegex ?? before.subscribedTopicRegex
   const after: ConsumerMemberRecord = {
     instanceId: request.instanceId ?? before.instanceId, rackId: request.rackId ?? before.rackId,
     clientId: client.clientId, clientHost: client.host,
     subscribedTopicNames: subscribedTopicNames === null ? before.subscribedTopicNames
       : [...new Set(subscribedTopicNames)].sort(),
-    // An empty expression ends the subscription by one.
-    subscribedTopicRegex: subscribedTopicRegex === '' ? null : subscribedTopicRegex ?? before.subscribedTopicRegex,
+    subscribedTopicRegex: regex, ...regex === null || subscriber === undefined ? {} : { regexSubscriber: subscriber },
     rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
     serverAssignor: request.serverAssignor ?? before.serverAssignor, classicMemberMetadata: null
   }
@@ -33,7 +37,7 @@ export function metadataAfter(
 export function wantsSame(one: ConsumerMemberRecord, other: ConsumerMemberRecord): boolean {
   const names = other.subscribedTopicNames
   return one.subscribedTopicRegex === other.subscribedTopicRegex && one.serverAssignor === other.serverAssignor
-    && one.subscribedTopicNames.length === names.length
+    && subscriberKey(one) === subscriberKey(other) && one.subscribedTopicNames.length === names.length
     && one.subscribedTopicNames.every((name, index) => name === names[index])
 }
 

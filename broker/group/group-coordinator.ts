@@ -12,10 +12,10 @@ import { refusedJoin } from './classic-join.ts'
 import type { GroupShard } from './group-shard.ts'
 import type { GroupRecord } from './records.ts'
 import type {
-  CommitAnswer, CommitRequest, ConsumerHeartbeat, ConsumerHeartbeatAnswer, FetchedOffset, GroupClient, GroupDescription,
-  GroupListing, JoinAnswer, JoinRequest, LeavingMember, LeftMember, MemberIdentity, OffsetFetchRequest, SyncAnswer,
-  SyncRequest
+  CommitAnswer, CommitRequest, ConsumerHeartbeat, ConsumerHeartbeatAnswer, FetchedOffset, GroupClient, GroupListing,
+  JoinAnswer, JoinRequest, LeavingMember, LeftMember, MemberIdentity, OffsetFetchRequest, SyncAnswer, SyncRequest
 } from './requests.ts'
+import { visibleDescription, type VisibleDescription } from './visible-description.ts'
 
 /** The longest string that Kafka's records can hold. */
 const GROUP_ID_BYTES_MAX = 32_767
@@ -105,8 +105,9 @@ export class GroupCoordinator {
 
   consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
     const { groupId, subscribedTopicNames } = request
-    const forbidden = subscribedTopicNames?.map((name) => this.#access.fault(client.principal, 'describeTopic', name))
-      .find((refused) => refused !== undefined)
+    const forbidden = this.#access.fault(client.principal, 'joinGroup', groupId)
+      ?? subscribedTopicNames?.map((name) => this.#access.fault(client.principal, 'describeTopic', name))
+        .find((refused) => refused !== undefined)
     if (forbidden !== undefined) return Promise.resolve(refuseWith(forbidden))
     return this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) => (
       callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), refuseWith)))
@@ -188,10 +189,11 @@ export class GroupCoordinator {
     return ok(seesAll ? groups : groups.filter(({ groupId }) => this.#access.may(who, 'describeGroup', groupId)))
   }
 
-  describe(groupId: string, who: Principal): Result<GroupDescription> {
+  describe(groupId: string, who: Principal): Result<VisibleDescription> {
     return callShard(this.#shardFor(who, 'describeGroup', groupId, true), (shard) => {
       const group = shard.describe(groupId)
-      return group === undefined ? refuseWith(noGroup(groupId)) : ok(group)
+      return group === undefined ? refuseWith(noGroup(groupId))
+        : ok(visibleDescription(group, (topic) => this.#access.may(who, 'describeTopic', topic)))
     }, refuseWith)
   }
 

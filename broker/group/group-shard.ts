@@ -1,5 +1,6 @@
 // The groups of one partition of `__consumer_offsets`, with what they have committed.
 
+import type { Access } from '../../src/access/authorizer.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -34,10 +35,11 @@ export class GroupShard implements Shard<GroupRecord> {
 
   /** `compile` reads the regular expressions to which members subscribe. */
   constructor(
-    context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>) {
+    context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>,
+    access: Access) {
     this.#context = context
     this.#settings = settings
-    this.groups = new Groups(context, settings, compile)
+    this.groups = new Groups(context, settings, compile, access)
   }
 
   // ---- shard ------------------------------------------------------------------------------------------------

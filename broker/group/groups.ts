@@ -1,5 +1,6 @@
 // The groups of one partition of `__consumer_offsets`, of both protocols, and requests of their members.
 
+import type { Access } from '../../src/access/authorizer.ts'
 import { fault, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -16,6 +17,7 @@ import type { ConsumerRecord } from './consumer-state.ts'
 import type { Group } from './group.ts'
 import { allowsDowngrade, classicRecordOf, upgradeRecords } from './migration.ts'
 import type { ClassicGroupRecord, GroupRecord } from './records.ts'
+import { RegexPermissions } from './regex-permissions.ts'
 import type {
   ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient, JoinAnswer, JoinRequest, LeavingMember, LeftMember,
   MemberIdentity, SyncAnswer, SyncRequest
@@ -34,9 +36,11 @@ export class Groups {
   readonly #saved = new Map<string, ClassicGroupRecord>()
 
   constructor(
-    context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>) {
+    context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>,
+    access: Access) {
     this.#context = context
-    this.#needs = { context, settings, onOnlyClassic: (group) => { this.#downgrade(group) } }
+    const permissions = new RegexPermissions(access, () => context.image())
+    this.#needs = { context, settings, permissions, onOnlyClassic: (group) => { this.#downgrade(group) } }
     this.#expressions = new TopicExpressions(context.timers, () => context.image(), compile)
   }
 
@@ -107,7 +111,7 @@ export class Groups {
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
     const sizeIn = (image: MetadataImage, topicId: string) => image.topics.get(topicId)?.partitions.length
     const hasGrown = [...delta.changedTopicIds].some((topicId) => sizeIn(previous, topicId) !== sizeIn(next, topicId))
-    if (!hasGrown && delta.deletedTopics.size === 0) return
+    if (!hasGrown && delta.deletedTopics.size === 0 && previous.acls === next.acls) return
     for (const group of this.#groups.values()) {
       if (group instanceof ConsumerGroup) this.#context.spawn(this.#matchTopics(group))
     }
@@ -195,7 +199,8 @@ export class Groups {
       if (!topics.ok) return topics
       expressions.set(expression, topics.value)
     }
-    const needs = { random: this.#context.random, settings: this.#needs.settings, expressions }
+    const subscriber = this.#needs.permissions.subscriberOf(client.principal)
+    const needs = { random: this.#context.random, settings: this.#needs.settings, expressions, subscriber }
     const known = this.#groups.get(groupId)
     if (known instanceof ConsumerGroup) return heartbeat(needs, known, request, client)
     if (request.memberEpoch !== JOIN_EPOCH) return refuse('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, 'join')

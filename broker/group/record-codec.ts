@@ -3,6 +3,7 @@
 
 import { ByteReader } from '../../src/base/bytes.ts'
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import type { Principal } from '../../src/base/principal.ts'
 import { bytes, int32, int64, int8, list, string, struct, uuid, NO_UUID, type Shape } from '../../src/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
@@ -102,6 +103,10 @@ const RETENTION_VERSION = 1
 const TOPIC_ID_SUFFIX = { topicId: uuid }
 const OFFSET_WITH_SUFFIX = { ...byKind.get('offset')!.value, ...TOPIC_ID_SUFFIX }
 
+/** Appended in the same way, with its own version number, to a member that has a `regexSubscriber`. UTF-8. */
+const SUBSCRIBER_SUFFIX = { type: bytes, name: bytes, host: bytes }
+const SUBSCRIBER_VERSION = 0
+
 /** The value of a tagged field that was left out. */
 const ABSENT: Readonly<Partial<Record<Kind, Fields>>> = {
   offset: { topicId: '' }, groupEpoch: { metadataHash: 0 }, member: { classicMemberMetadata: null }
@@ -138,6 +143,9 @@ export const recordCodec: RecordCodec<GroupRecord> = {
     if (format.kind === 'offset' && version === RETENTION_VERSION && reader.remaining > 0) {
       Object.assign(value, readFields(TOPIC_ID_SUFFIX, version, false, reader))
     }
+    if (format.kind === 'member' && reader.remaining > 0 && reader.int16() === SUBSCRIBER_VERSION) {
+      Object.assign(value, { regexSubscriber: readSubscriber(reader) })
+    }
     if (reader.fault !== undefined) return damaged('value', reader)
     key['value'] = withAbsent(format.kind, value)
     return ok(key as unknown as GroupRecord)
@@ -148,7 +156,20 @@ function encodeValue({ flexibleFrom, kind, value: shape, written }: RecordFormat
   if (kind === 'offset' && (value['expireTimestamp'] as number) >= 0) {
     return writeVersioned(RETENTION_VERSION, value['topicId'] === '' ? shape : OFFSET_WITH_SUFFIX, value, false)
   }
-  return writeVersioned(written, shape, withoutAbsent(kind, value), written >= flexibleFrom)
+  const fields = writeVersioned(written, shape, withoutAbsent(kind, value), written >= flexibleFrom)
+  const subscriber = value['regexSubscriber'] as Principal | undefined
+  return subscriber === undefined ? fields : Buffer.concat([fields, writeSubscriber(subscriber)])
+}
+
+function writeSubscriber({ host = '', name, type }: Principal): Uint8Array {
+  return writeVersioned(SUBSCRIBER_VERSION, SUBSCRIBER_SUFFIX,
+    { type: Buffer.from(type), name: Buffer.from(name), host: Buffer.from(host) }, false)
+}
+
+function readSubscriber(reader: ByteReader): Principal {
+  const fields = readFields(SUBSCRIBER_SUFFIX, SUBSCRIBER_VERSION, false, reader)
+  const text = (field: string) => Buffer.from((fields[field] ?? []) as Uint8Array).toString()
+  return { type: text('type'), name: text('name'), ...text('host') === '' ? {} : { host: text('host') } }
 }
 
 /** A tagged field with its usual value is left out. */

@@ -3,6 +3,8 @@
 //
 // A value of null deletes what the key names. Topic ids are 32 hex digits, times are ms since the epoch.
 
+import type { Principal } from '../../src/base/principal.ts'
+
 /** Kafka's name for partitions of one topic. */
 export interface TopicPartitions { readonly topicId: string; readonly partitions: readonly number[] }
 
@@ -48,6 +50,8 @@ export interface ConsumerMemberRecord {
   readonly clientHost: string
   readonly subscribedTopicNames: readonly string[]
   readonly subscribedTopicRegex: string | null
+  /** Whose ACLs limit the regex subscription. Absent without a regex, or when ACLs are not enforced. */
+  readonly regexSubscriber?: Principal | undefined
   readonly rebalanceTimeoutMs: number
   readonly serverAssignor: string | null
   /** Set while the member speaks the classic protocol. */
@@ -91,7 +95,7 @@ export type GroupRecord =
   | {
     readonly kind: 'currentAssignment'; readonly group: string; readonly memberId: string
     readonly value: CurrentAssignment | null }
-  /** The topics that match a regular expression to which members subscribe. */
+  /** The topics that match a regular expression to which members subscribe, before ACLs are applied. */
   | {
     readonly kind: 'regularExpression'; readonly group: string; readonly regularExpression: string
     readonly value: {

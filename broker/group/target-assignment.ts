@@ -6,16 +6,18 @@ import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { ASSIGNORS, DEFAULT_ASSIGNOR } from './assignors.ts'
 import type { ConsumerState } from './consumer-state.ts'
 import type { Partitions } from './partitions.ts'
+import { subscriberKey, type RegexPermissions } from './regex-permissions.ts'
 
 /** By member id. */
-export function assignPartitions(state: ConsumerState, image: MetadataImage): ReadonlyMap<string, Partitions> {
+export function assignPartitions(
+  state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): ReadonlyMap<string, Partitions> {
   const topicIdsBySubscription = new Map<string, readonly string[]>()
   const members = [...state.members.values()].map(({ id, metadata, target }) => {
     const { instanceId, subscribedTopicNames: names, subscribedTopicRegex: expression } = metadata
-    const topicIds = getOrCreate(topicIdsBySubscription, JSON.stringify([expression, names]), () => {
-      const matching = expression === null ? undefined : state.expressions.get(expression)?.topics
-      return [...new Set([...names, ...matching ?? []])].flatMap((name) => image.topicIdByName.get(name) ?? [])
-    })
+    const subscription = JSON.stringify([expression, names, subscriberKey(metadata)])
+    const topicIds = getOrCreate(topicIdsBySubscription, subscription, () => (
+      [...new Set([...names, ...permissions.topicsOf(state, metadata)])]
+        .flatMap((name) => image.topicIdByName.get(name) ?? [])))
     return { id, instanceId, topicIds, previous: target }
   })
   return ASSIGNORS.get(chosenAssignor(state))!(members, (topicId) => image.topics.get(topicId)?.partitions.length ?? 0)
@@ -31,28 +33,33 @@ export function chosenAssignor({ members }: ConsumerState): string {
 }
 
 /** The names of all topics to which a member subscribes. The topics may not exist. */
-export function subscribedTopics({ expressions, members }: ConsumerState): ReadonlySet<string> {
+export function subscribedTopics(state: ConsumerState, permissions: RegexPermissions): ReadonlySet<string> {
   const names = new Set<string>()
-  const usedExpressions = new Set<string | null>()
-  for (const { metadata } of members.values()) {
+  const matches = new Set<readonly string[]>()
+  for (const { metadata } of state.members.values()) {
     for (const name of metadata.subscribedTopicNames) names.add(name)
-    usedExpressions.add(metadata.subscribedTopicRegex)
+    matches.add(permissions.topicsOf(state, metadata))
   }
-  for (const [expression, { topics }] of expressions) {
-    if (usedExpressions.has(expression)) for (const name of topics) names.add(name)
-  }
+  for (const topics of matches) for (const name of topics) names.add(name)
   return names
 }
 
-/** Differs when a subscribed topic was created, deleted or has grown. 32 bits, never 0. */
-export function subscriptionHash(state: ConsumerState, image: MetadataImage): number {
+/**
+ * Differs when a subscribed topic was created, deleted or has grown, and when a regex subscriber has gained or lost the
+ * permission for one. 32 bits, never 0.
+ */
+export function subscriptionHash(state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): number {
   let hash = 0x811c9dc5
-  for (const name of [...subscribedTopics(state)].sort()) {
+  const add = (text: string) => { for (const char of text) hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193) }
+  for (const name of [...subscribedTopics(state, permissions)].sort()) {
     const topic = topicByName(image, name)
-    if (topic === undefined) continue
-    for (const char of `${topic.id}:${topic.partitions.length};`) {
-      hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193)
-    }
+    if (topic !== undefined) add(`${topic.id}:${topic.partitions.length};`)
   }
+  const permitted = new Map<string, readonly string[]>()
+  for (const { metadata } of state.members.values()) {
+    if (metadata.regexSubscriber === undefined) continue
+    permitted.set(`${subscriberKey(metadata)}${metadata.subscribedTopicRegex}`, permissions.topicsOf(state, metadata))
+  }
+  for (const key of [...permitted.keys()].sort()) add(`${key}:${permitted.get(key)!.join()};`)
   return (hash >>> 0) || 1
 }

@@ -2,6 +2,7 @@
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
+import { hiddenTopicIdFault } from '../../src/access/visible-topics.ts'
 import {
   ErrorCode, errorName, fault, ok, refuse, refuseWith, type ErrorName, type Fault, type LeaderHint, type Result
 } from '../../src/base/error-code.ts'
@@ -61,7 +62,10 @@ export function findReplica(
   const topic = topicId === undefined ? undefined : image.topics.get(topicId)
   const name = topic?.name ?? (requestedId === '' ? wanted.topic : undefined)
   const refused = name === undefined ? undefined : needs.access.fault(who, action, name)
-  if (refused !== undefined) return refuseWith(refused)
+  if (refused !== undefined) {
+    const hidesName = requestedId !== '' && !needs.access.may(who, 'describeTopic', name)
+    return refuseWith(hidesName ? hiddenTopicIdFault(requestedId) : refused)
+  }
   if (topic === undefined && requestedId !== '') {
     return refuse('UNKNOWN_TOPIC_ID', `there is no topic with id ${requestedId.slice(0, 100)}`,
       'it was deleted, or is not known here yet: look for its name again')

@@ -91,11 +91,14 @@ export class TransactionCoordinator {
       .filter(({ transactionalId }) => this.#access.may(who, 'describeTransaction', transactionalId)))
   }
 
+  /** Leaves out the partitions of topics that `who` may not describe. */
   async describe(id: string, who: Principal): Promise<Result<TransactionState>> {
     const found = await this.#shardFor(who, 'describeTransaction', id)
     return callShard(found, (shard) => {
       const state = shard.describe(id)
-      return state === undefined ? refuseWith(unknownId(id)) : ok(state)
+      if (state === undefined) return refuseWith(unknownId(id))
+      const visible = [...state.partitions].filter(([topic]) => this.#access.may(who, 'describeTopic', topic))
+      return ok({ ...state, partitions: new Map(visible) })
     }, refuseWith)
   }
 

@@ -7,7 +7,7 @@ import type { Audit } from '../../src/access/audit.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
-import { ANONYMOUS } from '../../src/base/principal.ts'
+import { ANONYMOUS, principalText, type Principal } from '../../src/base/principal.ts'
 import {
   NetworkError, unary, type Caller, type Clock, type Handler, type Method, type Network, type Peer
 } from '../../src/ports.ts'
@@ -16,6 +16,7 @@ import type { CancellableDelays } from './cancellable-delays.ts'
 
 const RETRY_MS = 20
 const REQUEST_ID = /^[A-Za-z0-9_-]{1,64}$/
+const PRINCIPAL_CHARS_MAX = 250
 /** Subtracted from the caller's deadline, so that our reply arrives before it. */
 const MARGIN_MS = 30
 
@@ -97,10 +98,19 @@ export class Forwarder {
     return async (request, caller) => {
       const refused = whole === undefined ? undefined : access.fault(caller.principal, whole)
       if (refused !== undefined) throw new WeirError(refused)
-      const response = await handle(request, caller)
+      const response = await handle(this.#withScopedId(request, caller.principal), caller)
       if (isChange) audit.changed(caller.principal, path.slice(path.lastIndexOf('/') + 1), request)
       return response
     }
+  }
+
+  /** Gives each user their own request ids: a repeated request gets the first response, which names resources. */
+  #withScopedId<Req>(request: Req, who: Principal): Req {
+    const { access, controller } = this.#needs
+    const { requestId = '' } = request as Partial<WithRequestId>
+    // An id that is known as it is was stored before ACLs were enforced, or by an earlier release.
+    if (!access.isEnforced || requestId === '' || controller.hasRequest(requestId)) return request
+    return { ...request, requestId: `${requestId} ${principalText(who).slice(0, PRINCIPAL_CHARS_MAX)}` }
   }
 
   close(): void {

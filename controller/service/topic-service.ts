@@ -5,10 +5,10 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { forAllowed } from '../../src/access/for-allowed.ts'
 import type { Quotas } from '../../src/access/quotas.ts'
 import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
-import { fault, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
-import { NO_CONFIGS, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
+import { NO_CONFIGS, type MetadataImage } from '../../src/metadata/image.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { Handler, Random } from '../../src/ports.ts'
 import type {
@@ -78,7 +78,7 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
     forwarder.active(methods.admin.describeTopics, async ({ names }, { principal }) => {
       bounded(names)
       const image = await controller.read()
-      return { topics: names.map((name) => describeTopic(image, name, findTopic(access, principal, image, name))) }
+      return { topics: names.map((name) => describeTopic(access, principal, image, name)) }
     }),
     forwarder.active(methods.admin.listTopics, async (_request, { principal }) => {
       const image = await controller.read()
@@ -133,13 +133,15 @@ function topicStatus({ name, fault: refused }: { readonly name: string; readonly
   return { name, status: statusOf(refused) }
 }
 
-function describeTopic(image: MetadataImage, name: string, found: Result<TopicImage>): TopicDescription {
+function describeTopic(access: Access, who: Principal, image: MetadataImage, name: string): TopicDescription {
+  const found = findTopic(access, who, image, name)
   if (!found.ok) {
     const status = statusOf(found.fault)
     return { topic: { status, name, topicId: '', partitions: [], internal: isInternalTopic(name) }, configs: [] }
   }
   const topic = found.value
-  const configs = image.configs.topics.get(topic.id) ?? NO_CONFIGS
+  const showsConfigs = access.may(who, 'describeTopicConfigs', name)
+  const configs = (showsConfigs ? image.configs.topics.get(topic.id) : undefined) ?? NO_CONFIGS
   return {
     topic: topicMetadata(topic, isInternalTopic(name)), configs: [...configs].map(([key, value]) => ({ key, value })) }
 }

@@ -159,7 +159,7 @@ function checkName(
   const folded = name.replaceAll('.', '_')
   for (const other of [...image.topicIdByName.keys(), ...takenNames]) {
     if (other !== name && other.length === name.length && other.replaceAll('.', '_') === folded) {
-      return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with ${other}: they differ in . and _ only`)
+      return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with a topic whose name differs only in . and _`)
     }
   }
   return undefined

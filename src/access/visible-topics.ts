@@ -1,6 +1,6 @@
 // The topics that somebody may know of, for every listener of every node.
 
-import { refuse, refuseWith, type Result } from '../base/error-code.ts'
+import { fault, refuse, refuseWith, type Fault, type Result } from '../base/error-code.ts'
 import type { Principal } from '../base/principal.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../metadata/image.ts'
 import { topicNameFault } from '../metadata/topic-name.ts'
@@ -11,6 +11,11 @@ const SHOWN_MAX = 249
 export function visibleTopics(access: Access, who: Principal, image: MetadataImage): readonly TopicImage[] {
   const topics = [...image.topics.values()]
   return access.isEnforced ? topics.filter(({ name }) => access.may(who, 'describeTopic', name)) : topics
+}
+
+/** For a request that gives a topic by its id. The message must not reveal the name. */
+export function hiddenTopicIdFault(topicId: string): Fault {
+  return fault('TOPIC_AUTHORIZATION_FAILED', `this user may not describe the topic with id ${topicId}`)
 }
 
 /** Refuses a topic that is not for `who` in the same way whether it exists or not. */

@@ -8,6 +8,8 @@ export interface Sample {
   readonly messages: readonly unknown[]
   /** Refused by leaving out what the caller may not see. */
   readonly isList?: true
+  /** Version of a Kafka request. Default: the latest one that identifies topics by name. */
+  readonly version?: number
 }
 
 const partition = { topic: 'secret', partition: 0 }

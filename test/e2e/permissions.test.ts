@@ -9,13 +9,9 @@ import { ACTIONS, actionsOf, FREE_REQUESTS, type Action, type ActionName } from 
 import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
-import { apiVersions, saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
 import { findCoordinator } from '../../src/kafka/messages/group-messages.ts'
 import { initProducerId } from '../../src/kafka/messages/record-messages.ts'
-import { Certificates } from '../../src/os/certificates.ts'
-import type { Method, Peer } from '../../src/ports.ts'
-import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { Callers, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
 import { GRPC_REQUESTS, sampleFor, type Sample } from '../access/grpc-requests.ts'
 import { KAFKA_REQUESTS } from '../access/kafka-requests.ts'
 import { APIS } from '../kafka/apis.ts'
@@ -23,19 +19,11 @@ import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
-const SETTINGS = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' }
-const PASSWORD = 'pässword'
 const STRANGER = 'stranger'
-const TIMEOUT_MS = 5_000
 /** Errors that say "not you". */
 const REFUSALS: ReadonlySet<unknown> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.GROUP_AUTHORIZATION_FAILED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, ErrorCode.SASL_AUTHENTICATION_FAILED])
-
-type AnyMethod = Method<unknown, unknown>
-const METHODS = new Map(Object.values(methods).flatMap((service) => (
-  Object.values(service as Readonly<Record<string, AnyMethod>>).map((method) => (
-    [method.path.slice(method.path.lastIndexOf('.') + 1), method] as const)))))
 
 const rows = (Object.entries(ACTIONS) as [ActionName, Action][]).flatMap(([name, action]) => (
   action.requests.map((request) => ({ name, request, ...action }))))
@@ -46,6 +34,7 @@ describe('permissions', function () {
   let cluster: LocalCluster
   let admin: Weir
   let ca: string
+  let callers: Callers
 
   before(async () => {
     cluster = await LocalCluster.start({
@@ -53,6 +42,7 @@ describe('permissions', function () {
       brokerConfig: SETTINGS, controllerConfig: SETTINGS })
     const file = readClientFile(cluster.clientFile!)
     ca = file.tls!.ca!
+    callers = new Callers(cluster)
     admin = await connect(file)
     await admin.admin.createTopic({ name: 'secret', partitions: 1, replicationFactor: 1 })
     await admin.admin.resetGroup('hidden', 'start', { partitions: [{ topic: 'secret', partition: 0 }], execute: true })
@@ -103,54 +93,10 @@ describe('permissions', function () {
       const isKafka = !METHODS.has(request)
       const sample = sampleFor(isKafka ? KAFKA_REQUESTS : GRPC_REQUESTS, name, request)
       expect(sample, 'there is an example').to.not.equal(undefined)
-      const ask = (user?: string) => (isKafka ? askKafka(request, sample!, user) : askGrpc(request, sample!, user))
+      const ask = async (user?: string) => outcomeOf(await callers.send(user, request, sample!), sample!)
       expect({ anonymous: await ask(), stranger: await ask(STRANGER), allowed: await ask(name) }).to.deep.equal({
         anonymous: 'refused', stranger: 'refused', allowed: isForNodes ? 'refused' : 'served' })
     })
-  }
-
-  // ---- asking -------------------------------------------------------------------------------------------------
-
-  async function askGrpc(request: string, sample: Sample, user: string | undefined): Promise<string> {
-    const certificates = new Certificates({ ca, cert: '', key: '', crl: '' })
-    const basic = `Basic ${Buffer.from(`${user}:${PASSWORD}`).toString('base64')}`
-    const network = grpcNetwork({ tls: {
-      dial: certificates, authorization: user === undefined ? undefined : () => basic } })
-    const isForControllers = /^(BrokerLink|Raft)/.test(request)
-    const peer = network.dial((isForControllers ? cluster.controllers : cluster.brokers)[0]!.grpc)
-    const method = METHODS.get(request)!
-    const answer: unknown = await (method.kind === 'stream' ? firstOf(peer, method, sample)
-      : peer.call(method, sample.messages[0], TIMEOUT_MS)).catch((error: unknown) => error)
-    peer.close()
-    return outcomeOf(answer, sample)
-  }
-
-  /** The first answer on a stream. */
-  function firstOf(peer: Peer, method: AnyMethod, { messages }: Sample): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      const stream = peer.open(method)
-      stream.handle({ message: resolve, close: (error) => { reject(error ?? new Error('the stream ended')) } })
-      for (const message of messages) stream.send(message)
-    })
-  }
-
-  async function askKafka(name: string, sample: Sample, user: string | undefined): Promise<string> {
-    const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!, { ca: readFileSync(ca) })
-    const api = APIS.find((one) => one.name === name)!
-    try {
-      await client.send(apiVersions, 3, { clientSoftwareName: 'test', clientSoftwareVersion: '1' })
-      if (user !== undefined) {
-        await client.send(saslHandshake, 1, { mechanism: 'PLAIN' })
-        await client.send(saslAuthenticate, 1, { authBytes: Buffer.from(`\0${user}\0${PASSWORD}`) })
-      }
-      // Up to there topics have names, not ids.
-      const version = name === 'Fetch' ? 12 : name === 'OffsetCommit' || name === 'OffsetFetch' ? 8 : api.last
-      return outcomeOf(await client.send(api, version, sample.messages[0] as never), sample)
-    } catch (error) {
-      return outcomeOf(error, sample)
-    } finally {
-      client.close()
-    }
   }
 })
 
@@ -162,10 +108,4 @@ function outcomeOf(answer: unknown, { isList }: Sample): string {
   }
   if (isList === true) return /secret|hidden|covert/.test(JSON.stringify(answer)) ? 'served' : 'refused'
   return codesIn(answer).some((code) => REFUSALS.has(code)) ? 'refused' : 'served'
-}
-
-function codesIn(value: unknown): unknown[] {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return []
-  return Object.entries(value).flatMap(([name, inner]: [string, unknown]) => (
-    ['errorCode', 'partitionErrorCode', 'code'].includes(name) ? [inner] : codesIn(inner)))
 }

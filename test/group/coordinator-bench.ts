@@ -1,8 +1,8 @@
 // A group coordinator on virtual time, with one partition of __consumer_offsets in memory, which a next coordinator can
 // take over.
 
-import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { NODE } from '../../src/base/principal.ts'
+import { OPEN_ACCESS, type Access } from '../../src/access/authorizer.ts'
+import { NODE, type Principal } from '../../src/base/principal.ts'
 import { expect } from 'chai'
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
@@ -37,7 +37,7 @@ export const SETTINGS: GroupSettings = {
 
 /** A client whose connection can be lost. */
 export class TestClient implements GroupClient {
-  readonly principal = { name: 'anonymous' } as unknown as GroupClient['principal']
+  principal: Principal = { type: 'User', name: 'anonymous' }
   readonly clientId: string
   readonly protocol: GroupClient['protocol']
   readonly host = '127.0.0.1'
@@ -86,13 +86,15 @@ export class CoordinatorBench {
   #image: MetadataImage = EMPTY_IMAGE
   #lost: (() => void) | undefined
   readonly #settings: GroupSettings
+  readonly #access: Access
   #runtime: CoordinatorRuntime<GroupRecord, GroupShard>
   groups: AskedByNode
 
-  constructor(settings: Partial<GroupSettings> = {}) {
+  constructor(settings: Partial<GroupSettings> = {}, access = OPEN_ACCESS) {
+    this.#access = access
     this.#settings = { ...SETTINGS, ...settings }
     this.#runtime = this.#newRuntime()
-    this.groups = new AskedByNode(this.#runtime, OPEN_ACCESS, () => this.admission)
+    this.groups = new AskedByNode(this.#runtime, this.#access, () => this.admission)
     this.setTopic(OFFSETS_TOPIC, 1)
   }
 
@@ -110,7 +112,7 @@ export class CoordinatorBench {
     await this.time.settle()
     this.#runtime.close()
     this.#runtime = this.#newRuntime()
-    this.groups = new AskedByNode(this.#runtime, OPEN_ACCESS, () => this.admission)
+    this.groups = new AskedByNode(this.#runtime, this.#access, () => this.admission)
     await this.start()
   }
 
@@ -120,8 +122,8 @@ export class CoordinatorBench {
     return new CoordinatorRuntime({
       topic: OFFSETS_TOPIC, brokerId: BROKER, codec: recordCodec, clock: this.time, timers: this.time,
       random: seededRandom(this.batches.length + 1), logger: this.logger, metrics: noMetrics, writeTimeoutMs: 5_000,
-      image: () => this.#image, newShard: (context) => new GroupShard(context, this.#settings, compileTopicPattern),
-      onInternalError: failOnInternalError
+      image: () => this.#image, onInternalError: failOnInternalError,
+      newShard: (context) => new GroupShard(context, this.#settings, compileTopicPattern, this.#access)
     })
   }
 
@@ -161,7 +163,7 @@ export class CoordinatorBench {
     const known = this.#image.topicIdByName.get(name)
     const topicId = known ?? seededRandom(this.#image.offset + 100).id()
     const first = known === undefined ? 0 : this.#image.topics.get(known)!.partitions.length
-    this.#apply([
+    this.apply([
       ...known === undefined ? [{ kind: 'topic', topicId, name } as const] : [],
       ...name === OFFSETS_TOPIC
         ? [{ kind: 'config', scope: 'topic', name: topicId, ...COORDINATOR_POLICY } as const] : [],
@@ -170,11 +172,11 @@ export class CoordinatorBench {
         leaderEpoch: 0, partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false } as const))])
   }
 
-  deleteTopic(name: string): void { this.#apply([{ kind: 'removeTopic', topicId: this.topicId(name) }]) }
+  deleteTopic(name: string): void { this.apply([{ kind: 'removeTopic', topicId: this.topicId(name) }]) }
 
   topicId(name: string): string { return this.#image.topicIdByName.get(name)! }
 
-  #apply(records: readonly MetadataRecord[]): void {
+  apply(records: readonly MetadataRecord[]): void {
     const previous = this.#image
     const delta = new MetadataDelta(previous)
     for (const record of records) delta.replay(record)

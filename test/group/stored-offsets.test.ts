@@ -2,6 +2,7 @@
 
 import { expect } from 'chai'
 
+import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { GroupShard } from '../../broker/group/group-shard.ts'
 import { recordCodec } from '../../broker/group/record-codec.ts'
 import type { GroupRecord } from '../../broker/group/records.ts'
@@ -48,7 +49,7 @@ class Coordinator {
         for (const record of records) this.append(record, producer?.producerId)
         return Promise.resolve(ok(undefined))
       }
-    }, SETTINGS, compileTopicPattern)
+    }, SETTINGS, compileTopicPattern, OPEN_ACCESS)
     for (const replay of this.#log) replay()
     this.shard.start()
   }

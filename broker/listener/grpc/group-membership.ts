@@ -188,7 +188,7 @@ export class GroupMembership {
         `commit ${sequence} arrived too late: expected a sequence of at least ${this.#commitSequence}`,
         'commit the current offsets with a new sequence')
     }
-    // The caller is not authorized yet, and another user must not be able to block the commits of this member.
+    // Another user must not be able to block the commits of this member.
     if (who.name === this.#client.principal.name) this.#commitSequence = sequence ?? this.#commitSequence
     if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
     const { join: { group: groupId, instanceId }, memberId } = this.#options
@@ -276,7 +276,15 @@ export class GroupMembership {
   #take({ assignment, heartbeatIntervalMs, memberEpoch }: ConsumerHeartbeatAnswer): void {
     this.#memberEpoch = memberEpoch
     this.#heartbeatIntervalMs = heartbeatIntervalMs
-    if (assignment !== null) this.#handover.assign(assignment, this.#needs.image())
+    if (assignment === null) return
+    this.#handover.assign(assignment.filter(({ topicId }) => this.#mayKnow(topicId)), this.#needs.image())
+  }
+
+  /** A large group is reassigned with a delay. Until then a member may have the assignment of another user. */
+  #mayKnow(topicId: string): boolean {
+    const topic = this.#needs.image().topics.get(topicId)?.name
+    return topic === undefined || this.#needs.access.may(this.#client.principal, 'describeTopic', topic)
+      || this.#options.join.topics.includes(topic)
   }
 
   async #tell(): Promise<Fault | undefined> {

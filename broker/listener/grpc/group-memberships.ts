@@ -1,6 +1,6 @@
 // Groups.Join: the members that are connected by a stream to this broker, the coordinator of their group.
 
-import { refuse, type Result } from '../../../src/base/error-code.ts'
+import { refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { streamBoundary, type BoundaryNeeds } from '../../../src/error-boundary.ts'
 import type { Caller, Random } from '../../../src/ports.ts'
@@ -36,8 +36,11 @@ export class GroupMemberships {
             memberId, join, incoming, caller,
             hasReturned: () => this.#members.has(name) && this.#members.get(name) !== joined })
           member = joined
-          this.#members.get(name)?.replaced()
-          this.#members.set(name, joined)
+          // An unauthorized join is rejected by `run`, and must not displace the member whose id it gives.
+          if (this.#needs.access.may(caller.principal, 'joinGroup', join.group)) {
+            this.#members.get(name)?.replaced()
+            this.#members.set(name, joined)
+          }
           boundary.spawn(joined.run().finally(() => {
             if (this.#members.get(name) === joined) this.#members.delete(name)
           }))
@@ -60,6 +63,8 @@ export class GroupMemberships {
 
   async commit(groupId: string, memberId: string, wanted: MemberCommit, who: Principal):
     Promise<Result<readonly CommitAnswer[]>> {
+    const refused = this.#needs.access.fault(who, 'commitOffsets', groupId)
+    if (refused !== undefined) return refuseWith(refused)
     return this.#members.get(nameOf(groupId, memberId))?.commit(wanted, who)
       ?? refuse('UNKNOWN_MEMBER_ID', `no client is connected as member ${memberId} of group ${groupId}`, 'join again')
   }

@@ -1,5 +1,7 @@
 // Groups.ResetOffsets: moves what a group has committed, or says where to it would be moved.
 
+import type { Access } from '../../../src/access/authorizer.ts'
+import { forAllowed } from '../../../src/access/for-allowed.ts'
 import { fault, valueOf, weirError, type Fault, type WeirError } from '../../../src/base/error-code.ts'
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { ResetOffsetsRequest, ResetOffsetsResponse, ResetPartition } from '../../../src/rpc/messages.ts'
@@ -17,7 +19,10 @@ const START = -2
 /** Each partition of the topic. */
 const ALL = -1
 
-export interface GroupResetNeeds extends GroupDescriptionNeeds { image(): MetadataImage }
+export interface GroupResetNeeds extends GroupDescriptionNeeds {
+  readonly access: Access
+  image(): MetadataImage
+}
 
 interface Place { readonly topic: string; readonly partition: number; readonly oldOffset: number }
 
@@ -32,8 +37,13 @@ export async function resetOffsets(
   const committed = valueOf(await needs.groups.fetchOffsets(
     { groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal))
   const image = needs.image()
-  const places = selected(image, request, committed)
-  const planned = await plan(needs, places, request, callFor)
+  const { access } = needs
+  const places = selected(request, committed, (topic) => (
+    access.may(callFor.principal, 'describeTopic', topic) ? topicByName(image, topic)?.partitions.length ?? 0 : 0))
+  const planned = await forAllowed(places, {
+    faultOf: ({ topic }) => access.fault(callFor.principal, 'describeTopic', topic),
+    refused: (place, why): ResetPartition => ({ ...place, status: statusOf(why), newOffset: -1 }),
+    run: (allowed) => plan(needs, allowed, request, callFor) })
   const partitions = execute ? await carryOut(needs, { groupId, image }, planned, callFor) : planned
   return { partitions, members: members.map(wireMember) }
 }
@@ -46,14 +56,14 @@ function nonEmpty(groupId: string, members: readonly MemberDescription[]): WeirE
     + `they are: ${names.join(', ')}${more}`, 'stop them first')
 }
 
-function selected(
-  image: MetadataImage, { partitions }: ResetOffsetsRequest, committed: readonly FetchedOffset[]): readonly Place[] {
+function selected({ partitions }: ResetOffsetsRequest, committed: readonly FetchedOffset[],
+  partitionCount: (topic: string) => number): readonly Place[] {
   if (partitions.length === 0) {
     return committed.map(({ offset, partition, topic }) => ({ topic, partition, oldOffset: offset }))
   }
   const offsets = new Map(committed.map(({ offset, partition, topic }) => [`${topic}-${partition}`, offset]))
   return partitions.flatMap(({ partition, topic }) => {
-    const length = topicByName(image, topic)?.partitions.length ?? 0
+    const length = partitionCount(topic)
     const indices = partition !== ALL || length === 0 ? [partition] : Array.from({ length }, (_, index) => index)
     return indices.map((index) => (
       { topic, partition: index, oldOffset: offsets.get(`${topic}-${index}`) ?? -1 }))

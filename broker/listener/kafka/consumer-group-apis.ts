@@ -6,7 +6,8 @@ import { fault, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import { consumerGroupDescribe, consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
-import type { GroupDescription, MemberDescription } from '../../group/requests.ts'
+import type { MemberDescription } from '../../group/requests.ts'
+import type { VisibleDescription } from '../../group/visible-description.ts'
 import { errorFields } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { groupClient, NOT_ASKED } from './group-apis.ts'
@@ -46,12 +47,15 @@ export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handl
 }
 
 const NOTHING = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
+const HIDDEN_TOPICS = fault('TOPIC_AUTHORIZATION_FAILED',
+  'the group is assigned topics that this user may not describe')
 
-function describe(found: Result<GroupDescription>, groupId: string, image: MetadataImage) {
+function describe(found: Result<VisibleDescription>, groupId: string, image: MetadataImage) {
   if (!found.ok) return { ...errorFields(found.fault), ...NOTHING }
   if (found.value.groupType !== 'consumer') {
     return { ...errorFields(fault('GROUP_ID_NOT_FOUND', `group ${groupId} has the classic protocol`)), ...NOTHING }
   }
+  if (found.value.hasHiddenAssignments) return { ...errorFields(HIDDEN_TOPICS), ...NOTHING }
   const { assignmentEpoch, assignor, epoch, groupState, members } = found.value
   return {
     errorCode: 0, errorMessage: null, groupState, groupEpoch: epoch, assignmentEpoch, assignorName: assignor,

@@ -87,7 +87,7 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
       ...clusterHandlers({ brokerId: config['node.id'], autoCreation, access, image }),
       ...groupHandlers({ access, groups, internalTopics, image }),
       ...consumerGroupHandlers({ access, groups, image }),
-      ...topicHandlers(admin),
+      ...topicHandlers({ ...admin, access }),
       ...aclHandlers(admin),
       ...quotaHandlers(admin),
       ...credentialHandlers(admin),

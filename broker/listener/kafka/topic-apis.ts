@@ -1,5 +1,7 @@
 // CreateTopics, DeleteTopics and CreatePartitions, forwarded to the active controller.
 
+import type { Access } from '../../../src/access/authorizer.ts'
+import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
 import { ErrorCode, fault, ok, refuse, type Result } from '../../../src/base/error-code.ts'
 import { ADMIN_KEYS, describeValues } from '../../../src/config/admin-keys.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
@@ -16,7 +18,9 @@ type ControllerNewTopic = Parameters<AdminCalls['createTopics']>[0]['topics'][nu
 /** In a request: use the cluster's default. */
 const BY_DEFAULT = -1
 
-export function topicHandlers(needs: AdminNeeds): readonly Handler[] {
+export interface TopicNeeds extends AdminNeeds { readonly access: Access }
+
+export function topicHandlers(needs: TopicNeeds): readonly Handler[] {
   return [
     handler(createTopics, async ({ topics, timeoutMs, validateOnly }, { client }) => {
       const created = await create(needs, topics, adminCaller(client, timeoutMs), validateOnly)
@@ -50,7 +54,7 @@ function waitAfter(results: readonly { readonly errorCode: number }[]): number {
 // ---- create -----------------------------------------------------------------------------------------------
 
 async function create(
-  needs: AdminNeeds, topics: readonly NewTopic[], caller: AdminCaller, validateOnly: boolean): Promise<Created[]> {
+  needs: TopicNeeds, topics: readonly NewTopic[], caller: AdminCaller, validateOnly: boolean): Promise<Created[]> {
   const byName = new Map<string, Result<ControllerNewTopic>>()
   for (const topic of topics) {
     byName.set(topic.name, byName.has(topic.name)
@@ -59,19 +63,22 @@ async function create(
   const sound = [...byName.values()].flatMap((topic) => (topic.ok ? topic.value : []))
   const made = await resultOf(needs.calls.createTopics(
     { topics: sound, validateOnly, requestId: needs.random.id() }, caller))
-  return [...byName].map(([name, topic]) => ({
-    name, configs: [],
-    ...topic.ok ? createdAs(made, sound.indexOf(topic.value), topic.value) : errorFields(topic.fault) }))
+  return [...byName].map(([name, topic]) => {
+    if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
+    const showsConfigs = needs.access.may(caller.principal, 'describeTopicConfigs', name)
+    return { name, configs: [], ...createdAs(made, sound.indexOf(topic.value), topic.value, showsConfigs) }
+  })
 }
 
 function createdAs(
-  made: Result<Awaited<ReturnType<AdminCalls['createTopics']>>>, index: number, { configs }: ControllerNewTopic) {
+  made: Result<Awaited<ReturnType<AdminCalls['createTopics']>>>, index: number, { configs }: ControllerNewTopic,
+  showsConfigs: boolean) {
   if (!made.ok) return errorFields(made.fault)
   const { status, topicId, partitions, replicationFactor } = made.value.topics[index]!
-  return {
-    ...errorFields(status), topicId: topicId === '' ? NO_UUID : topicId,
-    ...status?.code === 0 ? { numPartitions: partitions, replicationFactor, configs: configsOf(configs) } : {}
-  }
+  const outcome = { ...errorFields(status), topicId: topicId === '' ? NO_UUID : topicId }
+  if (status?.code !== 0) return outcome
+  return showsConfigs ? { ...outcome, numPartitions: partitions, replicationFactor, configs: configsOf(configs) }
+    : { ...outcome, topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
 }
 
 /** The whole configuration of a topic that has the values `set`. */
@@ -107,7 +114,8 @@ function toNewTopic(
 /** A topic by name, by id (`name` null), or by both when a request names it in both ways. */
 interface NamedTopic { readonly name: string | null; readonly topicId: string }
 
-async function remove({ calls, random, image }: AdminNeeds, wanted: readonly NamedTopic[], caller: AdminCaller) {
+async function remove(
+  { access, calls, random, image }: TopicNeeds, wanted: readonly NamedTopic[], caller: AdminCaller) {
   const { topics } = image()
   const refused: (NamedTopic & ReturnType<typeof errorFields>)[] = []
   const toDelete = new Map<string, NamedTopic>()
@@ -118,7 +126,12 @@ async function remove({ calls, random, image }: AdminNeeds, wanted: readonly Nam
       refused.push({ name, topicId, ...errorFields(wrong) })
       continue
     }
-    const key = name ?? topics.get(topicId)?.name ?? topicId
+    const nameOfId = topics.get(topicId)?.name
+    if (nameOfId !== undefined && access.fault(caller.principal, 'describeTopic', nameOfId) !== undefined) {
+      refused.push({ name, topicId, ...errorFields(hiddenTopicIdFault(topicId)) })
+      continue
+    }
+    const key = name ?? nameOfId ?? topicId
     const before = toDelete.get(key)
     if (before !== undefined) repeated.add(key)
     toDelete.set(key, {
@@ -133,9 +146,6 @@ async function remove({ calls, random, image }: AdminNeeds, wanted: readonly Nam
   return [...refused, ...[...toDelete].map(([key, { topicId }]) => {
     const index = names.indexOf(key)
     if (index < 0) return { name: null, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
-    const outcome = errorFields(deleted.ok ? deleted.value.topics[index]?.status : deleted.fault)
-    // An id does not tell the name of a topic that is not for this client.
-    const isHidden = outcome.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED && topicId !== NO_UUID
-    return { name: isHidden ? null : key, topicId, ...outcome }
+    return { name: key, topicId, ...errorFields(deleted.ok ? deleted.value.topics[index]?.status : deleted.fault) }
   })]
 }
