@@ -24,26 +24,41 @@ export interface Addresses {
   readonly kafkaBootstrap: readonly string[]
 }
 
-/** Writes the certificate of each node, and returns its settings, by the name of the node as in `broker-1`. */
+export type NodeSettings = Readonly<Record<string, string>>
+
+/**
+ * Writes the certificate of each node, and returns its settings, by the name of the node as in `broker-1`. Creates the
+ * authority if there is none. `onUpgraded` is called with the path of its certificate if that got a key identifier.
+ */
 export async function secureNodes(
-  dir: string, clusterId: string, nodes: readonly SecuredNode[], days: number
-): Promise<ReadonlyMap<string, Readonly<Record<string, string>>>> {
-  const authority = await authorityIn(dir)
-  return new Map(await Promise.all(nodes.map(async ({ hosts, id, kind }) => {
-    const name = `${kind}-${id}`
-    const file = resolve(dir, `${name}.pem`)
-    await authority.issue(file, { name, hosts, uri: nodeUri(clusterId, kind, id) }, days)
-    return [name, {
-      'tls.mode': 'required', 'tls.cert.file': file, 'tls.ca.file': authority.file, 'super.users': `User:${ADMIN}`
-    }] as const
-  })))
+  dir: string, clusterId: string, nodes: readonly SecuredNode[], days: number, onUpgraded?: (caFile: string) => void
+): Promise<ReadonlyMap<string, NodeSettings>> {
+  const authority = await authorityIn(dir, { create: true })
+  if (await authority.addKeyIdentifier()) onUpgraded?.(authority.file)
+  return new Map(await Promise.all(nodes.map((node) => issueForNode(authority, dir, clusterId, node, days))))
+}
+
+/** As `secureNodes`, but the authority must exist, and no file other than that of `node` is written. */
+export async function secureNode(
+  dir: string, clusterId: string, node: SecuredNode, days: number): Promise<ReadonlyMap<string, NodeSettings>> {
+  return new Map([await issueForNode(await authorityIn(dir, { create: false }), dir, clusterId, node, days)])
+}
+
+async function issueForNode(
+  authority: CertificateAuthority, dir: string, clusterId: string, { hosts, id, kind }: SecuredNode, days: number
+): Promise<readonly [name: string, NodeSettings]> {
+  const name = `${kind}-${id}`
+  const file = resolve(dir, `${name}.pem`)
+  await authority.issue(file, { name, hosts, uri: nodeUri(clusterId, kind, id) }, days)
+  return [name, {
+    'tls.mode': 'required', 'tls.cert.file': file, 'tls.ca.file': authority.file, 'super.users': `User:${ADMIN}` }]
 }
 
 /** Writes a certificate for a client, and what its programs need. Returns the path of the client file. */
 export async function secureClient(
   dir: string, name: string, { bootstrap, kafkaBootstrap }: Addresses, days: number
 ): Promise<string> {
-  const authority = await authorityIn(dir)
+  const authority = await authorityIn(dir, { create: false })
   const own = join(dir, CLIENTS)
   mkdirSync(own, { recursive: true, mode: 0o700 })
   const cert = resolve(own, `${name}.pem`)
@@ -51,7 +66,9 @@ export async function secureClient(
   return writeClientFiles(own, name, { bootstrap, kafkaBootstrap, tls: { ca: authority.file, cert } })
 }
 
-async function authorityIn(dir: string): Promise<CertificateAuthority> {
+async function authorityIn(dir: string, { create }: { readonly create: boolean }): Promise<CertificateAuthority> {
   await import('reflect-metadata')
-  return (await import('./certificate-authority.ts')).CertificateAuthority.open(dir)
+  const library = await import('./certificate-authority.ts')
+  if (create) await library.CertificateAuthority.createIfAbsent(dir)
+  return library.CertificateAuthority.open(dir)
 }

@@ -1,0 +1,31 @@
+// Issues certificates with any subject, as a company's own CA would, from a CA that `weir secure` has created.
+
+import { createPrivateKey, KeyObject, randomBytes, webcrypto } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+import type { JsonGeneralName } from '@peculiar/x509'
+
+const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
+
+/**
+ * Returns the path of a PEM file in `dir` with a key and a certificate that may be used by clients and servers.
+ * `subject` is in the order of encoding, which is the reverse of how Kafka prints it.
+ */
+export async function customCertificate(dir: string, subject: string, ...names: JsonGeneralName[]): Promise<string> {
+  await import('reflect-metadata')
+  const { SubjectAlternativeNameExtension, X509Certificate, X509CertificateGenerator } = await import('@peculiar/x509')
+  const caKey = createPrivateKey(readFileSync(join(dir, 'ca.key'))).export({ type: 'pkcs8', format: 'der' })
+  const { privateKey, publicKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
+  const serialNumber = `01${randomBytes(8).toString('hex')}`
+  const certificate = await X509CertificateGenerator.create({
+    serialNumber, subject, issuer: new X509Certificate(readFileSync(join(dir, 'ca.pem'), 'utf8')).subject,
+    notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 30 * 24 * 3_600_000),
+    signingAlgorithm: ALGORITHM, publicKey,
+    signingKey: await webcrypto.subtle.importKey('pkcs8', caKey, ALGORITHM, true, ['sign']),
+    extensions: names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)] })
+  const file = join(dir, `${serialNumber}.pem`)
+  const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }) as string
+  writeFileSync(file, `${key}${certificate.toString('pem')}\n`)
+  return file
+}
