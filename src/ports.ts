@@ -181,7 +181,7 @@ export interface Caller {
    * certificate, so that nobody can tell.
    */
   readonly node?: string | undefined
-  /** Name in the certificate that the caller has shown; undefined when it has shown none of a trusted authority. */
+  /** The user in the caller's certificate; undefined unless that is from a trusted authority and names one. */
   readonly certificate?: string | undefined
   /** The header `authorization`, as it came. */
   readonly authorization?: string | undefined
@@ -312,7 +312,7 @@ export interface TcpListener {
 
 export interface Connection {
   readonly principal: Principal
-  /** Whether the client has shown a certificate of a trusted authority. */
+  /** Whether the client has shown a certificate of a trusted authority that names a user. */
   readonly isCertified?: boolean
   /** Remote address without port. */
   readonly peer: string

@@ -141,6 +141,10 @@ const NODE_KEYS = {
     doc: 'PEM file with the lists of revoked certificates; empty = none are revoked' },
   'tls.client.auth': { type: 'enum', values: ['required', 'none'], default: 'required',
     doc: 'Whether clients must have a certificate, with tls.mode=required; nodes always must' },
+  'ssl.principal.mapping.rules': { type: 'text', default: '', form: /^[^\0]{0,10000}$/,
+    like: 'up to 10000 characters, such as RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT',
+    doc: 'Kafka\'s rules that turn the subject of a client certificate into a user name; empty = its most specific '
+      + 'common name' },
   'sasl.enabled.mechanisms': { type: 'text', default: '', form: SASL_MECHANISMS,
     like: 'some of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, with commas',
     doc: 'How users log in, with a password or a token; empty = nobody does. Who has a certificate need not' },

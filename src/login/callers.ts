@@ -47,11 +47,11 @@ class KnownCaller implements Caller {
 
   /** Undefined when a password has to tell who it is. */
   static of(caller: Caller): Caller | undefined {
-    const { certificate, forwarded, node, peer, principal } = caller
+    const { certificate, forwarded, node, peer } = caller
     if (node === undefined) return caller
     if (node !== '') return new KnownCaller(caller, isFrom(node, forwarded) ? forwarded.principal : NODE)
     if (certificate === undefined) return undefined
-    return new KnownCaller(caller, certificate === '' ? principal : userPrincipal(certificate, peer))
+    return new KnownCaller(caller, userPrincipal(certificate, peer))
   }
 
   get forwarded(): ForwardedCaller | undefined { return this.#caller.forwarded }

@@ -3,6 +3,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
 
+import { WeirError } from '../base/error-code.ts'
 import { contextOptions } from '../os/certificates.ts'
 import { bind } from '../os/sockets.ts'
 import { verifiedName, type TlsAcceptance } from '../os/tls-server.ts'
@@ -91,7 +92,7 @@ async function answer(options: EndpointOptions, request: IncomingMessage, respon
     options.onInternalError(error, { url: request.url })
     const reason = error instanceof Error ? error.message : String(error)
     if (response.headersSent) response.destroy()
-    else sendJson(response, 500, { error: reason })
+    else sendJson(response, error instanceof WeirError && error.retriable ? 503 : 500, { error: reason })
   }
 }
 
@@ -104,7 +105,7 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
   const path = request.url?.split('?', 1)[0]
   if (path !== '/health' && options.tls?.allowsPlain === false) {
     const fault = await options.faultOf?.({
-      certificate: verifiedName(request.socket), authorization: request.headers.authorization,
+      certificate: verifiedName(request.socket, options.tls), authorization: request.headers.authorization,
       peer: request.socket.remoteAddress ?? '' })
     if (fault !== undefined) {
       response.setHeader('www-authenticate', 'Basic realm="weir"')

@@ -132,15 +132,21 @@ export function nodeUri(clusterId: string, kind: 'broker' | 'controller', id: nu
   return `weir://${clusterId}/${kind}/${id}`
 }
 
-/**
- * `broker-3` for the certificate of that node of the cluster, empty for any other one. `alternativeNames`: as Node.js
- * lists them, with quotes around those that contain a comma.
- */
+/** `broker-3` for the certificate of that node of the cluster, empty for any other one. */
 export function nodeOfCertificate(alternativeNames: string, clusterId: string): string {
-  const unquoted = alternativeNames.replaceAll(/"(?:[^"\\]|\\.)*"/g, '')
-  for (const name of unquoted.split(', ')) {
+  for (const name of splitNames(alternativeNames)) {
     const [, cluster, kind, id] = NODE_URI.exec(name) ?? []
     if (cluster === clusterId) return `${kind}-${id}`
   }
   return ''
+}
+
+/** Whether these are the alternative names of a node of any cluster. */
+export function hasNodeUri(alternativeNames: string): boolean {
+  return splitNames(alternativeNames).some((name) => NODE_URI.test(name))
+}
+
+/** Node.js lists the names with commas between them, and with quotes around those that contain a comma. */
+function splitNames(alternativeNames: string): string[] {
+  return alternativeNames.replaceAll(/"(?:[^"\\]|\\.)*"/g, '').split(', ')
 }

@@ -11,8 +11,13 @@ const HIGH_WATER_BYTES = 256 * 1024
 export function systemTcp(tls?: TlsAcceptance): Tcp {
   return {
     listen: async (address, accept, protection) => {
-      const listener = await listenForSockets(address, (socket) => { connect(socket, accept) },
-        { highWaterMark: HIGH_WATER_BYTES, tls: tlsFor(protection, tls) })
+      const own = tlsFor(protection, tls)
+      const listener = await listenForSockets(address, (socket) => {
+        const user = verifiedName(socket, own)
+        // The handshake accepts a trusted certificate even if it names no user.
+        if (user === undefined && own?.needsCertificate === true) socket.destroy()
+        else connect(socket, user, accept)
+      }, { highWaterMark: HIGH_WATER_BYTES, tls: own })
       return { address: listener.address, close: () => listener.close(0) }
     }
   }
@@ -24,13 +29,14 @@ function tlsFor(protection: Protection | undefined, tls: TlsAcceptance | undefin
     : { ...tls, allowsPlain: false, needsCertificate: protection === 'certified' }
 }
 
-function connect(socket: Socket, accept: (connection: Connection) => ConnectionHandlers): void {
-  const certificate = verifiedName(socket)
+/** `user`: the name in the client's certificate. */
+function connect(
+  socket: Socket, user: string | undefined, accept: (connection: Connection) => ConnectionHandlers): void {
   const peer = socket.remoteAddress ?? ''
   const uncork = () => { socket.uncork() }
   const handlers = accept({
-    principal: userPrincipal(certificate === undefined || certificate === '' ? ANONYMOUS.name : certificate, peer),
-    isCertified: certificate !== undefined, peer,
+    principal: userPrincipal(user ?? ANONYMOUS.name, peer),
+    isCertified: user !== undefined, peer,
     dialled: socket.localAddress ?? '',
     write: (parts, whenSent) => {
       const last = parts.length - 1

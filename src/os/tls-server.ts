@@ -4,7 +4,9 @@
 import type { Socket } from 'node:net'
 import { createServer, TLSSocket, type PeerCertificate } from 'node:tls'
 
-import { contextOptions, type Certificates } from './certificates.ts'
+import type { PrincipalMapping } from '../base/principal-mapping.ts'
+import { certificateUser, subjectText } from './certificate-identity.ts'
+import { contextOptions, hasNodeUri, type Certificates } from './certificates.ts'
 
 /** How long a client may take to send its first byte, and for the handshake, ms. */
 const HANDSHAKE_MS = 10_000
@@ -20,6 +22,8 @@ export interface TlsAcceptance {
   readonly allowsPlain: boolean
   /** Whether clients must have a certificate of a trusted authority. Those of nodes are asked for in any case. */
   readonly needsCertificate: boolean
+  /** Turns the subject of a certificate into a user name. Default: its most specific common name. */
+  readonly principalMapping?: PrincipalMapping | undefined
   /** A connection, or its certificate alone, was refused before its first request. */
   onRefused(peer: string, why: string): void
 }
@@ -33,10 +37,8 @@ export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): 
   const handshakes = new Handshakes()
   server.on('secureConnection', (socket) => {
     handshakes.end(socket)
-    if (!socket.authorized && socket.getPeerX509Certificate() !== undefined) {
-      of.onRefused(socket.remoteAddress ?? 'unknown',
-        `its certificate is refused: ${String(socket.authorizationError)}; it counts as a client without one`)
-    }
+    const why = certificateFault(socket, of)
+    if (why !== undefined) of.onRefused(socket.remoteAddress ?? 'unknown', `${why}; it counts as a client without one`)
     accept(socket)
   })
   server.on('tlsClientError', (error, socket) => {
@@ -116,16 +118,21 @@ function refusal(error: NodeJS.ErrnoException & { readonly reason?: string }, so
   return error.code === 'ECONNRESET' ? undefined : error.reason ?? error.message
 }
 
-/** The common name in the certificate of a trusted authority that the client has shown; undefined without one. */
-export function verifiedName(socket: Socket): string | undefined { return certificateName(verified(socket)) }
-
-/** Empty when the certificate has no common name. */
-export function certificateName(certificate: PeerCertificate | undefined): string | undefined {
-  // Node.js gives an empty object for no certificate.
+/** Why the certificate of a client does not authenticate it; undefined when it does, or when there is none. */
+function certificateFault(socket: TLSSocket, tls: TlsAcceptance): string | undefined {
+  const certificate = socket.getPeerCertificate()
   if (certificate?.raw === undefined) return undefined
-  // An array when there are several, whatever its type says.
-  const { CN: name = '' } = certificate.subject as { readonly CN?: string | readonly string[] }
-  return typeof name === 'string' ? name : name[0] ?? ''
+  if (!socket.authorized) return `its certificate is refused: ${String(socket.authorizationError)}`
+  if (hasNodeUri(certificate.subjectaltname ?? '')) return undefined
+  if (certificateUser(certificate, tls.principalMapping) !== undefined) return undefined
+  const why = tls.principalMapping === undefined ? 'has no common name, and ssl.principal.mapping.rules is not set'
+    : 'gets no user name from ssl.principal.mapping.rules'
+  return `its certificate ${JSON.stringify(subjectText(certificate) ?? '')} ${why}`
+}
+
+/** The user in the client's certificate; undefined unless that is from a trusted authority and names one. */
+export function verifiedName(socket: Socket, tls: TlsAcceptance | undefined): string | undefined {
+  return certificateUser(verified(socket), tls?.principalMapping)
 }
 
 /** The alternative names in such a certificate. */

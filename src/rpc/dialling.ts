@@ -8,6 +8,7 @@ import { Channel, ChannelCredentials, credentials, type ChannelOptions, type exp
 
 import { bareHost, parseAddress } from '../base/address.ts'
 import { noop } from '../base/async.ts'
+import { checkServerCertificate } from '../os/certificate-identity.ts'
 import type { Certificates } from '../os/certificates.ts'
 import type { Socket } from '../os/sockets.ts'
 
@@ -43,7 +44,9 @@ export function dialSocket(
 
 /** The certificate of the server must have `host`. TLS forbids to send an IP address as the name of the server. */
 function tlsOptions(host: string, certificates: Certificates): ConnectionOptions {
-  return { host, secureContext: certificates.current.context, ...isIP(host) === 0 ? { servername: host } : {} }
+  return {
+    host, secureContext: certificates.current.context, checkServerIdentity: checkServerCertificate,
+    ...isIP(host) === 0 ? { servername: host } : {} }
 }
 
 /** Connects on the first call, and again by need. */

@@ -7,8 +7,8 @@ import {
 
 import { assert } from '../base/assert.ts'
 import { noop } from '../base/async.ts'
+import { certificateUser } from '../os/certificate-identity.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
-import { certificateName } from '../os/tls-server.ts'
 import type { Handler, Listener, Method, Ports } from '../ports.ts'
 import { asBuffer } from './call-stream.ts'
 import { addHealth, HEALTH_SERVICE } from './health.ts'
@@ -86,7 +86,8 @@ function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | u
   // Undefined unless the certificate was verified.
   const certificate = () => call.getAuthContext().sslPeerCertificate
   return {
-    node: () => nodeOf(tls, () => certificate()?.subjectaltname), certificate: () => certificateName(certificate()) }
+    node: () => nodeOf(tls, () => certificate()?.subjectaltname),
+    certificate: () => certificateUser(certificate(), tls?.principalMapping) }
 }
 
 function serveUnary(

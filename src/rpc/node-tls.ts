@@ -2,6 +2,7 @@
 // plainly by mistake.
 
 import { weirError } from '../base/error-code.ts'
+import { parsePrincipalMapping } from '../base/principal-mapping.ts'
 import { Certificates } from '../os/certificates.ts'
 import type { Clock, Logger } from '../ports.ts'
 import type { NetworkTls } from './grpc-network.ts'
@@ -15,6 +16,7 @@ export interface TlsConfig {
   readonly 'tls.ca.file': string
   readonly 'tls.crl.file': string
   readonly 'tls.client.auth': 'required' | 'none'
+  readonly 'ssl.principal.mapping.rules': string
   readonly 'sasl.enabled.mechanisms': string
   /** Of brokers only. */
   readonly 'kafka.security'?: string
@@ -42,6 +44,8 @@ export function nodeTls(
   const { logger } = ports
   const mode = config['tls.mode']
   checkIdentities(config)
+  const rules = config['ssl.principal.mapping.rules']
+  const principalMapping = rules === '' ? undefined : parsePrincipalMapping(rules)
   const given = FILES.filter((name) => config[name] !== '')
   if (mode === 'off') {
     if (given.length === 0) return undefined
@@ -62,7 +66,7 @@ export function nodeTls(
     certificates,
     dial: mode === 'accepted' ? undefined : certificates,
     accept: {
-      certificates, clusterId: config['cluster.id'], allowsPlain: mode !== 'required',
+      certificates, clusterId: config['cluster.id'], allowsPlain: mode !== 'required', principalMapping,
       needsCertificate: mode === 'required' && config['tls.client.auth'] === 'required', onRefused: refusalLog(ports) }
   }
 }

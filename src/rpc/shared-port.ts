@@ -91,7 +91,7 @@ function open(
   const caller = new IncomingCall({
     getPeer: () => `${socket.remoteAddress}:${socket.remotePort}`, getHost: () => dialled,
     getDeadline: () => Infinity
-  }, { node: () => nodeOf(needs.tls, () => verifiedNames(socket)), certificate: () => verifiedName(socket) })
+  }, { node: () => nodeOf(needs.tls, () => verifiedNames(socket)), certificate: () => verifiedName(socket, needs.tls) })
   if (authorization.length > 0) caller.authorization = authorization.join(' ')
   const stream = new IncomingStream(handler, caller, errors, {
     encode: encode as (message: unknown) => readonly Uint8Array[],

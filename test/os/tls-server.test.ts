@@ -39,7 +39,7 @@ describe('a server with TLS', () => {
     await secureClient(dir, 'alice', { bootstrap: ['a:1'], kafkaBootstrap: [] }, 1)
     const names: (string | undefined)[] = []
     accepted = (socket) => {
-      names.push(verifiedName(socket))
+      names.push(verifiedName(socket, undefined))
       socket.end('x')
     }
 

@@ -14,6 +14,7 @@ import { stream, unary, type Listener, type MessageStream } from '../../src/port
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import type { ServerTls } from '../../src/rpc/node-certificate.ts'
 import { methods } from '../../src/rpc/protos.ts'
+import { customCertificate } from '../support/custom-certificate.ts'
 import { until } from '../support/ledger.ts'
 import { revocationList } from '../support/revocation-list.ts'
 import { scratch } from '../support/scratch.ts'
@@ -40,6 +41,7 @@ describe('connections with TLS', function () {
     return new Certificates({ cert, key: cert, ca, crl: '' })
   }
   async function clientCertificates(from: string): Promise<Certificates> {
+    await secureNodes(from, 'c1', [], 30)
     const { ca, cert } = readClientFile(await secureClient(from, 'admin', NOWHERE, 30)).tls!
     return new Certificates({ ca: ca!, cert: cert!, key: cert!, crl: '' })
   }
@@ -166,6 +168,30 @@ describe('connections with TLS', function () {
     await listen()
     listener = { ...listener, address: listener.address.replace('127.0.0.1', 'localhost') }
     expect(await call(client)).to.include('altnames')
+  })
+
+  it('are refused by clients when the server shows a client certificate that is named after its host', async () => {
+    const serveAs = async (cert: string) => {
+      await listen({ certificates: new Certificates({ cert, key: cert, ca: join(dir, 'ca.pem'), crl: '' }) })
+      listener = { ...listener, address: listener.address.replace('127.0.0.1', 'localhost') }
+      const outcome = await call(client)
+      await listener.close(0)
+      return outcome
+    }
+    expect(await serveAs(await customCertificate(dir, 'CN=localhost'))).to.include('subject alternative name')
+    await secureClient(dir, 'localhost', NOWHERE, 30)
+    expect(await serveAs(join(dir, 'clients', 'localhost.pem'))).to.match(/certificate purpose/)
+    const ofNode = await customCertificate(dir, 'CN=localhost', { type: 'url', value: 'weir://c1/broker/1' })
+    expect(await serveAs(ofNode)).to.equal('ok')
+  })
+
+  it('accept a node without a common name, and log a client without one', async () => {
+    await listen()
+    const callAs = (cert: string) => call(new Certificates({ cert, key: cert, ca: join(dir, 'ca.pem'), crl: '' }))
+    await callAs(await customCertificate(dir, 'O=Example', { type: 'url', value: 'weir://c1/broker/2' }))
+    expect([callers, refusals]).to.deep.equal([['broker-2', 'broker-2'], []])
+    await callAs(await customCertificate(dir, 'O=Example'))
+    expect(refusals[0]).to.include('"O=Example"').and.include('ssl.principal.mapping.rules')
   })
 
   it('share the port with plain ones while a cluster changes to TLS', async () => {

@@ -1,0 +1,98 @@
+// Reads the subject of an X.509 certificate, and prints it as Java does (RFC 2253), so that rules and ACLs written for
+// Kafka match. Node's own text has another order, other escapes and other keywords.
+
+export interface NameAttribute {
+  /** A keyword such as `CN`, or a dotted object identifier. */
+  readonly type: string
+  /** As RFC 2253 writes it: escaped text, or `#` and the encoding in hex. */
+  readonly value: string
+}
+
+/** The parts of a name in the order of encoding, normally the most specific one last. Most have one attribute. */
+export type DistinguishedName = readonly (readonly NameAttribute[])[]
+
+interface Element { readonly tag: number; readonly content: Buffer; readonly encoding: Buffer }
+
+const KEYWORDS: Readonly<Record<string, string>> = {
+  '2.5.4.3': 'CN', '2.5.4.6': 'C', '2.5.4.7': 'L', '2.5.4.8': 'ST', '2.5.4.9': 'STREET', '2.5.4.10': 'O',
+  '2.5.4.11': 'OU', '0.9.2342.19200300.100.1.1': 'UID', '0.9.2342.19200300.100.1.25': 'DC' }
+const VERSION_TAG = 0xa0
+/** Serial number, signature algorithm, issuer and validity come before the subject. */
+const SUBJECT_INDEX = 4
+const UTF8_STRING_TAG = 12
+const BMP_STRING_TAG = 30
+/** PrintableString, T61String, IA5String and GeneralString. */
+const ONE_BYTE_STRING_TAGS: ReadonlySet<number> = new Set([19, 20, 22, 27])
+
+/** Undefined when `certificate` is not valid DER. */
+export function readSubject(certificate: Buffer): DistinguishedName | undefined {
+  try {
+    const fields = readElements(childAt(childAt(certificate, 0).content, 0).content)
+    const subject = fields[SUBJECT_INDEX + (fields[0]?.tag === VERSION_TAG ? 1 : 0)]
+    if (subject === undefined) return undefined
+    return readElements(subject.content).map(({ content }) => readElements(content).map(readAttribute))
+  } catch (error) {
+    if (error instanceof RangeError) return undefined
+    throw error
+  }
+}
+
+export function formatDistinguishedName(name: DistinguishedName): string {
+  return name.map((part) => part.map(({ type, value }) => `${type}=${value}`).join('+')).toReversed().join(',')
+}
+
+function readAttribute({ content }: Element): NameAttribute {
+  const id = readObjectId(childAt(content, 0).content)
+  const value = childAt(content, 1)
+  const keyword = KEYWORDS[id]
+  const text = keyword === undefined ? undefined : readText(value)
+  return { type: keyword ?? id, value: text === undefined ? `#${value.encoding.toString('hex')}` : escapeValue(text) }
+}
+
+function readText({ content, tag }: Element): string | undefined {
+  if (tag === UTF8_STRING_TAG) return content.toString()
+  if (tag === BMP_STRING_TAG) return Buffer.from(content).swap16().toString('utf16le')
+  return ONE_BYTE_STRING_TAGS.has(tag) ? content.toString('latin1') : undefined
+}
+
+function escapeValue(text: string): string {
+  return text.replaceAll(/[,=+<>#;"\\]/g, '\\$&').replaceAll('\0', '\\00')
+    .replaceAll(/^[ \r]+|[ \r]+$/g, (blanks) => blanks.replaceAll(/[ \r]/g, '\\$&'))
+}
+
+/** Arcs above 2^53, which only UUIDs have, are rounded. */
+function readObjectId(bytes: Buffer): string {
+  const arcs: number[] = []
+  let arc = 0
+  for (const byte of bytes) {
+    arc = arc * 0x80 + (byte & 0x7f)
+    if (byte >= 0x80) continue
+    arcs.push(arc)
+    arc = 0
+  }
+  // The first number holds two arcs.
+  const [first = 0, ...rest] = arcs
+  const root = Math.min(Math.floor(first / 40), 2)
+  return [root, first - root * 40, ...rest].join('.')
+}
+
+function childAt(bytes: Buffer, index: number): Element {
+  const element = readElements(bytes)[index]
+  if (element === undefined) throw new RangeError(`missing DER element ${index}`)
+  return element
+}
+
+/** Throws RangeError for a length that is indefinite or exceeds `bytes`. */
+function readElements(bytes: Buffer): Element[] {
+  const elements: Element[] = []
+  for (let at = 0; at < bytes.length;) {
+    const first = bytes.readUInt8(at + 1)
+    const lengthBytes = first < 0x80 ? 0 : first - 0x80
+    const start = at + 2 + lengthBytes
+    const end = start + (first < 0x80 ? first : bytes.readUIntBE(at + 2, lengthBytes))
+    if (end > bytes.length) throw new RangeError('truncated DER element')
+    elements.push({ tag: bytes.readUInt8(at), content: bytes.subarray(start, end), encoding: bytes.subarray(at, end) })
+    at = end
+  }
+  return elements
+}
