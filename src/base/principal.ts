@@ -1,5 +1,7 @@
 // Who sends a request, as Kafka names it: a type and a name.
 
+import { bareHost } from './address.ts'
+
 export interface Principal {
   readonly type: string
   readonly name: string
@@ -31,12 +33,12 @@ export function hostOf(peer: string): string {
 }
 
 /**
- * One spelling for each IP address: the short form of IPv6 without a zone, and dotted IPv4 for an IPv4-mapped address.
- * Any other text is returned as it is.
+ * One spelling for each IP address: the short form of IPv6 without zone or brackets, and dotted IPv4 for an IPv4-mapped
+ * address. Any other text is returned as it is.
  */
 export function canonicalHost(host: string): string {
   if (!host.includes(':')) return host
-  const url = `http://[${host.replace(/%.*/, '')}]`
+  const url = `http://[${bareHost(host).replace(/%.*/, '')}]`
   if (!URL.canParse(url)) return host
   const address = new URL(url).hostname.slice(1, -1)
   const mapped = /^::ffff:([\da-f]+):([\da-f]+)$/.exec(address)?.slice(1).map((group) => Number.parseInt(group, 16))
