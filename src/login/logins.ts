@@ -12,7 +12,7 @@ import type { Clock, Random, Timers } from '../ports.ts'
 
 /** Passwords that were right, and need not be derived again: each derivation takes milliseconds. */
 const KNOWN_MAX = 1_000
-/** Logins with passwords that wait for their turn; more are refused. */
+/** Logins with passwords that wait for their turn; more must be retried. */
 const DERIVATIONS_MAX = 1_000
 /** The longest time for which Node.js has timers. */
 const TIMER_MS_MAX = 2 ** 31 - 1
@@ -39,6 +39,8 @@ export interface LoginsNeeds {
   readonly timers: Timers
   /** How long a login may last, ms; 0 = as long as the connection. */
   readonly lifetimeMs: number
+  /** Whether PLAIN or a SCRAM mechanism is enabled. */
+  readonly acceptsPasswords: boolean
   /** Undefined when nobody logs in with a token. */
   readonly checkToken: ((token: string) => Promise<CheckedToken>) | undefined
   /** `user`: who it claimed to be, as far as that is known; `peer`: its address. */
@@ -83,7 +85,7 @@ export class Logins {
     return { user, expiresMs: this.#endMs(Infinity), password: { user, mechanism, credential } }
   }
 
-  /** Undefined when there is no such user, or the password is wrong. */
+  /** Undefined when there is no such user, or the password is wrong. Rejects with a retriable WeirError when busy. */
   async withPassword(user: string, password: string): Promise<Login | undefined> {
     const key = fingerprint(JSON.stringify([user, password]))
     const known = this.#known.get(key)
@@ -91,7 +93,7 @@ export class Logins {
     const [mechanism = 'SCRAM-SHA-256'] = this.#needs.image().users.get(user)?.keys() ?? []
     const { isKnown, ...check } = this.find(user, mechanism)
     const { iterations, salt, storedKey } = check.credential
-    if (this.#deriving >= DERIVATIONS_MAX) return undefined
+    if (this.#deriving >= DERIVATIONS_MAX) throw unavailable(`${DERIVATIONS_MAX} other passwords wait to be checked`)
     this.#deriving++
     const salted = await this.#derivations.run(
       () => saltedPassword(mechanism, password, Buffer.from(salt, 'base64'), iterations))
@@ -110,8 +112,10 @@ export class Logins {
 
   // ---- tokens -----------------------------------------------------------------------------------------------
 
+  /** Rejects with a retriable WeirError when the signing keys are unavailable. */
   async withToken(token: string): Promise<Result<Login>> {
     const checked = await this.#needs.checkToken?.(token) ?? { refused: 'OAUTHBEARER is not enabled here' }
+    if ('unavailable' in checked) throw unavailable(checked.unavailable)
     if ('refused' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `the token is refused: ${checked.refused}`)
     return { ok: true, value: { user: checked.user, expiresMs: this.#endMs(checked.expiresMs) } }
   }
@@ -121,7 +125,7 @@ export class Logins {
   /** To be told about refused logins by SASL. */
   refuse(user: string, peer: string, why: string): void { this.#needs.onRefused(user, peer, why) }
 
-  /** `authorization`: as in the header of that name. Rejects with SASL_AUTHENTICATION_FAILED, or NO_METADATA. */
+  /** `authorization`: as in the header of that name. Rejects with SASL_AUTHENTICATION_FAILED, or a retriable error. */
   async withHeader(authorization: string, peer: string): Promise<Login> {
     const [, scheme, value = ''] = /^(Basic|Bearer) +([A-Za-z0-9+/=._~-]+)$/i.exec(authorization) ?? []
     if (scheme === undefined) throw noLogin()
@@ -131,13 +135,15 @@ export class Logins {
       this.refuse('', peer, login.fault.message)
       throw weirError('SASL_AUTHENTICATION_FAILED', login.fault.message)
     }
-    if (this.#needs.image().offset < 0) throw new WeirError(NO_METADATA)
     const text = Buffer.from(value, 'base64').toString()
     const colon = text.indexOf(':')
     const user = text.slice(0, colon)
-    const login = await this.withPassword(user, text.slice(colon + 1))
+    const { acceptsPasswords } = this.#needs
+    if (acceptsPasswords && this.#needs.image().offset < 0) throw new WeirError(NO_METADATA)
+    const login = acceptsPasswords ? await this.withPassword(user, text.slice(colon + 1)) : undefined
     if (login !== undefined) return login
-    const why = 'there is no such user with this password'
+    const why = acceptsPasswords ? 'there is no such user with this password'
+      : 'passwords are not accepted: sasl.enabled.mechanisms has neither PLAIN nor SCRAM'
     this.refuse(user, peer, why)
     throw weirError('SASL_AUTHENTICATION_FAILED', why)
   }
@@ -178,6 +184,11 @@ export class Logins {
       end()
     }
   }
+}
+
+/** It has the code of NO_METADATA, which clients of every release retry as a request that was not carried out. */
+function unavailable(why: string): WeirError {
+  return weirError('LEADER_NOT_AVAILABLE', `authentication is temporarily unavailable: ${why}`, 'retry')
 }
 
 export function noLogin(): Error {

@@ -20,6 +20,7 @@ export type SaslStep = { readonly answer: string; readonly login?: Login }
 /** Says nothing of the reason: nobody shall learn which users there are. */
 const refusal = (user = ''): SaslStep => ({ refused: 'there is no such user with this password', user })
 
+/** `next` rejects with a retriable WeirError when the credentials cannot be checked now. */
 export interface SaslExchange { next(message: string): Promise<SaslStep> }
 
 export function saslExchange(mechanism: Mechanism, logins: Logins, random: Random): SaslExchange {
@@ -41,17 +42,22 @@ function plain(logins: Logins): SaslExchange {
 
 /** Between the fields of a message of OAUTHBEARER. */
 const FIELD_END = '\u0001'
+/** No channel binding, then the user for whom the client wants to act. */
+const BEARER_HEADER = /^n,(?:a=([^,]*))?,$/
 
 function bearer(logins: Logins): SaslExchange {
   return {
     next: async (message) => {
-      const [header, ...fields] = message.split(FIELD_END)
+      const [header = '', ...fields] = message.split(FIELD_END)
+      const [isHeader, actsFor = ''] = BEARER_HEADER.exec(header) ?? []
+      if (isHeader === undefined) return { refused: 'the message has no valid GS2 header', user: '' }
       const token = fields.map((field) => /^auth=Bearer +(\S+)$/i.exec(field)?.[1]).find((one) => one !== undefined)
-      if (header?.startsWith('n,') !== true || token === undefined) {
-        return { refused: 'the message has no token', user: '' }
-      }
+      if (token === undefined) return { refused: 'the message has no token', user: '' }
       const login = await logins.withToken(token)
-      return login.ok ? { answer: '', login: login.value } : { refused: login.fault.message, user: '' }
+      if (!login.ok) return { refused: login.fault.message, user: '' }
+      const { user } = login.value
+      return actsFor === '' || unescaped(actsFor) === user ? { answer: '', login: login.value }
+        : { refused: 'the authorization id differs from the user of the token', user }
     }
   }
 }

@@ -6,7 +6,7 @@ import { userPrincipal } from '../base/principal.ts'
 import type { Visitor } from '../ports.ts'
 import type { Logins } from './logins.ts'
 
-/** Why a visitor is not let in; undefined when it is. */
+/** Why a visitor is not let in; undefined when it is. Rejects with a retriable WeirError when that is not known yet. */
 export type VisitorFault = (visitor: Visitor) => Promise<string | undefined>
 
 export function visitorFault(logins: Logins | undefined, access: Access): VisitorFault {
@@ -16,7 +16,7 @@ export function visitorFault(logins: Logins | undefined, access: Access): Visito
       if (name === undefined) return 'a certificate of a trusted authority is needed'
       return access.fault(userPrincipal(name, peer), 'describeCluster')?.message
     } catch (error) {
-      if (error instanceof WeirError) return error.message
+      if (error instanceof WeirError && !error.retriable) return error.message
       throw error
     }
   }

@@ -16,13 +16,13 @@ export interface IdentityProvider {
   publish(file: string): string
 }
 
-export async function identityProvider(): Promise<IdentityProvider> {
+export async function identityProvider(kid = '1'): Promise<IdentityProvider> {
   const { privateKey, publicKey } = await generateKeyPair('ES256')
-  const jwks = { keys: [{ ...await exportJWK(publicKey), kid: '1', alg: 'ES256' }] }
+  const jwks = { keys: [{ ...await exportJWK(publicKey), kid, alg: 'ES256' }] }
   return {
     jwks,
     token: (claims, expires = '1h') => new SignJWT({ iss: ISSUER, aud: AUDIENCE, ...claims })
-      .setProtectedHeader({ alg: 'ES256', kid: '1' }).setIssuedAt().setExpirationTime(expires).sign(privateKey),
+      .setProtectedHeader({ alg: 'ES256', kid }).setIssuedAt().setExpirationTime(expires).sign(privateKey),
     publish: (file) => {
       writeFileSync(file, JSON.stringify(jwks))
       return pathToFileURL(file).href

@@ -35,7 +35,8 @@ describe('a login by SASL', () => {
   before(async () => {
     image = await withUser('user', 'pencil')
     logins = new Logins({
-      image: () => image, random, clock: time, timers: time, lifetimeMs: 0, checkToken: undefined, onRefused: noop })
+      image: () => image, random, clock: time, timers: time, lifetimeMs: 0, checkToken: undefined, onRefused: noop,
+      acceptsPasswords: true })
   })
 
   /** The answers to `messages`, then who has logged in. `refused` ends the exchange. */
@@ -64,6 +65,15 @@ describe('a login by SASL', () => {
     for (const first of ['', 'n,,n=user', 'p=tls-unique,,n=user,r=x', 'n,a=other,n=user,r=x', FINAL]) {
       expect(await exchange('SCRAM-SHA-256', first), first).to.deep.equal(['refused'])
     }
+  })
+
+  it('fails with a retriable error, not as a wrong password, while too many passwords wait', async function () {
+    this.timeout(60_000)
+    const waiting = Array.from({ length: 1_000 }, () => logins.withPassword('user', 'wrong'))
+    const outcome = await exchange('PLAIN', '\0user\0pencil').catch((error: unknown) => error)
+    await Promise.all(waiting)
+    expect(outcome).to.have.property('retriable', true)
+    expect(await exchange('PLAIN', '\0user\0pencil')).to.deep.equal(['', 'logged in as user'])
   })
 
   it('tells nobody whether there is such a user', async () => {

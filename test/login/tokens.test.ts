@@ -1,7 +1,5 @@
 // Tokens of an identity provider: which are taken, and why others are refused.
 
-import { createServer, type Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 
 import { expect } from 'chai'
@@ -17,6 +15,7 @@ import { scratch } from '../support/scratch.ts'
 import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from './identity-provider.ts'
 
 const RULES = { issuer: ISSUER, audience: AUDIENCE, nameClaim: 'sub' }
+const PORTS = { clock: systemClock(), logger: { warn: noop } }
 
 describe('a token', () => {
   const newDir = scratch('tokens')
@@ -24,7 +23,7 @@ describe('a token', () => {
   let check: ReturnType<typeof tokenCheck>
   before(async () => {
     provider = await identityProvider()
-    check = tokenCheck({ ...RULES, keys: provider.publish(join(newDir(), 'keys.json')) })
+    check = tokenCheck({ ...RULES, keys: provider.publish(join(newDir(), 'keys.json')) }, PORTS)
   })
 
   it('names a user until it ends', async () => {
@@ -53,25 +52,11 @@ describe('a token', () => {
     }
   })
 
-  it('is checked with keys from an address, and refused while nobody answers there', async () => {
-    const server: Server = createServer((_request, response) => { response.end(JSON.stringify(provider.jwks)) })
-    await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
-    const { port } = server.address() as AddressInfo
-    const keys = `http://127.0.0.1:${port}/keys`
-    const token = await provider.token({ sub: 'alice' })
-    expect(await tokenCheck({ ...RULES, keys })(token)).to.include({ user: 'alice' })
-    await new Promise((resolve) => {
-      server.close(resolve)
-      server.closeAllConnections()
-    })
-    expect((await tokenCheck({ ...RULES, keys })(token) as { readonly refused: string }).refused).to.include(keys)
-  })
-
   it('logs in by OAUTHBEARER, for as long as it is good', async () => {
     const clock = systemClock()
     const logins = new Logins({
       image: () => EMPTY_IMAGE, random: systemRandom(), clock, timers: systemTimers(), lifetimeMs: 0,
-      checkToken: check, onRefused: noop })
+      checkToken: check, onRefused: noop, acceptsPasswords: false })
     const login = async (message: string) => saslExchange('OAUTHBEARER', logins, systemRandom()).next(message)
     const token = await provider.token({ sub: 'alice' })
     const step = await login(`n,,\u0001auth=Bearer ${token}\u0001\u0001`)
@@ -81,5 +66,18 @@ describe('a token', () => {
     for (const wrong of ['', 'n,,', `n,,\u0001auth=Basic ${token}\u0001\u0001`, `n,,\u0001auth=Bearer x\u0001\u0001`]) {
       expect(await login(wrong), wrong).to.have.property('refused')
     }
+  })
+
+  it('is rejected with an authorization id other than its user', async () => {
+    const logins = new Logins({
+      image: () => EMPTY_IMAGE, random: systemRandom(), clock: systemClock(), timers: systemTimers(), lifetimeMs: 0,
+      checkToken: check, onRefused: noop, acceptsPasswords: false })
+    const token = await provider.token({ sub: 'a,b' })
+    const login = (header: string) => (
+      saslExchange('OAUTHBEARER', logins, systemRandom()).next(`${header}\u0001auth=Bearer ${token}\u0001\u0001`))
+    for (const header of ['n,a=admin,', 'n,a=admin', 'n,admin,']) {
+      expect(await login(header), header).to.have.property('refused')
+    }
+    for (const header of ['n,,', 'n,a=,', 'n,a=a=2Cb,']) expect(await login(header), header).to.have.property('login')
   })
 })

@@ -1,12 +1,12 @@
 // SaslHandshake and SaslAuthenticate: a client logs in before it may send anything else.
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
+import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import { apiVersions, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
 import type { Logins } from '../../../src/login/logins.ts'
 import { saslExchange, type Mechanism } from '../../../src/login/sasl.ts'
 import type { Random } from '../../../src/ports.ts'
-import { handler, NO_RESPONSE, type Client, type DispatchResult, type Handler } from './dispatch.ts'
+import { CloseConnection, handler, NO_RESPONSE, type Client, type DispatchResult, type Handler } from './dispatch.ts'
 
 const NOTHING = new Uint8Array(0)
 const BEFORE_LOGIN: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key])
@@ -42,7 +42,8 @@ export function saslHandlers(needs: SaslNeeds | undefined): readonly Handler[] {
 async function authenticate(logins: Logins, client: Client, token: Uint8Array) {
   const { exchange } = client
   if (exchange === undefined) return refused(client, ErrorCode.ILLEGAL_SASL_STATE, 'SaslHandshake comes first')
-  const step = await exchange.next(Buffer.from(token).toString())
+  const step = await exchange.next(Buffer.from(token).toString()).catch(closeIfRetriable)
+  if (step instanceof CloseConnection) return step
   if ('refused' in step) {
     logins.refuse(step.user, client.peer, step.refused)
     return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, step.refused)
@@ -58,9 +59,17 @@ async function authenticate(logins: Logins, client: Client, token: Uint8Array) {
   return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer), sessionLifetimeMs: logins.leftMs(login) }
 }
 
+/** Clients treat every error code of SaslAuthenticate as final, but connect again after a closed connection. */
+function closeIfRetriable(error: unknown): CloseConnection {
+  if (error instanceof WeirError && error.retriable) return new CloseConnection(error.message)
+  throw error
+}
+
 /** After SaslHandshake v0 a token has only a length prefix. There is no error code: a failure closes the connection. */
 async function authenticateWithBareToken(logins: Logins, client: Client, token: Uint8Array): Promise<DispatchResult> {
-  const { authBytes, errorCode } = await authenticate(logins, client, token)
+  const result = await authenticate(logins, client, token)
+  if (result instanceof CloseConnection) return result
+  const { authBytes, errorCode } = result
   if (errorCode !== 0) return NO_RESPONSE
   if (client.exchange === undefined) client.onSaslToken = undefined
   const length = Buffer.alloc(4)

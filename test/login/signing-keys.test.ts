@@ -1,0 +1,97 @@
+// Tokens while the endpoint with the identity provider's keys rotates them, fails and recovers.
+
+import { once } from 'node:events'
+import { createServer, type Server, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+
+import { expect } from 'chai'
+
+import { deferred } from '../../src/base/async.ts'
+import { tokenCheck } from '../../src/os/token-keys.ts'
+import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from './identity-provider.ts'
+
+const TEN_MINUTES_MS = 600_000
+
+describe('the signing keys of tokens', () => {
+  let server: Server
+  let old: IdentityProvider
+  let rotated: IdentityProvider
+  let respond: (response: ServerResponse) => void
+  let requests: number
+  let nowMs: number
+  let warnings: string[]
+  let check: ReturnType<typeof tokenCheck>
+
+  const publish = ({ jwks }: IdentityProvider) => { respond = (response) => response.end(JSON.stringify(jwks)) }
+  const fail = () => { respond = (response) => response.writeHead(503).end() }
+  const outcome = async (provider: IdentityProvider) => Object.keys(await check(await provider.token({ sub: 'a' })))[0]
+
+  beforeEach(async () => {
+    [old, rotated] = await Promise.all([identityProvider('1'), identityProvider('2')])
+    requests = 0
+    nowMs = 0
+    warnings = []
+    server = createServer((_request, response) => {
+      requests++
+      respond(response)
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const keys = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`
+    check = tokenCheck({ keys, issuer: ISSUER, audience: AUDIENCE, nameClaim: 'sub' }, {
+      clock: { monotonicMs: () => nowMs }, logger: { warn: (message) => { warnings.push(message) } } })
+    publish(old)
+  })
+  afterEach(() => { server.close().closeAllConnections() })
+
+  for (const [failure, response] of Object.entries<typeof respond>({
+    'an error status': (to) => to.writeHead(503).end(), 'a broken connection': (to) => to.destroy(),
+    'a page that is not JSON': (to) => to.end('<html>'), 'JSON without keys': (to) => to.end('{}'),
+    'more than 1 MiB': (to) => to.end(`{"keys":[]}${' '.repeat(1024 * 1024)}`)
+  })) {
+    it(`stay in use when the endpoint responds with ${failure}`, async () => {
+      expect(await outcome(old)).to.equal('user')
+      respond = response
+      nowMs += TEN_MINUTES_MS
+      expect([await outcome(old), await outcome(rotated)]).to.deep.equal(['user', 'unavailable'])
+      expect(warnings).to.deep.equal(['failed to load token signing keys'])
+    })
+  }
+
+  it('are requested once a second until they have been loaded', async () => {
+    fail()
+    expect([await outcome(old), await outcome(old), requests]).to.deep.equal(['unavailable', 'unavailable', 1])
+    publish(old)
+    nowMs += 1_000
+    expect([await outcome(old), await outcome(rotated), requests]).to.deep.equal(['user', 'refused', 2])
+  })
+
+  it('are reloaded for an unknown key at most every 30 seconds, with one request for all logins', async () => {
+    await outcome(old)
+    publish(rotated)
+    expect([await outcome(rotated), requests]).to.deep.equal(['refused', 1])
+    nowMs += 30_000
+    expect([...await Promise.all([outcome(rotated), outcome(rotated)]), requests]).to.deep.equal(['user', 'user', 2])
+  })
+
+  it('lose a withdrawn key after ten minutes', async () => {
+    await outcome(old)
+    publish(rotated)
+    nowMs += TEN_MINUTES_MS
+    expect(await outcome(old)).to.equal('refused')
+  })
+
+  it('do not delay logins with a known key while the endpoint hangs during an outage', async () => {
+    await outcome(old)
+    fail()
+    nowMs += TEN_MINUTES_MS
+    await outcome(old)
+    const pending = deferred<ServerResponse>()
+    respond = (response) => { pending.resolve(response) }
+    nowMs += 1_000
+    expect(await outcome(old)).to.equal('user')
+    const response = await pending.promise
+    response.end(JSON.stringify(rotated.jwks))
+    expect([await outcome(rotated), await outcome(old)]).to.deep.equal(['user', 'refused'])
+    expect(warnings).to.have.length(1)
+  })
+})

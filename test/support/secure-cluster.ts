@@ -1,0 +1,42 @@
+// One controller and one broker with TLS inside the test's process, with settings that a test can change.
+
+import { join } from 'node:path'
+
+import { secureClient, secureNodes } from '../../src/cli/secure-files.ts'
+import { connect, type Weir } from '../../src/client/index.ts'
+import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
+import { until } from './ledger.ts'
+
+type Settings = Readonly<Record<string, string>>
+
+export interface SecureCluster {
+  readonly cluster: Cluster
+  readonly ca: string
+  /** The certificate of the super user. */
+  readonly adminCert: string
+  /** Restarts both nodes with these settings in addition to those of `weir secure`, and waits until they serve. */
+  restart(settings?: Settings, brokerSettings?: Settings): Promise<void>
+  asAdmin(): Promise<Weir>
+}
+
+/** The CA and the certificates are created in `dir`. The caller closes `cluster`. */
+export async function secureCluster(dir: string): Promise<SecureCluster> {
+  const clusterId = { 'cluster.id': 'secure' }
+  const options = { controllers: 1, brokers: 1, brokerConfig: clusterId, controllerConfig: clusterId }
+  const cluster = await startCluster(options)
+  const [controller, broker] = [cluster.controller(1), cluster.broker(1)]
+  const nodes = await secureNodes(dir, 'secure', [controller, broker].map(({ id, kind }) => (
+    { kind, id, hosts: ['127.0.0.1', '::1'] })), 30)
+  await secureClient(dir, 'admin', cluster, 30)
+  const [ca, adminCert] = [join(dir, 'ca.pem'), join(dir, 'clients', 'admin.pem')]
+  const asAdmin = () => connect({ bootstrap: cluster.bootstrap, tls: { ca, cert: adminCert } })
+  return { cluster, ca, adminCert, asAdmin, restart: async (settings = {}, brokerSettings = {}) => {
+    await broker.stop()
+    await controller.stop()
+    options.controllerConfig = { ...clusterId, ...nodes.get('controller-1'), ...settings }
+    options.brokerConfig = { ...clusterId, ...nodes.get('broker-1'), ...settings, ...brokerSettings }
+    await controller.start()
+    await broker.start()
+    await until(() => Promise.resolve(broker.isActive ? undefined : `the broker is ${broker.detail}`))
+  } }
+}
