@@ -5,7 +5,7 @@ const ports = 'src/(ports|error-boundary)[.]ts$'
 /** The tables of configuration keys are pure, and typed configurations come from them. */
 const keys = 'src/config/(admin-)?keys[.]ts$'
 /** What sockets need. */
-const sockets = 'src/os/(sockets|certificates|tls-server)[.]ts$'
+const sockets = 'src/os/(sockets|certificates|certificate-identity|tls-server)[.]ts$'
 const checksum = 'src/records/crc32c[.]ts$'
 
 /** Files under `from` import, of our own code, nothing but themselves and `to`. */
@@ -53,7 +53,7 @@ const NPM_HOMES = {
   'commander': ['src/cli/'],
   'cli-progress': ['src/cli/'],
   '@peculiar/x509|reflect-metadata': ['src/cli/'],
-  'jose': ['src/os/token-keys[.]ts$']
+  'jose': ['src/os/(token|signing)-keys[.]ts$']
 }
 const nodePattern = (names) => `^(node:)?(${names})$`
 const npmPattern = (names) => `(^|/)node_modules/(${names})/`
