@@ -3,6 +3,7 @@
 import { InvalidArgumentError, type Command } from 'commander'
 
 import { weirError, WeirError, type ErrorName } from '../base/error-code.ts'
+import { printable, printableLines } from '../base/printable.ts'
 import type { ConnectOptions, Weir } from '../client/types.ts'
 import { readClientFile, type ClientFile } from '../os/client-file.ts'
 import { DiskError, NetworkError } from '../ports.ts'
@@ -22,8 +23,9 @@ export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
 /** What a command needs of its process. Tests pass their own. */
 export interface ProcessIo {
-  /** Writes to stdout; resolves once it is written. */
+  /** Writes to stdout; resolves once it is written. Bytes are for the payloads of records only. */
   readonly out: (text: string | Uint8Array) => Promise<void>
+  readonly isOutTerminal: boolean
   /** Writes to stderr at once. */
   readonly note: (text: string) => void
   /** Whether a person can be asked: stdin and stderr are terminals. */
@@ -63,13 +65,27 @@ interface Globals {
 /** What the user has given, and not the program by default. */
 interface Given { readonly timeout: boolean; readonly bootstrap: boolean }
 
+/**
+ * All output of all commands passes through here, so none of it can control a terminal. Only the payloads of records
+ * stay as they are, when they go to a pipe or a file.
+ */
+function withEscaping(io: ProcessIo): ProcessIo {
+  return {
+    ...io,
+    out: (text) => io.out(typeof text === 'string' ? printableLines(text)
+      : io.isOutTerminal ? printableLines(Buffer.from(text).toString()) : text),
+    note: (text) => { io.note(printableLines(text)) },
+    ask: (question) => io.ask(printableLines(question))
+  }
+}
+
 export class CommandLine {
   readonly io: ProcessIo
   /** Exit code of the command that ran. Undefined before, and for a node, which keeps running. */
   exitCode: ExitCode | undefined
 
   constructor(io: ProcessIo) {
-    this.io = io
+    this.io = withEscaping(io)
   }
 
   /**
@@ -173,8 +189,8 @@ export class CommandRun {
     return this.io.out(this.json ? `${JSON.stringify(document)}\n` : text())
   }
 
-  /** Reports progress and warnings on stderr, in both formats. */
-  note(text: string): void { this.io.note(`${text}\n`) }
+  /** Reports progress or a warning as one line on stderr, in both formats. */
+  note(text: string): void { this.io.note(`${printable(text)}\n`) }
 
   /**
    * Asks before something that cannot be undone. Resolves with true to go on. Throws UsageError when there is no
@@ -192,7 +208,9 @@ export class CommandRun {
   /** Reports an error in the chosen format and returns the exit code. Rethrows unexpected errors. */
   async fail(error: unknown, extra: Readonly<Record<string, unknown>> = {}): Promise<ExitCode> {
     const failure = failureOf(error)
-    this.note(failure.hint === undefined ? `error: ${failure.message}` : `error: ${failure.message}\n  ${failure.hint}`)
+    const text = failure.hint === undefined ? failure.message : `${failure.message}\n${failure.hint}`
+    // Indented, a line from a name in the message cannot pass for another message.
+    this.io.note(`error: ${text.replaceAll('\n', '\n  ')}\n`)
     if (this.json) await this.#printFailure({ error: errorDocument(failure), ...extra })
     return failure.exitCode
   }

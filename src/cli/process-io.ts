@@ -18,6 +18,7 @@ export function processIo(): ProcessIo {
   const bars = isatty(2)
   return {
     out,
+    isOutTerminal: isatty(1),
     note: writeError,
     canAsk: isatty(0) && bars,
     bars,

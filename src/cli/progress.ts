@@ -2,6 +2,8 @@
 
 import type { SingleBar } from 'cli-progress'
 
+import { printable } from '../base/printable.ts'
+
 const LINE_EVERY_MS = 5_000
 const BAR_EVERY_MS = 100
 
@@ -25,9 +27,10 @@ export interface ProgressOptions {
 export async function startProgress(options: ProgressOptions): Promise<Progress> {
   if (!options.terminal || options.total === undefined) return new Lines(options)
   const { default: { SingleBar } } = await import('cli-progress')
+  // The bar moves the cursor, so it writes to stderr itself and its texts are escaped here.
   const bar = new SingleBar({
-    format: `${options.what} {bar} {percentage}% {shown} {detail}`, hideCursor: false, clearOnComplete: true,
-    stopOnComplete: false, noTTYOutput: false, barsize: 30, stream: process.stderr
+    format: `${printable(options.what)} {bar} {percentage}% {shown} {detail}`, hideCursor: false,
+    clearOnComplete: true, stopOnComplete: false, noTTYOutput: false, barsize: 30, stream: process.stderr
   })
   bar.start(options.total, 0, { shown: options.show(0), detail: '' })
   return new Bar(bar, options)
@@ -47,7 +50,7 @@ class Bar implements Progress {
     const now = this.#options.nowMs()
     if (now < this.#nextMs) return
     this.#nextMs = now + BAR_EVERY_MS
-    this.#bar.update(done, { shown: this.#options.show(done), detail })
+    this.#bar.update(done, { shown: this.#options.show(done), detail: printable(detail) })
   }
 
   stop(): void { this.#bar.stop() }

@@ -1,5 +1,7 @@
 // Tables for people: columns as wide as their widest cell, numbers to the right.
 
+import { printable } from '../base/printable.ts'
+
 export type Cell = string | number | boolean | null | undefined
 
 /** `heads` and rows of as many cells; ends with a newline. Control characters of cells are shown as escapes. */
@@ -26,14 +28,6 @@ function isNothing(cell: Cell): boolean { return cell === undefined || cell === 
 
 function textOf(cell: Cell): string {
   return isNothing(cell) ? '-' : printable(String(cell))
-}
-
-/** Escapes control characters, which could move the cursor or break a line. */
-export function printable(text: string): string {
-  return text.replaceAll(/\p{Cc}/gu, (control) => {
-    const short = JSON.stringify(control).slice(1, -1)
-    return short.length > 1 ? short : String.raw`\u` + control.charCodeAt(0).toString(16).padStart(4, '0')
-  })
 }
 
 /** Approximate width on a terminal: the number of code points. */

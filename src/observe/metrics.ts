@@ -3,6 +3,7 @@
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
 
 import { assert } from '../base/assert.ts'
+import { printableLines } from '../base/printable.ts'
 import type { Metrics } from '../ports.ts'
 import { METRICS, type MetricRow } from './metrics-table.ts'
 
@@ -41,8 +42,10 @@ class PrometheusMetrics implements RenderedMetrics {
   count(name: string, by = 1): void { find(this.#counters, 'counter', name).inc(by) }
   gauge(name: string, value: number | undefined, labels: Readonly<Record<string, string>> = {}): void {
     const gauge = find(this.#gauges, 'gauge', name)
-    if (value === undefined) gauge.remove(labels)
-    else gauge.set(labels, value)
+    // Prometheus' format has escapes only for quotes, backslashes and line feeds.
+    const escaped = Object.fromEntries(Object.entries(labels).map(([label, text]) => [label, printableLines(text)]))
+    if (value === undefined) gauge.remove(escaped)
+    else gauge.set(escaped, value)
   }
 
   observe(name: string, value: number): void { find(this.#histograms, 'histogram', name).observe(value) }

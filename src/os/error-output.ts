@@ -3,6 +3,7 @@
 
 import * as fs from 'node:fs'
 
+import { printableLines } from '../base/printable.ts'
 import { errnoOf } from './disk-error.ts'
 import { LineWriter, type LossReport, type WriteNow } from './line-writer.ts'
 
@@ -30,8 +31,8 @@ function errorOutput(): LineWriter {
   return opened
 }
 
-/** Writes to stderr, at once when that does not block, otherwise later. */
-export function writeError(text: string): void { errorOutput().write(text) }
+/** Writes to stderr, at once when that does not block, otherwise later. Escapes control characters. */
+export function writeError(text: string): void { errorOutput().write(printableLines(text)) }
 
 /** Reports lost lines to `report` instead of on stderr. */
 export function reportLostLines(report: LossReport): void { errorOutput().reportTo(report) }

@@ -37,6 +37,7 @@ export async function run(commands: readonly AddCommand[], args: readonly string
       out += typeof text === 'string' ? text : Buffer.from(text).toString()
       return Promise.resolve()
     },
+    isOutTerminal: false,
     note: (text) => { err += text },
     canAsk: world.answer !== undefined,
     bars: false,

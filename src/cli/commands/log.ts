@@ -4,12 +4,13 @@ import { statSync } from 'node:fs'
 
 import type { Command } from 'commander'
 
+import { printable } from '../../base/printable.ts'
 import type { DumpEntry } from '../log-dump.ts'
 import type { PartitionVerdict } from '../log-verify.ts'
 import { fileError, UsageError } from '../parse.ts'
 import { bytesText } from '../progress.ts'
 import { EXIT, type ExitCode, type CommandRun, type CommandLine } from '../command-run.ts'
-import { printable, table } from '../table.ts'
+import { table } from '../table.ts'
 
 const CHUNK_ENTRIES = 500
 
