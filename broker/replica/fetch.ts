@@ -1,7 +1,7 @@
 // Fetches records for every listener: consumers read below the high watermark, and wait for more by long poll.
 
 import { ErrorCode } from '../../src/base/error-code.ts'
-import type { Quotas } from '../../src/access/quotas.ts'
+import type { Quotas, Usage } from '../../src/access/quotas.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Caller, Clock, Metrics, Timers } from '../../src/ports.ts'
 import { giveBack } from '../log/buffer-pool.ts'
@@ -54,9 +54,13 @@ interface Progress { readonly offset: number; readonly bytes: number }
 /**
  * Answers when `minBytes`, or all that the limits allow, are there, when a partition gets a fault, when the wait is
  * over or the caller went away. While it waits it keeps no records: only what is new is read, to count it.
+ *
+ * With a quota, the response has at most one second's worth or one batch, and no records while the caller is above it.
  */
 export async function fetch(
-  needs: FetchNeeds, request: FetchRequest, caller: FetchCaller): Promise<readonly FetchOutcome[]> {
+  needs: FetchNeeds, asked: FetchRequest, caller: FetchCaller): Promise<readonly FetchOutcome[]> {
+  const quotaBytes = quotaBytesMax(needs, caller)
+  const request = quotaBytes < asked.maxBytes ? { ...asked, maxBytes: quotaBytes } : asked
   const { principal, signal } = caller
   const { waiterLimit } = needs.replicas
   const start = request.partitions.map(({ offset }): Progress => ({ offset, bytes: 0 }))
@@ -78,6 +82,8 @@ export async function fetch(
         if (progress !== start) release(outcomes)
         const answer = progress === start ? outcomes : await readAll(needs, principal, request, start)
         const fetched = answer.reduce((sum, { bytes }) => sum + bytes, 0)
+        // Checked after the read, in the turn of the charge: other requests may have used the quota meanwhile.
+        if (fetched > 0 && needs.quotas.delayMs(caller, 'consumer_byte_rate') > 0) return withhold(request, answer)
         needs.metrics.count('weir_fetched_bytes_total', fetched)
         needs.quotas.use(caller, 'consumer_byte_rate', fetched)
         return answer
@@ -97,6 +103,18 @@ export async function fetch(
       move.stop()
     }
   }
+}
+
+/** Most bytes in one response or push that the consumer's quota allows; Infinity without one. */
+export function quotaBytesMax({ quotas }: FetchNeeds, caller: Usage): number {
+  return Math.ceil(quotas.perSecond(caller, 'consumer_byte_rate'))
+}
+
+/** Releases the records, and returns the outcomes without them. */
+function withhold({ partitions }: FetchRequest, outcomes: readonly FetchOutcome[]): FetchOutcome[] {
+  release(outcomes)
+  return outcomes.map((outcome, index) => (
+    { ...outcome, parts: [], bytes: 0, aborted: [], nextOffset: partitions[index]!.offset }))
 }
 
 /** Nobody reads the bytes of these outcomes any more. At most once. */
@@ -201,12 +219,15 @@ function watchForMove(needs: FetchNeeds, reader: Principal, request: FetchReques
 
 /** A consumer stream's policy: below the high watermark, within the credit the client gave, and within its quota. */
 export function consumerPolicy(
-  { metrics, quotas }: FetchNeeds, caller: Pick<Caller, 'principal'>, credit: { bytes: number },
+  needs: FetchNeeds, caller: Pick<Caller, 'principal'>, credit: { bytes: number },
   isolation: Isolation, emit: PushPolicy['emit']): PushPolicy {
+  const { metrics, quotas } = needs
   return {
     bound: ({ log }) => (isolation === 'committed' ? log.lastStableOffset : log.highWatermark),
     followsAppends: false,
-    budget: () => (quotas.delayMs(caller, 'consumer_byte_rate') > 0 ? 0 : credit.bytes),
+    budget: () => credit.bytes,
+    quota: {
+      bytesMax: () => quotaBytesMax(needs, caller), pauseMs: () => quotas.pauseMs(caller, 'consumer_byte_rate') },
     spent: (_subscription, bytes) => {
       credit.bytes -= bytes
       metrics.count('weir_fetched_bytes_total', bytes)

@@ -3,6 +3,7 @@
 
 import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
+import type { Timer } from '../../src/ports.ts'
 import { codecOf } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import { giveBack } from '../log/buffer-pool.ts'
@@ -55,6 +56,13 @@ export interface PushPolicy {
   /** Number of bytes that this subscription may be sent now; none when <= 0. */
   budget(subscription: Subscription): number
   spent(subscription: Subscription, bytes: number): void
+  /** Followers have none: replication is never throttled. */
+  readonly quota?: {
+    /** Most bytes of one read; Infinity while no quota is set. */
+    bytesMax(): number
+    /** How long to send no records before asking again, ms; 0 = the reader is within its quota. */
+    pauseMs(): number
+  }
   /** How long a new high watermark or log start may wait for records to be sent with, ms; undefined: for ever. */
   readonly highWatermarkDelayMs: number | undefined
   /** Sends one message, as `MessageStream.send` does. After false nothing more is sent before `drained`. */
@@ -85,6 +93,8 @@ export class PushStream {
   #offsetsScheduled = false
   #readsInProgress = 0
   #blocked = false
+  /** Set while the reader is above its quota. */
+  #throttle: Timer | undefined
   #closed = false
 
   /** `boundary` is that of the stream. */
@@ -142,6 +152,7 @@ export class PushStream {
 
   close(): void {
     this.#closed = true
+    if (this.#throttle !== undefined) this.#boundary.cancel(this.#throttle)
     for (const entry of [...this.#entries.values()]) this.#forget(entry)
   }
 
@@ -163,10 +174,25 @@ export class PushStream {
     this.#schedule()
   }
 
-  get #mustAwaitRead(): boolean { return this.#policy.decodes === true && this.#readsInProgress > 0 }
+  get #quotaBytesMax(): number { return this.#policy.quota?.bytesMax() ?? Infinity }
+
+  get #mustAwaitRead(): boolean {
+    return this.#readsInProgress > 0 && (this.#policy.decodes === true || this.#quotaBytesMax < Infinity)
+  }
+
+  /** Returns whether the reader is above its quota. The subscriptions keep their turns meanwhile, so none starves. */
+  #throttleIfAboveQuota(): boolean {
+    const pauseMs = this.#policy.quota?.pauseMs() ?? 0
+    if (pauseMs === 0) return false
+    this.#throttle ??= this.#boundary.after(pauseMs, () => {
+      this.#throttle = undefined
+      this.#schedule()
+    })
+    return true
+  }
 
   #schedule(): void {
-    if (this.#scheduled || this.#blocked || this.#closed || this.#mustAwaitRead) return
+    if (this.#scheduled || this.#blocked || this.#closed || this.#throttle !== undefined || this.#mustAwaitRead) return
     this.#scheduled = true
     this.#boundary.soon(() => {
       this.#scheduled = false
@@ -214,7 +240,7 @@ export class PushStream {
     const pushes: Push[] = []
     let messageBytes = 0
     for (const entry of [...this.#ready]) {
-      if (this.#mustAwaitRead) break
+      if (this.#mustAwaitRead || this.#throttleIfAboveQuota()) break
       this.#ready.delete(entry)
       const push = this.#read(entry)
       if (push === undefined) continue
@@ -242,8 +268,8 @@ export class PushStream {
     const budget = this.#policy.budget(subscription)
     if (subscription.offset >= endOffset || budget <= 0) return undefined
     const read = partition.log.read({
-      offset: subscription.offset, endOffset, maxBytes: Math.min(budget, READ_BYTES_MAX), atLeastOneBatch: true,
-      borrows: true })
+      offset: subscription.offset, endOffset, maxBytes: Math.min(budget, READ_BYTES_MAX, this.#quotaBytesMax),
+      atLeastOneBatch: true, borrows: true })
     if (!(read instanceof Promise)) return this.#pushOf(entry, read)
     entry.reading = true
     const { generation } = partition.log.aborted
@@ -253,6 +279,11 @@ export class PushStream {
         this.#readEnded(entry)
         if (entry.ended || this.#closed) return
         if (partition.log.aborted.generation !== generation) return this.#readSoon(entry)
+        // Another stream may have used the quota during the read.
+        if (this.#throttleIfAboveQuota()) {
+          giveBack(result.bytes)
+          return this.#readSoon(entry)
+        }
         const push = this.#pushOf(entry, result)
         if (push !== undefined) this.#emit([push])
       },

@@ -8,7 +8,7 @@ import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
-import { NO_CONFIGS, type MetadataImage } from '../../src/metadata/image.ts'
+import { NO_CONFIGS, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { Handler, Random } from '../../src/ports.ts'
 import type {
@@ -44,6 +44,14 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
       : fault('THROTTLING_QUOTA_EXCEEDED',
         `${who.name} changes more partitions than ${MUTATIONS} allows`, 'retry later')))
   const awaitBrokers = () => brokersCaughtUp(needs)
+  /** Charges the partitions that the topics have gained or lost since `before`. */
+  const chargeChanges = (principal: Principal, before: MetadataImage, results: readonly TopicResult[]) => {
+    const countIn = (image: MetadataImage, name: string) => topicByName(image, name)?.partitions.length ?? 0
+    for (const { fault: refused, name } of results) {
+      if (refused !== undefined) continue
+      quotas.use({ principal }, MUTATIONS, Math.abs(countIn(controller.image, name) - countIn(before, name)))
+    }
+  }
   return [
     forwarder.idempotent(methods.admin.createTopics, async (request, { principal }) => {
       bounded(request.topics)
@@ -58,21 +66,23 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
     }),
     forwarder.idempotent(methods.admin.deleteTopics, async ({ names, requestId }, { principal }) => {
       bounded(names)
+      const before = controller.image
       const results = await forAllowed(names, {
         faultOf: (name) => changeFault(principal, 'deleteTopic', name), refused: (name, why) => ({ name, fault: why }),
         run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed }, requestId) })
+      chargeChanges(principal, before, results)
       await awaitBrokers()
-      quotas.use({ principal }, MUTATIONS, results.length)
       return { topics: results.map(topicStatus) }
     }),
     forwarder.idempotent(methods.admin.addPartitions, async (request, { principal }) => {
       bounded(request.topics)
+      const before = controller.image
       const results = await forAllowed(request.topics, {
         faultOf: ({ name }) => changeFault(principal, 'addPartitions', name),
         refused: ({ name }, why) => ({ name, fault: why }),
         run: (allowed) => addPartitions(needs, { ...request, topics: allowed }) })
+      chargeChanges(principal, before, results)
       if (!request.validateOnly) await awaitBrokers()
-      quotas.use({ principal }, MUTATIONS, results.length)
       return { topics: results.map(topicStatus) }
     }),
     forwarder.active(methods.admin.describeTopics, async ({ names }, { principal }) => {
@@ -129,7 +139,9 @@ function addPartitions({ config, controller, random, sessions }: TopicServiceNee
   }, requestId)
 }
 
-function topicStatus({ name, fault: refused }: { readonly name: string; readonly fault: Fault | undefined }) {
+interface TopicResult { readonly name: string; readonly fault: Fault | undefined }
+
+function topicStatus({ name, fault: refused }: TopicResult) {
   return { name, status: statusOf(refused) }
 }
 

@@ -1,15 +1,18 @@
 // Measures what users, client ids and addresses use, and says how long they have to wait when it is more than their
 // quota. As in Kafka the quota with the most exact names counts.
+//
+// A request may start whenever its client is not above the quota, whatever its size, and is charged afterwards. So a
+// record of any size gets through, and the excess delays the next request on any connection.
 
-import type { Principal } from '../base/principal.ts'
+import { canonicalHost, type Principal } from '../base/principal.ts'
 import type { ConfigEntries } from '../metadata/image.ts'
-import { IP_QUOTA_KEY, quotaKey, type QUOTA_KEYS, type QuotaEntity } from '../metadata/quota.ts'
+import { IP_QUOTA_KEY, quotaEntity, quotaKey, type QUOTA_KEYS, type QuotaEntity } from '../metadata/quota.ts'
 import type { Clock } from '../ports.ts'
 
 export type QuotaName = (typeof QUOTA_KEYS)[number] | typeof IP_QUOTA_KEY
 
-/** Longest wait before one request, ms: clients give up on requests that take longer. What is left counts next time. */
-const DELAY_MS_MAX = 10_000
+/** Longest pause before a quota is checked again, ms: it may have been raised or removed. */
+const PAUSE_MS_MAX = 1_000
 /** Meters and found limits that are kept. */
 const KEPT_MAX = 10_000
 
@@ -20,16 +23,16 @@ export interface Usage {
 }
 
 /** What may be used at once, and falls below 0 when more is used. It fills up within a second. */
-interface Meter { left: number; atMs: number }
-
-interface Limit { readonly perSecond: number; readonly meter: Meter }
+interface Meter { left: number; atMs: number; perSecond: number }
 
 export class Quotas {
   readonly #clock: Clock
   readonly #quotas: () => ReadonlyMap<string, ConfigEntries>
   /** The quotas for which `#limits` was found. */
   #known: ReadonlyMap<string, ConfigEntries> | undefined
-  readonly #limits = new Map<string, Limit | undefined>()
+  readonly #limits = new Map<string, Meter | undefined>()
+  /** Limits of addresses by their canonical spelling. Built when it is first needed. */
+  #addressLimits: Map<string | null, number> | undefined
   readonly #meters = new Map<string, Meter>()
 
   constructor(clock: Clock, quotas: () => ReadonlyMap<string, ConfigEntries>) {
@@ -42,57 +45,78 @@ export class Quotas {
 
   /** Call it after the fact: what was used is never refused, but delays what comes next. */
   use(who: Usage, name: QuotaName, amount: number): void {
-    const limit = this.isEmpty ? undefined : this.#find(who, name)
-    if (limit === undefined) return
-    this.#fill(limit)
-    limit.meter.left -= amount
+    const meter = this.#find(who, name)
+    if (meter !== undefined) meter.left = this.#fill(meter) - amount
   }
+
+  /** Infinity without a quota. */
+  perSecond(who: Usage, name: QuotaName): number { return this.#find(who, name)?.perSecond ?? Infinity }
 
   /** How long `who` has to wait before the next request that counts for this quota, ms; 0 = not at all. */
   delayMs(who: Usage, name: QuotaName): number {
-    const limit = this.isEmpty ? undefined : this.#find(who, name)
-    if (limit === undefined) return 0
-    this.#fill(limit)
-    const { meter: { left }, perSecond } = limit
-    return left >= 0 ? 0 : Math.min(Math.ceil(-left * 1000 / perSecond), DELAY_MS_MAX)
+    const meter = this.#find(who, name)
+    return meter === undefined || this.#fill(meter) >= 0 ? 0 : Math.ceil(-meter.left * 1000 / meter.perSecond)
   }
 
-  #fill({ meter, perSecond }: Limit): void {
+  /** How long to hold a request back before asking again, ms; 0 = it may start now. */
+  pauseMs(who: Usage, name: QuotaName): number { return Math.min(this.delayMs(who, name), PAUSE_MS_MAX) }
+
+  /** Returns what is left. */
+  #fill(meter: Meter): number {
     const nowMs = this.#clock.monotonicMs()
-    meter.left = Math.min(meter.left + (nowMs - meter.atMs) * perSecond / 1000, perSecond)
+    meter.left = Math.min(meter.left + (nowMs - meter.atMs) * meter.perSecond / 1000, meter.perSecond)
     meter.atMs = nowMs
+    return meter.left
   }
 
-  #find(who: Usage, name: QuotaName): Limit | undefined {
+  #find(who: Usage, name: QuotaName): Meter | undefined {
     const quotas = this.#quotas()
+    if (quotas.size === 0 || who.principal.type !== 'User') return undefined
+    if (quotas !== this.#known) this.#addressLimits = undefined
     if (quotas !== this.#known || this.#limits.size >= KEPT_MAX) {
       this.#known = quotas
       this.#limits.clear()
     }
-    const key = JSON.stringify([name, who.principal.name, who.clientId, name === IP_QUOTA_KEY && who.principal.host])
-    if (!this.#limits.has(key)) {
-      this.#limits.set(key, who.principal.type === 'User' ? this.#limitOf(who, name) : undefined)
+    const { clientId = '', principal: { host = '', name: user } } = who
+    const key = name === IP_QUOTA_KEY ? `${name} ${host}` : `${name} ${user.length} ${user}${clientId}`
+    let meter = this.#limits.get(key)
+    if (meter === undefined && !this.#limits.has(key)) {
+      meter = name === IP_QUOTA_KEY ? this.#addressMeter(canonicalHost(host)) : this.#clientMeter(who, name)
+      this.#limits.set(key, meter)
     }
-    return this.#limits.get(key)
+    return meter
   }
 
-  #limitOf(who: Usage, name: QuotaName): Limit | undefined {
-    for (const [entity, shared] of name === IP_QUOTA_KEY ? addresses(who) : entities(who)) {
+  #clientMeter(who: Usage, name: QuotaName): Meter | undefined {
+    for (const [entity, shared] of entities(who)) {
       const value = this.#quotas().get(quotaKey(entity))?.get(name)
-      if (value === undefined) continue
-      const perSecond = Number(value)
-      return { perSecond, meter: this.#meter(`${name} ${quotaKey(shared)}`, perSecond) }
+      if (value !== undefined) return this.#meter(`${name} ${quotaKey(shared)}`, Number(value))
     }
     return undefined
+  }
+
+  #addressMeter(ip: string): Meter | undefined {
+    this.#addressLimits ??= addressLimits(this.#quotas())
+    const perSecond = this.#addressLimits.get(ip) ?? this.#addressLimits.get(null)
+    return perSecond === undefined ? undefined : this.#meter(`${IP_QUOTA_KEY} ${ip}`, perSecond)
   }
 
   #meter(key: string, perSecond: number): Meter {
     let meter = this.#meters.get(key)
     if (meter === undefined) {
-      if (this.#meters.size >= KEPT_MAX) this.#meters.clear()
-      this.#meters.set(key, meter = { left: perSecond, atMs: this.#clock.monotonicMs() })
+      if (this.#meters.size >= KEPT_MAX) this.#evictMeters()
+      this.#meters.set(key, meter = { left: perSecond, atMs: this.#clock.monotonicMs(), perSecond })
     }
+    meter.perSecond = perSecond
     return meter
+  }
+
+  /** Forgets the half of the meters that is least used, so that many client ids cannot erase what somebody owes. */
+  #evictMeters(): void {
+    const byUse = [...this.#meters].map(([key, meter]) => ({ key, secondsLeft: this.#fill(meter) / meter.perSecond }))
+      .sort((a, b) => a.secondsLeft - b.secondsLeft)
+    for (const { key } of byUse.slice(KEPT_MAX / 2)) this.#meters.delete(key)
+    this.#limits.clear()
   }
 }
 
@@ -107,6 +131,15 @@ function entities({ clientId = '', principal: { name: user } }: Usage): readonly
     [{ clientId }, client], [{ clientId: null }, client]]
 }
 
-function addresses({ principal: { host = '' } }: Usage): readonly Candidate[] {
-  return [[{ ip: host }, { ip: host }], [{ ip: null }, { ip: host }]]
+/** Null stands for the default. Addresses are stored as they were given; of two spellings the lower limit counts. */
+function addressLimits(quotas: ReadonlyMap<string, ConfigEntries>): Map<string | null, number> {
+  const limits = new Map<string | null, number>()
+  for (const [key, entries] of quotas) {
+    const value = entries.get(IP_QUOTA_KEY)
+    if (value === undefined) continue
+    const { ip = null } = quotaEntity(key)
+    const address = ip === null ? null : canonicalHost(ip)
+    limits.set(address, Math.min(Number(value), limits.get(address) ?? Infinity))
+  }
+  return limits
 }

@@ -39,7 +39,8 @@ describe('quotas', () => {
     await time.advance(1_500)
     expect(quotas.delayMs(user('alice'), BYTES)).to.equal(500)
     quotas.use(user('alice'), BYTES, 1e9)
-    expect(quotas.delayMs(user('alice'), BYTES), 'one wait has an end').to.equal(10_000)
+    expect(quotas.delayMs(user('alice'), BYTES)).to.equal(1e9 + 500)
+    expect(quotas.pauseMs(user('alice'), BYTES), 'the quota is checked again').to.equal(1_000)
   })
 
   it('of the most exact names count, and those who share one use it up together', () => {
@@ -51,6 +52,25 @@ describe('quotas', () => {
     expect(quotas.delayMs(user('alice', 'other'), BYTES)).to.equal(2_000)
     quotas.use(user('bob'), BYTES, 20)
     expect([quotas.delayMs(user('bob'), BYTES), quotas.delayMs(user('carol'), BYTES)]).to.deep.equal([1_000, 0])
+  })
+
+  it('of an address match however it is spelled', () => {
+    const name = 'connection_creation_rate'
+    for (const [ip, peer] of [
+      ['FD00:0:0:0:0:0:0:100', '[fd00::100]:5000'], ['::ffff:10.0.0.1', '10.0.0.1:5000'],
+      ['10.0.0.2', '[::ffff:10.0.0.2]:5000']] as const) {
+      limits = new Map([[quotaKey({ ip }), new Map([[name, '1']])]])
+      const who = { principal: userPrincipal('alice', peer) }
+      quotas.use(who, name, 2)
+      expect(quotas.delayMs(who, name), ip).to.equal(1_000)
+    }
+  })
+
+  it('remember who is above them, however many client ids come and go', () => {
+    set([{ clientId: null }, 1_000])
+    quotas.use(user('alice'), BYTES, 3_000)
+    for (let id = 0; id < 25_000; id++) quotas.use(user('alice', String(id)), BYTES, 1)
+    expect(quotas.delayMs(user('alice'), BYTES)).to.equal(2_000)
   })
 
   it('are for users, client ids, both together, or addresses', () => {

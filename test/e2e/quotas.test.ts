@@ -76,3 +76,35 @@ describe('quotas of a cluster', () => {
     expect(await create('more')).to.deep.equal([ErrorCode.THROTTLING_QUOTA_EXCEEDED, true])
   })
 })
+
+describe('quotas of a new cluster', function () {
+  this.timeout(60_000)
+
+  it('never throttle replication', async () => {
+    await using cluster = await startCluster({
+      controllers: 1, brokers: 2, topics: [{ name: TOPIC, partitions: 1, replicationFactor: 2 }] })
+    const weir = await cluster.connect()
+    await weir.admin.setQuota({ user: null }, { consumer_byte_rate: 1 })
+    // Creating a topic waits until the brokers have all metadata, the quota included.
+    await weir.admin.createTopic({ name: 'other', partitions: 1, replicationFactor: 1 })
+    const producer = weir.producer()
+    for (let count = 0; count < 10; count++) await producer.send({ topic: TOPIC, value: VALUE })
+    expect((await weir.admin.describeTopic(TOPIC)).partitions[0]).to.include({ partitionEpoch: 0 })
+  })
+
+  for (const change of ['deleted', 'added']) {
+    it(`count each partition that is ${change}`, async () => {
+      await using cluster = await startCluster({
+        controllers: 1, brokers: 1, topics: [{ name: TOPIC, partitions: 100, replicationFactor: 1 }] })
+      const { admin } = await cluster.connect()
+      await admin.setQuota({ user: null }, { controller_mutation_rate: 1.5 })
+      await (change === 'deleted' ? admin.deleteTopic(TOPIC) : admin.addPartitions(TOPIC, 200))
+      const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
+      const { topics } = await client.send(createTopics, 7, {
+        topics: [{ name: 'next', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
+        timeoutMs: 5_000, validateOnly: false })
+      client.close()
+      expect(topics[0]!.errorCode).to.equal(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+    })
+  }
+})

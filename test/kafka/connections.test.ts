@@ -328,6 +328,14 @@ describe('Kafka connections', () => {
     })
   })
 
+  it('closes new connections that would wait more than a second for the quota of their address', async () => {
+    const quota = new Map([[quotaKey({ ip: null }), new Map([['connection_creation_rate', '2']])]])
+    const { time, connect } = await bench({ connections: 100, connectionsPerAddress: 100 }, quota)
+    expect(Array.from({ length: 50 }, () => connect()).filter(({ state }) => state === 'open')).to.have.length(4)
+    await time.advance(2_000)
+    expect(connect().state).to.equal('open')
+  })
+
   it('reads nothing from a new connection while its address is above its quota', async () => {
     const quota = new Map([[quotaKey({ ip: null }), new Map([['connection_creation_rate', '2']])]])
     const { time, held, connect } = await bench({ connections: 10, connectionsPerAddress: 10 }, quota)

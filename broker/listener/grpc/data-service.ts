@@ -5,7 +5,7 @@
 // - ProduceStream responds in the order of the requests, even if replicas confirm them in another order.
 // - An error of one partition is in the status of that partition; only an invalid request fails the whole call.
 
-import type { QuotaName } from '../../../src/access/quotas.ts'
+import { noop } from '../../../src/base/async.ts'
 import { fault, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -17,7 +17,7 @@ import type {
   ProduceRequest as WireProduce, ProduceResponse, Transaction
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { fetch, type FetchNeeds } from '../../replica/fetch.ts'
+import { fetch, quotaBytesMax, type FetchNeeds } from '../../replica/fetch.ts'
 import { offsetFor } from '../../replica/list-offsets.ts'
 import { findLeader } from '../../replica/lookup.ts'
 import type { FetchOutcome } from '../../replica/partition-read.ts'
@@ -28,6 +28,7 @@ import { batchFromRecords } from '../../replica/record-conversion.ts'
 import { RecordDecoder } from '../../replica/record-decoder.ts'
 import { serveFetchStream } from './fetch-stream.ts'
 import { describeMetadata } from './metadata-view.ts'
+import { QuotaWaits, WAITING_BYTES_MAX } from './quota-waits.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
 const PRODUCE_TIMEOUT_MS = 30_000
@@ -36,6 +37,8 @@ const PARTITIONS_MAX = 10_000
 /** Most unanswered requests on one stream. */
 const STREAM_REQUESTS_MAX = 10_000
 const PARTITION_FETCH_BYTES = 1024 * 1024
+/** Longest time for which a Fetch waits for its quota, ms. It leaves at least half of the call's time for the rest. */
+const FETCH_QUOTA_WAIT_MS = 10_000
 const FORM_BATCHES = 1
 const NOTHING = new Uint8Array(0)
 
@@ -47,22 +50,15 @@ export interface DataServiceNeeds extends FetchNeeds, ProduceNeeds {
 }
 
 export function dataService(needs: DataServiceNeeds): readonly Handler[] {
+  const waits = new QuotaWaits(needs)
   return [
-    unary(methods.data.produce, (request, { principal }) => serveProduce(needs, principal, request)),
+    unary(methods.data.produce, (request, caller) => serveProduce(needs, waits, request, caller)),
     stream(methods.data.produceStream, (incoming, caller) => { serveProduceStream(needs, caller, incoming) }),
-    unary(methods.data.fetch, (request, caller) => serveFetch(needs, request, caller)),
+    unary(methods.data.fetch, (request, caller) => serveFetch(needs, waits, request, caller)),
     stream(methods.data.fetchStream, (incoming, caller) => { serveFetchStream(needs, caller, incoming) }),
     unary(methods.data.listOffsets, (request, { principal }) => serveListOffsets(needs, principal, request)),
     unary(methods.data.getMetadata, (request, { principal }) => serveMetadata(needs, principal, request))
   ]
-}
-
-/** Answers a client above its quota later: it has no other way to learn that it is too fast. */
-function afterWait(
-  { quotas, timers }: DataServiceNeeds, principal: Principal, name: QuotaName, answer: () => void): void {
-  const delayMs = quotas.delayMs({ principal }, name)
-  if (delayMs === 0) answer()
-  else timers.after(delayMs, answer)
 }
 
 // ---- produce ----------------------------------------------------------------------------------------------
@@ -77,15 +73,29 @@ function checkProduce(request: WireProduce): Fault | undefined {
   return undefined
 }
 
+function timeoutOf({ timeoutMs }: WireProduce): number { return timeoutMs === 0 ? PRODUCE_TIMEOUT_MS : timeoutMs }
+
 async function serveProduce(
-  needs: DataServiceNeeds, principal: Principal, request: WireProduce): Promise<ProduceResponse> {
+  needs: DataServiceNeeds, waits: QuotaWaits, request: WireProduce, caller: Caller): Promise<ProduceResponse> {
   const malformed = checkProduce(request)
   if (malformed !== undefined) throw new WeirError(malformed)
-  const outcomes = await new Promise<ProduceOutcome[]>((resolve) => {
-    startProduce(needs, principal, request, resolve)
+  const quota = 'producer_byte_rate'
+  const start = () => new Promise<ProduceOutcome[]>((resolve) => {
+    startProduce(needs, caller.principal, request, resolve)
   })
-  await new Promise<void>((resolve) => { afterWait(needs, principal, 'producer_byte_rate', resolve) })
-  return responseTo(request, outcomes)
+  const outcomes = await (needs.quotas.delayMs(caller, quota) === 0 ? start()
+    : waits.run({ caller, quota, bytes: sizeOf(request), timeoutMs: timeoutOf(request) }, start))
+  return outcomes === undefined ? rejectAboveQuota(needs, request, caller) : responseTo(request, outcomes)
+}
+
+function rejectAboveQuota({ quotas }: DataServiceNeeds, request: WireProduce, caller: Caller): ProduceResponse {
+  const quota = 'producer_byte_rate'
+  const status = statusOf(fault('THROTTLING_QUOTA_EXCEEDED',
+    `nothing was written: ${quota}=${quotas.perSecond(caller, quota)} is exceeded, and requests wait for it at most `
+      + `timeout_ms=${timeoutOf(request)} and up to ${WAITING_BYTES_MAX} bytes in all`,
+    `retry in ${quotas.delayMs(caller, quota)} ms`))
+  return { partitions: request.partitions.map(({ partition, topic }) => (
+    { topic, partition, status, baseOffset: -1, logAppendTime: -1, logStartOffset: -1, recordErrors: [] })) }
 }
 
 function startProduce(needs: DataServiceNeeds, principal: Principal, request: WireProduce,
@@ -96,7 +106,7 @@ function startProduce(needs: DataServiceNeeds, principal: Principal, request: Wi
   produce(needs, {
     principal, acks: request.acks, partitions,
     transaction: transactionalId === undefined ? undefined : { transactionalId, joins: true },
-    timeoutMs: request.timeoutMs === 0 ? PRODUCE_TIMEOUT_MS : request.timeoutMs
+    timeoutMs: timeoutOf(request)
   }, done)
 }
 
@@ -145,10 +155,10 @@ function serveProduceStream(
   let paused = false
   let ended = false
   let closed = false
-  /** While the client is above its quota. */
-  let isThrottled = false
+  /** Requests that have not started, because the client is above its quota. */
+  const held: (readonly [WireProduce, Slot])[] = []
   const pauseOrResume = () => {
-    const mustPause = isThrottled || writeBlocked || bytes > needs.produceBytesMax
+    const mustPause = held.length > 0 || writeBlocked || bytes > needs.produceBytesMax
       || slots.length > STREAM_REQUESTS_MAX / 2
     if (mustPause === paused) return
     paused = mustPause
@@ -165,6 +175,22 @@ function serveProduceStream(
     pauseOrResume()
     if (ended && slots.length === 0) incoming.end()
   }
+  const startHeld = () => {
+    if (closed) return
+    while (held.length > 0) {
+      const pauseMs = needs.quotas.pauseMs(caller, 'producer_byte_rate')
+      if (pauseMs > 0) {
+        boundary.after(pauseMs, startHeld)
+        break
+      }
+      const [request, slot] = held.shift()!
+      startProduce(needs, caller.principal, request, boundary.guard((outcomes) => {
+        slot.response = responseTo(request, outcomes)
+        if (slots.peek() === slot) flush()
+      }))
+    }
+    pauseOrResume()
+  }
   incoming.handle({
     message: (request) => {
       const malformed = checkProduce(request)
@@ -172,16 +198,7 @@ function serveProduceStream(
       const slot: Slot = { response: undefined, bytes: sizeOf(request) }
       if (!slots.push(slot)) return incoming.destroy(`more than ${STREAM_REQUESTS_MAX} requests without an answer`)
       bytes += slot.bytes
-      startProduce(needs, caller.principal, request, boundary.guard((outcomes) => {
-        slot.response = responseTo(request, outcomes)
-        if (slots.peek() === slot) flush()
-      }))
-      isThrottled = true
-      afterWait(needs, caller.principal, 'producer_byte_rate', boundary.guard(() => {
-        isThrottled = false
-        pauseOrResume()
-      }))
-      pauseOrResume()
+      if (held.push([request, slot]) === 1) startHeld()
     },
     drain: () => {
       writeBlocked = false
@@ -206,7 +223,8 @@ function sizeOf(request: WireProduce): number {
 
 // ---- fetch ------------------------------------------------------------------------------------------------
 
-async function serveFetch(needs: DataServiceNeeds, request: WireFetch, caller: Caller): Promise<FetchResponse> {
+async function serveFetch(
+  needs: DataServiceNeeds, waits: QuotaWaits, request: WireFetch, caller: Caller): Promise<FetchResponse> {
   const { maxWaitMs, minBytes, maxBytes } = request
   if (maxWaitMs < 0 || maxWaitMs > needs.fetchWaitMsMax) {
     throw weirError('INVALID_REQUEST',
@@ -216,6 +234,12 @@ async function serveFetch(needs: DataServiceNeeds, request: WireFetch, caller: C
     throw weirError('INVALID_REQUEST', `min_bytes, max_bytes must be >= 0, partitions at most ${PARTITIONS_MAX}`)
   }
   const bytesMax = Math.min(maxBytes === 0 ? needs.fetchBytesMax : maxBytes, needs.fetchBytesMax)
+  const quota = 'consumer_byte_rate'
+  if (needs.quotas.delayMs(caller, quota) > 0) {
+    const timeoutMs = Math.min(FETCH_QUOTA_WAIT_MS, caller.timeoutMs / 2)
+    const bytes = 64 * request.partitions.length
+    await waits.run({ caller, quota, bytes, timeoutMs }, noop)
+  }
   const outcomes = await fetch(needs, {
     scope: 'leader', isolation: isolationOf(request.isolation), maxWaitMs, minBytes: Math.min(minBytes, bytesMax),
     maxBytes: bytesMax,
@@ -223,12 +247,13 @@ async function serveFetch(needs: DataServiceNeeds, request: WireFetch, caller: C
       topic: wanted.topic, partition: wanted.partition, offset: wanted.offset, leaderEpoch: wanted.leaderEpoch ?? -1,
       topicId: wanted.topicId, maxBytes: partitionBytesMax(wanted) }))
   }, caller)
-  const decoder = request.form === FORM_BATCHES ? undefined : new RecordDecoder(bytesMax)
+  const storedBytes = outcomes.reduce((sum, { bytes }) => sum + bytes, 0)
+  const decoder = request.form === FORM_BATCHES ? undefined
+    : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(needs, caller)))
   const partitions = outcomes.map((outcome, index) => fetchResult(request.partitions[index]!, outcome, decoder))
   // `fetch` has charged the stored bytes.
-  const expansion = (decoder?.bytes ?? 0) - outcomes.reduce((sum, { bytes }) => sum + bytes, 0)
-  if (expansion > 0) needs.quotas.use(caller, 'consumer_byte_rate', expansion)
-  await new Promise<void>((resolve) => { afterWait(needs, caller.principal, 'consumer_byte_rate', resolve) })
+  const expansion = (decoder?.bytes ?? 0) - storedBytes
+  if (expansion > 0) needs.quotas.use(caller, quota, expansion)
   return { partitions }
 }
 

@@ -7,7 +7,7 @@ import type { Caller, MessageStream } from '../../../src/ports.ts'
 import type { FetchPartition, FetchResult, FetchStreamRequest, FetchStreamResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
-import { consumerPolicy, type FetchNeeds } from '../../replica/fetch.ts'
+import { consumerPolicy, quotaBytesMax, type FetchNeeds } from '../../replica/fetch.ts'
 import { findLeader, leadershipFault } from '../../replica/lookup.ts'
 import { checkRange } from '../../replica/partition-read.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
@@ -78,18 +78,6 @@ function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamReq
   const raw = hello.form === FORM_BATCHES
   const isolation = isolationOf(hello.isolation)
   const credit = { bytes: hello.creditBytes }
-  let isWaiting = false
-  /** A consumer above its quota has no budget for a while. */
-  const goOnAfterWait = () => {
-    const delayMs = isWaiting ? 0 : needs.quotas.delayMs(caller, 'consumer_byte_rate')
-    if (delayMs === 0) return
-    isWaiting = true
-    boundary.after(delayMs, () => {
-      isWaiting = false
-      session.replenished()
-      goOnAfterWait()
-    })
-  }
   /** The client needs no credit for what it does not get. */
   const leaveOutAborted = (push: Push): Push => {
     const { bytes, from, subscription: { offset, partition } } = push
@@ -104,8 +92,9 @@ function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamReq
   /** The push has spent its stored size. In its place, the decoded records count against the credit. */
   const decode = ({ bytes, from, subscription }: Push): DecodedRecords => {
     const hadCredit = credit.bytes > 0
+    const roomBytes = Math.min(Math.max(credit.bytes, 0), quotaBytesMax(needs, caller))
     const decoded = new RecordDecoder(FIRST_BATCH_BYTES).decode(
-      [bytes], { from, nextOffset: subscription.offset, maxBytes: Math.max(credit.bytes, 0) + bytes.length })
+      [bytes], { from, nextOffset: subscription.offset, maxBytes: roomBytes + bytes.length })
     const expansion = decoded.bytes - bytes.length
     credit.bytes -= expansion
     if (expansion > 0) needs.quotas.use(caller, 'consumer_byte_rate', expansion)
@@ -116,7 +105,6 @@ function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamReq
     const pushes = isolation === 'committed' ? found.map(leaveOutAborted) : found
     const partitions = pushes.map((push) => pushed(needs, push, raw ? undefined : decode(push)))
     for (const [index, result] of partitions.entries()) continueAfter(session, pushes[index]!, result)
-    goOnAfterWait()
     return incoming.send({ partitions }, whenSent)
   }
   const session = new PushStream(

@@ -27,6 +27,8 @@ const PIPELINE_OF_ANY_SIZE = 5
 const PIPELINE_BYTES = 1024 * 1024
 /** Size of the shortest valid request header. */
 const FRAME_BYTES_MIN = 10
+/** A new connection is closed when its address is so far above its quota already, ms. */
+const CONNECT_DELAY_MS_MAX = 1_000
 const TIMEOUT_CHECK_MS = 1_000
 /** Minimum time between two log lines about aborted connections, ms. */
 const LOG_INTERVAL_MS = 1_000
@@ -139,7 +141,9 @@ export class KafkaListener {
       : this.#clients.size >= limits.connections ? `max.connections=${limits.connections} reached`
         : this.#connectionsFrom(client.peer) >= limits.connectionsPerAddress
           ? `max.connections.per.ip=${limits.connectionsPerAddress} reached` : undefined
-    if (reason === undefined) {
+    if (reason === undefined && quotas.delayMs(client, 'connection_creation_rate') >= CONNECT_DELAY_MS_MAX) {
+      client.abort('connection_creation_rate exceeded')
+    } else if (reason === undefined) {
       this.#clients.add(client)
       metrics.gauge('weir_kafka_connections', this.#clients.size)
       quotas.use(client, 'connection_creation_rate', 1)
@@ -273,6 +277,11 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#waiting ??= this.#takeFrame()
       if (this.#waiting === undefined || !this.#mayStart(this.#waiting)) break
       const frame = this.#waiting
+      const pauseMs = this.#listener.needs.dispatch.pauseMs(frame, this)
+      if (pauseMs > 0) {
+        this.throttle(pauseMs)
+        break
+      }
       this.#waiting = undefined
       this.#start(frame)
     }
@@ -293,7 +302,11 @@ class ClientConnection implements ConnectionHandlers, Client {
     const untilMs = this.#listener.nowMs + delayMs
     if (delayMs === 0 || untilMs <= this.#throttledUntilMs) return
     this.#throttledUntilMs = untilMs
-    this.boundary.after(delayMs, () => { this.processPending() })
+    this.boundary.after(delayMs, () => {
+      // A timer may fire a little before the clock has reached its time.
+      if (this.#throttledUntilMs === untilMs) this.#throttledUntilMs = 0
+      this.processPending()
+    })
   }
 
   #takeFrame(): Uint8Array | undefined {

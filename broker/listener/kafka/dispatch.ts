@@ -98,6 +98,12 @@ export interface DispatchNeeds {
 
 /** Longest wait of a client whose requests take too much time, ms: it must not miss its heartbeats. */
 const REQUEST_DELAY_MS_MAX = 1_000
+/**
+ * Longest time for which a connection is muted, ms: clients give up on requests that take longer. After it a consumer
+ * that is still above its quota gets empty responses, and a producer's requests are held back.
+ */
+const MUTE_MS_MAX = 10_000
+const INT32_MAX = 2 ** 31 - 1
 /** One percent of a second. */
 const MS_PER_PERCENT = 10
 
@@ -113,6 +119,17 @@ export class Dispatch {
   /** True for Produce, which may start while other Produce requests are in progress. `frame` has a whole header. */
   mayOverlap(frame: Uint8Array): boolean {
     return frame[0] === 0 && frame[1] === produce.key
+  }
+
+  /**
+   * How long to hold a request back before asking again, ms. A Produce waits while its client is above the quota,
+   * whichever connection has used it up. `frame` has a whole header.
+   */
+  pauseMs(frame: Uint8Array, { onSaslToken, principal }: Client): number {
+    const { quotas } = this.#needs
+    if (quotas.isEmpty || onSaslToken !== undefined || !this.mayOverlap(frame)) return 0
+    const clientId = readRequestHeader(new ByteReader(frame)).clientId ?? ''
+    return quotas.pauseMs({ principal, clientId }, 'producer_byte_rate')
   }
 
   /** `frame` comes without its length prefix, and belongs to the handler from then on. */
@@ -151,11 +168,12 @@ export class Dispatch {
   #throttled(api: Api, client: Client, result: HandlerResult<Shape>): HandlerResult<Shape> {
     const { quotas } = this.#needs
     if (quotas.isEmpty) return result
-    const bytes = api.key === produce.key ? quotas.delayMs(client, 'producer_byte_rate')
-      : api.key === fetch.key ? quotas.delayMs(client, 'consumer_byte_rate') : 0
+    // A producer that knows the whole delay sends nothing that would time out meanwhile.
+    const bytes = api.key === produce.key ? Math.min(quotas.delayMs(client, 'producer_byte_rate'), INT32_MAX)
+      : api.key === fetch.key ? Math.min(quotas.delayMs(client, 'consumer_byte_rate'), MUTE_MS_MAX) : 0
     const delayMs = Math.max(bytes, Math.min(quotas.delayMs(client, 'request_percentage'), REQUEST_DELAY_MS_MAX))
     if (delayMs === 0) return result
-    client.throttle(delayMs)
+    client.throttle(Math.min(delayMs, MUTE_MS_MAX))
     const isTold = result !== NO_RESPONSE && !(result instanceof CloseConnection) && 'throttleTimeMs' in api.response
     return isTold ? { ...result, throttleTimeMs: delayMs } : result
   }
