@@ -231,7 +231,7 @@ export class ConsumerGroup implements Group {
     this.#matchTopics(draft, expressions)
     if (subscriptionHash(draft, this.#needs.context.image(), this.#needs.permissions) === this.#state.metadataHash) {
       // No member may describe the new matches, but a later one might.
-      if (draft.records.length > 0) void this.#write(draft.records)
+      if (draft.records.length > 0) this.#needs.context.spawn(this.#write(draft.records))
       return
     }
     this.#assign(draft, expressions)
