@@ -1,8 +1,8 @@
 // What protects a broker: who may log in, what users may do, and how much they may use.
 
-import { authorizerBy } from '../src/access/access.ts'
+import { authorizerBy, openAccess } from '../src/access/access.ts'
 import { Audit } from '../src/access/audit.ts'
-import { OPEN_ACCESS, type Access } from '../src/access/authorizer.ts'
+import type { Access } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import type { BrokerConfig } from '../src/config/keys.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
@@ -25,7 +25,7 @@ export function securityOf(config: BrokerConfig, ports: Ports, metadata: Metadat
   const image = () => metadata.image
   const audit = new Audit(ports)
   const authorizer = authorizerBy(config, image, audit)
-  const access = authorizer ?? OPEN_ACCESS
+  const access = authorizer ?? openAccess(audit)
   const boundary = new ErrorBoundary(ports, { task: 'authentication' })
   const logins = loginsBy(config, { ...ports, timers: boundary }, image, audit)
   metadata.subscribe(() => {

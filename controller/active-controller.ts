@@ -106,6 +106,7 @@ export class ActiveController {
   #image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
   #role: Role = { kind: 'standby' }
   #leadership: Leadership = { leaderId: -1, term: 0 }
+  #commandsWithoutEffect = 0
 
   constructor(needs: ActiveControllerNeeds) {
     this.#needs = needs
@@ -117,11 +118,11 @@ export class ActiveController {
   get isActive(): boolean { return this.#role.kind === 'active' }
   get leadership(): Leadership { return this.#leadership }
   get pendingCommands(): number { return this.#pending.length }
+  /** How many commands were decided without any record. */
+  get commandsWithoutEffect(): number { return this.#commandsWithoutEffect }
 
-  /** Whether a command with this request id has changed the state, committed or not. */
-  hasRequest(requestId: string): boolean {
-    return (this.#role.kind === 'active' ? this.#role.speculative : this.#image).requests.has(requestId)
-  }
+  /** The state on which the next command is decided. It includes proposals that are not committed yet. */
+  get latestImage(): MetadataImage { return this.#role.kind === 'active' ? this.#role.speculative : this.#image }
 
   // ---- commands -----------------------------------------------------------------------------------------
 
@@ -148,7 +149,8 @@ export class ActiveController {
       replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command, this.#needs.keepAlive))
     if (!proposed.ok) return Promise.reject(new WeirError(proposed.fault))
     const proposal = proposed.value
-    if (proposal !== undefined) role.speculative = proposal.next
+    if (proposal === undefined) this.#commandsWithoutEffect++
+    else role.speculative = proposal.next
     this.#needs.metrics.count('weir_controller_commands_total')
     return new Promise((resolve, reject) => {
       const answer = () => {

@@ -2,9 +2,9 @@
 
 import { weirError } from '../src/base/error-code.ts'
 import { formatValue, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
-import { authorizerBy } from '../src/access/access.ts'
+import { authorizerBy, openAccess } from '../src/access/access.ts'
 import { Audit } from '../src/access/audit.ts'
-import { OPEN_ACCESS, type Access, type Authorizer } from '../src/access/authorizer.ts'
+import type { Access, Authorizer } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
 import { DataDirectory } from '../src/observe/data-directory.ts'
@@ -154,8 +154,8 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const delays = new CancellableDelays(timers)
   const audit = new Audit({ clock, logger })
   const authorizer = authorizerBy(config, () => controller.image, audit)
-  const access = authorizer ?? OPEN_ACCESS
-  const forwarder = new Forwarder({ controller, network, clock, delays, access, audit })
+  const access = authorizer ?? openAccess(audit)
+  const forwarder = new Forwarder({ controller, network, clock, delays, access })
   const loginTimers = new ErrorBoundary(ports, { task: 'authentication' })
   const logins = loginsBy(config, { ...ports, timers: loginTimers }, () => controller.image, audit)
   const services = {

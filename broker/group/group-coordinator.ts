@@ -19,6 +19,8 @@ import { visibleDescription, type VisibleDescription } from './visible-descripti
 
 /** The longest string that Kafka's records can hold. */
 const GROUP_ID_BYTES_MAX = 32_767
+/** The reason that Kafka's admin client gives by default when it removes members. */
+const ADMIN_REASON = 'member was removed by an admin'
 const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
 
 type FoundShard = Result<ShardHandle<GroupShard>>
@@ -97,8 +99,15 @@ export class GroupCoordinator {
 
   leave(groupId: string, members: readonly LeavingMember[], who: Principal): Result<readonly LeftMember[]> {
     const shard = this.#shardFor(who, 'joinGroup', groupId)
-    return callShard(
+    const left = callShard(
       shard, ({ groups }): Result<readonly LeftMember[]> => ok(groups.leave(groupId, members)), refuseWith)
+    if (!left.ok) return left
+    for (const [index, member] of members.entries()) {
+      // A member that leaves by itself gives its member id.
+      const isRemoved = member.memberId === '' || member.reason === ADMIN_REASON
+      if (isRemoved) this.#audit(who, 'RemoveMembers', groupId, left.value[index]!.fault, member)
+    }
+    return left
   }
 
   // ---- new protocol -----------------------------------------------------------------------------------------
@@ -175,6 +184,10 @@ export class GroupCoordinator {
     const faults = partitions.map(({ topic }) => this.#access.fault(who, 'fetch', topic))
     const allowed = partitions.filter((_place, index) => faults[index] === undefined)
     const deleted = await callShardAsync(found, (shard) => shard.deleteOffsets(groupId, allowed), refuseWith)
+    for (const [index, { partition, topic }] of allowed.entries()) {
+      const failure = deleted.ok ? deleted.value[index]!.fault : deleted.fault
+      this.#audit(who, 'DeleteOffsets', groupId, failure, { topic, partition })
+    }
     return deleted.ok ? ok(answersFor(partitions, faults, deleted.value, refusedPartition)) : deleted
   }
 
@@ -197,8 +210,29 @@ export class GroupCoordinator {
     }, refuseWith)
   }
 
-  delete(groupId: string, who: Principal): Promise<Fault | undefined> {
-    return callShardAsync(this.#shardFor(who, 'deleteGroup', groupId, true), (shard) => shard.delete(groupId), asFault)
+  async delete(groupId: string, who: Principal): Promise<Fault | undefined> {
+    const found = this.#shardFor(who, 'deleteGroup', groupId, true)
+    if (!found.ok) return found.fault
+    const failure = await callShardAsync(found, (shard) => shard.delete(groupId), asFault)
+    this.#audit(who, 'DeleteGroups', groupId, failure)
+    return failure
+  }
+
+  /** As `commit`, for an administrator who moves the offsets of a group. Each partition gets an audit line. */
+  async reset(request: CommitRequest, who: Principal): Promise<Result<readonly CommitAnswer[]>> {
+    const { groupId, offsets } = request
+    const isCoordinator = this.#shard(groupId, true).ok
+    const committed = await this.commit(request, who)
+    if (!committed.ok && !isCoordinator) return committed
+    for (const [index, { offset, partition, topic }] of offsets.entries()) {
+      const failure = committed.ok ? committed.value[index]!.fault : committed.fault
+      this.#audit(who, 'ResetOffsets', groupId, failure, { topic, partition, offset })
+    }
+    return committed
+  }
+
+  #audit(who: Principal, method: string, groupId: string, failure: Fault | undefined, request = {}): void {
+    this.#access.audit(who, { method, resource: `GROUP:${groupId}`, request, fault: failure })
   }
 }
 

@@ -21,17 +21,31 @@ const HIGH_WATERMARK = -1
  * Where the log begins now. OFFSET_OUT_OF_RANGE above the high watermark; REQUEST_TIMED_OUT after `timeoutMs`: the
  * records are deleted here, and a leader elected meanwhile may bring them back.
  */
-export function deleteRecordsBefore(
+export async function deleteRecordsBefore(
   needs: DeleteRecordsNeeds, wanted: DeleteRecordsRequest,
   { principal, timeoutMs }: Pick<Caller, 'principal' | 'timeoutMs'>
 ): Promise<Result<{ readonly logStartOffset: number }>> {
   const found = findLeader(needs, principal, 'deleteRecords', wanted)
-  if (!found.ok) return Promise.resolve(found)
-  const partition = found.value
+  if (!found.ok) return found
+  const { index, log, topic } = found.value
+  const beforeOffset = wanted.beforeOffset === HIGH_WATERMARK ? log.highWatermark : wanted.beforeOffset
+  const hasEffect = beforeOffset > log.logStartOffset
+  const deleted = await deleteOnLeader(needs, found.value, { ...wanted, beforeOffset }, timeoutMs)
+  if (hasEffect || !deleted.ok) {
+    needs.access.audit(principal, {
+      method: 'TrimPartition', resource: `TOPIC:${topic}`, request: { partition: index, beforeOffset },
+      fault: deleted.ok ? undefined : deleted.fault })
+  }
+  return deleted
+}
+
+function deleteOnLeader(
+  needs: DeleteRecordsNeeds, partition: Partition, wanted: DeleteRecordsRequest, timeoutMs: number
+): Promise<Result<{ readonly logStartOffset: number }>> {
   if (isInternalTopic(partition.topic)) return Promise.resolve(refuseWith(internalTopicFault(partition.topic)))
   const { leader, log } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
-  const offset = wanted.beforeOffset === HIGH_WATERMARK ? log.highWatermark : wanted.beforeOffset
+  const offset = wanted.beforeOffset
   if (offset < 0 || offset > log.highWatermark) return Promise.resolve(outOfRange(partition, offset))
   return new Promise((resolve) => {
     const fail = (refused: Fault) => { resolve(refuseWith(refused)) }

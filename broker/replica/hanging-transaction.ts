@@ -3,6 +3,7 @@
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import { findLeader } from './lookup.ts'
+import type { Partition } from './partition.ts'
 import { writeMarker, type MarkerNeeds } from './write-marker.ts'
 
 export interface HangingTransaction {
@@ -23,10 +24,19 @@ export interface HangingTransactionNeeds extends MarkerNeeds {
 export async function abortHangingTransaction(needs: HangingTransactionNeeds, transaction: HangingTransaction,
   { principal, timeoutMs }: { readonly principal: Principal; readonly timeoutMs: number }): Promise<Fault | undefined> {
   const { partition, producerId, topic } = transaction
-  const deadlineMs = needs.clock.monotonicMs() + timeoutMs
   const found = findLeader(needs, principal, 'writeMarkers', { topic, partition, leaderEpoch: -1 })
   if (!found.ok) return found.fault
-  const { leader, log } = found.value
+  const failure = await abortOnLeader(needs, found.value, transaction, timeoutMs)
+  needs.access.audit(principal, {
+    method: 'AbortHangingTransaction', resource: `TOPIC:${topic}`, request: { partition, producerId }, fault: failure })
+  return failure
+}
+
+async function abortOnLeader(needs: HangingTransactionNeeds, replica: Partition, transaction: HangingTransaction,
+  timeoutMs: number): Promise<Fault | undefined> {
+  const { partition, producerId, topic } = transaction
+  const deadlineMs = needs.clock.monotonicMs() + timeoutMs
+  const { leader, log } = replica
   const findOpen = () => log.activeProducers.find((one) => (
     one.producerId === producerId && one.currentTxnStartOffset >= 0))
   const name = `${topic}:${partition}`
@@ -42,12 +52,12 @@ export async function abortHangingTransaction(needs: HangingTransactionNeeds, tr
   }
   // The producer may have begun a transaction and written here since the coordinators responded.
   const now = findOpen()
-  const isUnchanged = found.value.leader === leader && now?.currentTxnStartOffset === before.currentTxnStartOffset
+  const isUnchanged = replica.leader === leader && now?.currentTxnStartOffset === before.currentTxnStartOffset
     && now.lastSequence === before.lastSequence
   if (!isUnchanged) {
     return fault('CONCURRENT_TRANSACTIONS', `the transaction of producer ${producerId} in ${name} has changed`, 'retry')
   }
   return writeMarker(needs, {
     topic, partition, producerId, producerEpoch: now.producerEpoch, coordinatorEpoch: Math.max(now.coordinatorEpoch, 0),
-    isCommitted: false, raisesEpoch: false }, Math.max(deadlineMs - needs.clock.monotonicMs(), 1), principal)
+    isCommitted: false, raisesEpoch: false }, Math.max(deadlineMs - needs.clock.monotonicMs(), 1))
 }

@@ -27,11 +27,21 @@ export interface WantedMarker {
 }
 
 /** Resolves when the marker is replicated, or with why it is not. */
-export function writeMarker(
+export async function writeMarker(
   needs: MarkerNeeds, wanted: WantedMarker, timeoutMs: number, who: Principal = NODE): Promise<Fault | undefined> {
   const found = findLeader(needs, who, 'writeMarkers', { ...wanted, leaderEpoch: -1 })
-  if (!found.ok) return Promise.resolve(found.fault)
-  const partition = found.value
+  if (!found.ok) return found.fault
+  const failure = await appendMarker(needs, found.value, wanted, timeoutMs)
+  needs.access.audit(who, {
+    method: 'WriteTxnMarkers', resource: `TOPIC:${wanted.topic}`, fault: failure,
+    request: { partition: wanted.partition, producerId: wanted.producerId, marker: markerType(wanted) } })
+  return failure
+}
+
+function markerType({ isCommitted }: WantedMarker) { return isCommitted ? 'COMMIT' : 'ABORT' }
+
+function appendMarker(
+  needs: MarkerNeeds, partition: Partition, wanted: WantedMarker, timeoutMs: number): Promise<Fault | undefined> {
   const { leader, log } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
   const refused = refusal(partition, wanted)
@@ -39,8 +49,7 @@ export function writeMarker(
   if (!isWritten(partition, wanted)) {
     const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = wanted
     const appended = leader.append(buildControlBatch({
-      type: isCommitted ? 'COMMIT' : 'ABORT', producerId, producerEpoch, coordinatorEpoch,
-      timestamp: needs.clock.wallMs() }))
+      type: markerType(wanted), producerId, producerEpoch, coordinatorEpoch, timestamp: needs.clock.wallMs() }))
     if (!appended.ok) return Promise.resolve(appended.fault)
     partition.admission.ended(wanted, wanted.raisesEpoch)
     needs.onMarker(partition, producerId, isCommitted)

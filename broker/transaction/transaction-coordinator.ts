@@ -2,7 +2,7 @@
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
@@ -46,7 +46,15 @@ export class TransactionCoordinator {
   async initialize(id: string, timeoutMs: number, former: Producer | undefined, who: Principal):
     Promise<Result<Producer>> {
     const found = await this.#shardFor(who, 'useTransaction', id)
-    return callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, former), refuseWith)
+    const currentState = () => callShard(found, (shard) => shard.describe(id), () => undefined)
+    const before = currentState()
+    const result = await callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, former), refuseWith)
+    // Kafka's tools abort a transaction in this way, by posing as a new instance of its producer.
+    if (former === undefined && before?.status === 'Ongoing' && currentState() !== before) {
+      const isAborted = result.ok || result.fault.code === ErrorCode.CONCURRENT_TRANSACTIONS
+      this.#auditAbort(who, id, isAborted ? undefined : result.fault, { by: 'InitProducerId' })
+    }
+    return result
   }
 
   /** Why the partitions are not in the transaction, for each of them. */
@@ -104,7 +112,14 @@ export class TransactionCoordinator {
 
   async abort(id: string, who: Principal): Promise<Fault | undefined> {
     const found = await this.#shardFor(who, 'useTransaction', id)
-    return callShardAsync(found, (shard) => shard.abort(id), asFault)
+    if (!found.ok) return found.fault
+    const failure = await callShardAsync(found, (shard) => shard.abort(id), asFault)
+    this.#auditAbort(who, id, failure)
+    return failure
+  }
+
+  #auditAbort(who: Principal, id: string, failure: Fault | undefined, request = {}): void {
+    this.#access.audit(who, { method: 'AbortTransaction', resource: `TRANSACTIONAL_ID:${id}`, request, fault: failure })
   }
 }
 

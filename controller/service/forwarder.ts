@@ -3,7 +3,6 @@
 // repeated only under its request id.
 
 import { ACTIONS, actionsOf, type ActionName } from '../../src/access/actions.ts'
-import type { Audit } from '../../src/access/audit.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
@@ -12,6 +11,7 @@ import {
   NetworkError, unary, type Caller, type Clock, type Handler, type Method, type Network, type Peer
 } from '../../src/ports.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
+import { AdminAudit, type Handle } from './admin-audit.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 
 const RETRY_MS = 20
@@ -28,21 +28,20 @@ export interface ForwardNeeds {
   readonly network: Network
   readonly clock: Clock
   readonly access: Access
-  readonly audit: Audit
   /** Closed before the listener, so that no call waits for an election while the node stops. */
   readonly delays: CancellableDelays
 }
 
 interface WithRequestId { readonly requestId: string }
 
-type Handle<Req, Res> = (request: Req, caller: Caller) => Promise<Res>
-
 export class Forwarder {
   readonly #needs: ForwardNeeds
+  readonly #audit: AdminAudit
   readonly #peers = new Map<string, Peer>()
 
   constructor(needs: ForwardNeeds) {
     this.#needs = needs
+    this.#audit = new AdminAudit(needs.controller, needs.access)
   }
 
   /**
@@ -90,17 +89,16 @@ export class Forwarder {
    * what was changed.
    */
   #guarded<Req, Res>(path: string, handle: Handle<Req, Res>): Handle<Req, Res> {
-    const { access, audit } = this.#needs
+    const { access } = this.#needs
     const actions = actionsOf(path)
     assert(actions.length > 0, () => `${path} is in the table of src/access/actions.ts`)
     const [whole] = actions.length === 1 && ACTIONS[actions[0]!].resource === 'CLUSTER' ? actions : []
     const isChange = actions.some((action) => !isDescription(action))
+    const run = isChange ? this.#audit.audited(path, handle) : handle
     return async (request, caller) => {
       const refused = whole === undefined ? undefined : access.fault(caller.principal, whole)
       if (refused !== undefined) throw new WeirError(refused)
-      const response = await handle(this.#withScopedId(request, caller.principal), caller)
-      if (isChange) audit.changed(caller.principal, path.slice(path.lastIndexOf('/') + 1), request)
-      return response
+      return run(this.#withScopedId(request, caller.principal), caller)
     }
   }
 
@@ -109,7 +107,7 @@ export class Forwarder {
     const { access, controller } = this.#needs
     const { requestId = '' } = request as Partial<WithRequestId>
     // An id that is known as it is was stored before ACLs were enforced, or by an earlier release.
-    if (!access.isEnforced || requestId === '' || controller.hasRequest(requestId)) return request
+    if (!access.isEnforced || requestId === '' || controller.latestImage.requests.has(requestId)) return request
     return { ...request, requestId: `${requestId} ${principalText(who).slice(0, PRINCIPAL_CHARS_MAX)}` }
   }
 

@@ -1,7 +1,7 @@
 // The permissions of a node, from its configuration.
 
 import type { MetadataImage } from '../metadata/image.ts'
-import { Authorizer } from './authorizer.ts'
+import { Authorizer, OPEN_ACCESS, type Access } from './authorizer.ts'
 import type { Audit } from './audit.ts'
 
 export interface AccessConfig {
@@ -17,5 +17,11 @@ export function authorizerBy(
   return superUsers.size === 0 ? undefined : new Authorizer({
     superUsers, acls: () => image().acls, hasMetadata: () => image().offset >= 0,
     allowsUnnamed: config['allow.everyone.if.no.acl.found'],
+    onChange: (who, change) => { audit.record(who, change) },
     onRefused: (who, operation, resource) => { audit.refused(who, operation, resource) } })
+}
+
+/** For a node without super users: nobody is refused anything, but changes are still logged. */
+export function openAccess(audit: Audit): Access {
+  return { ...OPEN_ACCESS, audit: (who, change) => { audit.record(who, change) } }
 }

@@ -1,67 +1,113 @@
-// Log lines about what was refused, and about what administrators changed: who, from where, and what.
+// The audit log: refused requests and administrative changes, with the user, their address and the outcome.
 
+import { ErrorCode, errorName, type Fault } from '../base/error-code.ts'
 import { principalText, type Principal } from '../base/principal.ts'
-import type { Clock, Logger } from '../ports.ts'
+import type { Clock, LogFields, Logger } from '../ports.ts'
 
-/** Lines in `PERIOD_MS`. What comes beyond them is only counted: a client that retries must not fill the disk. */
+/** Refusals in `PERIOD_MS`, and as many failures. The rest is only counted, so that retries cannot fill the disk. */
 const LINES_MAX = 100
 const PERIOD_MS = 10_000
-const REQUEST_CHARS_MAX = 500
+const TEXT_CHARS_MAX = 500
 const USER_CHARS_MAX = 250
 
+/** The authorizer has logged these as refusals. */
+const REFUSALS: ReadonlySet<number> = new Set([
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.GROUP_AUTHORIZATION_FAILED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED])
+/** After these errors a change that was started may still take effect. */
+const UNCERTAIN: ReadonlySet<number> = new Set([
+  ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND, ErrorCode.KAFKA_STORAGE_ERROR])
+
+/** An attempt to change one resource, on the node that is responsible for it. */
+export interface Change {
+  /** The same for both protocols: the name of the gRPC method, where there is one. */
+  readonly method: string
+  /** `TYPE:name`. */
+  readonly resource: string
+  /** What was requested for the resource. Byte fields are never logged, because they may be secrets. */
+  readonly request?: unknown
+  /** Undefined when the change was made. */
+  readonly fault: Pick<Fault, 'code' | 'message'> | undefined
+  /** The request was a retry of one that another controller, or an earlier run of this one, carried out. */
+  readonly isRepeat?: boolean
+}
+
 export class Audit {
-  readonly #clock: Clock
   readonly #logger: Logger
-  #periodMs = -Infinity
-  #lines = 0
-  #unlogged = 0
+  readonly #refusals: LineBudget
+  readonly #failures: LineBudget
 
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
-    this.#clock = clock
     this.#logger = logger
+    this.#refusals = new LineBudget(clock)
+    this.#failures = new LineBudget(clock)
   }
 
   refused(who: Principal, operation: string, resource: string): void {
-    this.#log('warn', 'refused', who, { operation, resource })
+    this.#logRefusal(who, { operation, resource: truncated(resource) })
   }
 
-  loginRefused(who: Principal, why: string): void { this.#log('warn', 'refused', who, { operation: 'LOGIN', why }) }
+  loginRefused(who: Principal, why: string): void { this.#logRefusal(who, { operation: 'LOGIN', why: truncated(why) }) }
 
-  /** `method`: that of the Admin service by which it was done. What nodes do by themselves is left out. */
-  changed(who: Principal, method: string, request: unknown): void {
-    if (who.type !== 'Node') this.#log('info', 'changed', who, { method, request: shown(request) })
+  /** A change that was or may have been made is always logged. What nodes do on their own behalf is left out. */
+  record(who: Principal, { fault, isRepeat = false, method, request = {}, resource }: Change): void {
+    if (who.type === 'Node' || (fault !== undefined && REFUSALS.has(fault.code))) return
+    const outcome = fault === undefined ? 'changed' : UNCERTAIN.has(fault.code) ? 'unknown' : 'failed'
+    const counted = outcome === 'failed' ? this.#failures.take() : {}
+    if (counted === undefined) return
+    this.#log(outcome === 'changed' ? 'info' : 'warn', outcome, who, {
+      method, resource: truncated(resource), request: truncated(JSON.stringify(loggable(request) ?? {})),
+      ...fault === undefined ? {} : { error: errorName(fault.code), why: truncated(fault.message) },
+      ...isRepeat ? { repeated: true } : {}, ...counted })
   }
 
-  #log(level: 'info' | 'warn', audit: string, who: Principal, fields: Readonly<Record<string, string>>): void {
+  #logRefusal(who: Principal, fields: LogFields): void {
+    const counted = this.#refusals.take()
+    if (counted !== undefined) this.#log('warn', 'refused', who, { ...fields, ...counted })
+  }
+
+  #log(level: 'info' | 'warn', audit: string, who: Principal, fields: LogFields): void {
+    this.#logger[level]('audit', {
+      audit, user: principalText(who).slice(0, USER_CHARS_MAX), from: who.host ?? '', ...fields })
+  }
+}
+
+class LineBudget {
+  readonly #clock: Clock
+  #periodStartMs = -Infinity
+  #lines = 0
+  #unlogged = 0
+
+  constructor(clock: Clock) { this.#clock = clock }
+
+  /** Undefined when the line must be dropped. Otherwise a field with the number of dropped lines, if there were any. */
+  take(): LogFields | undefined {
     const nowMs = this.#clock.monotonicMs()
-    if (nowMs - this.#periodMs >= PERIOD_MS) {
-      this.#periodMs = nowMs
+    if (nowMs - this.#periodStartMs >= PERIOD_MS) {
+      this.#periodStartMs = nowMs
       this.#lines = 0
     }
     if (this.#lines >= LINES_MAX) {
       this.#unlogged++
-      return
+      return undefined
     }
     this.#lines++
-    const unlogged = this.#unlogged === 0 ? {} : { unlogged: this.#unlogged }
+    const unlogged = this.#unlogged
     this.#unlogged = 0
-    this.#logger[level]('audit', {
-      audit, user: principalText(who).slice(0, USER_CHARS_MAX), from: who.host ?? '', ...fields, ...unlogged })
+    return unlogged === 0 ? {} : { unlogged }
   }
 }
 
-function shown(request: unknown): string {
-  const text = JSON.stringify(without(request)) ?? ''
-  return text.length > REQUEST_CHARS_MAX ? `${text.slice(0, REQUEST_CHARS_MAX)}…` : text
+function truncated(text: string): string {
+  return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}…` : text
 }
 
-/** The same value without bytes, which may be secrets, and without fields that are not set. */
-function without(value: unknown): unknown {
-  if (value instanceof Uint8Array || value === '' || value === null || value === 0 || value === false) return undefined
+/** The same value without bytes, which may be secrets, and without empty fields. */
+function loggable(value: unknown): unknown {
+  if (value instanceof Uint8Array || value === '' || value === null || value === false) return undefined
   if (typeof value !== 'object') return value
-  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map(without)
-  return Object.fromEntries(Object.entries(value).flatMap(([name, field]) => {
-    const said = name === 'requestId' ? undefined : without(field)
-    return said === undefined ? [] : [[name, said]]
-  }))
+  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map(loggable)
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, loggable(field)]))
 }

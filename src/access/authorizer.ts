@@ -6,6 +6,7 @@ import { canonicalHost, principalText, type Principal } from '../base/principal.
 import { CLUSTER_NAME, WILDCARD, OPERATIONS, type Acl, type Operation, type ResourceType } from '../metadata/acl.ts'
 import { AclIndex } from './acl-index.ts'
 import { ACTIONS, type ActionName, type Guarded } from './actions.ts'
+import type { Change } from './audit.ts'
 
 /** Decisions that are remembered for one principal. */
 const REMEMBERED_MAX = 1_000
@@ -48,6 +49,8 @@ export interface Access {
   operations(who: Principal, resource: Guarded, name?: string): number
   /** Calls `changed` after each change of the ACLs, until the function returned is called. */
   watch(changed: () => void): () => void
+  /** Writes the outcome of an administrative change to the audit log. */
+  audit(who: Principal, change: Change): void
 }
 
 export interface Decision {
@@ -66,6 +69,7 @@ export interface AuthorizerNeeds {
   readonly allowsUnnamed: boolean
   /** Told each refusal. */
   onRefused(who: Principal, operation: Operation, resource: string): void
+  onChange(who: Principal, change: Change): void
 }
 
 export class Authorizer implements Access {
@@ -107,6 +111,8 @@ export class Authorizer implements Access {
   }
 
   may(who: Principal, action: ActionName, name = ''): boolean { return this.#remember(who, action, name) === undefined }
+
+  audit(who: Principal, change: Change): void { this.#needs.onChange(who, change) }
 
   #remember(who: Principal, action: ActionName, name: string): Fault | undefined {
     this.refresh()
@@ -165,13 +171,14 @@ export class Authorizer implements Access {
   }
 }
 
-/** Nobody is refused anything. */
+/** Nobody is refused anything, and nothing is logged. */
 export const OPEN_ACCESS: Access = {
   isEnforced: false,
   fault: () => undefined,
   may: () => true,
   operations: (_who, resource) => bits(TOLD[resource]),
-  watch: () => () => { /* nothing changes */ }
+  watch: () => () => { /* nothing changes */ },
+  audit: () => { /* see `openAccess` */ }
 }
 
 function nameOf(type: ResourceType, name: string): string { return type === 'CLUSTER' ? CLUSTER_NAME : name }

@@ -2,13 +2,10 @@
 
 import { expect } from 'chai'
 
-import { Audit } from '../../src/access/audit.ts'
 import { Authorizer, OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { hostOf, NODE, userPrincipal } from '../../src/base/principal.ts'
 import { aclKey, aclOf, matchesAcl, type Acl } from '../../src/metadata/acl.ts'
-import { FakeLogger } from '../support/fake-ports.ts'
-import { FakeTime } from '../support/fake-time.ts'
 
 const alice = userPrincipal('alice', '10.0.0.1:5000')
 
@@ -28,6 +25,7 @@ describe('an authorizer', () => {
 
   const start = (allowsUnnamed = false) => new Authorizer({
     acls: () => acls, hasMetadata: () => true, superUsers: new Set(['User:root, "the" ✓ admin']), allowsUnnamed,
+    onChange: () => { /* see audit.test.ts */ },
     onRefused: (who, operation, resource) => { refused.push(`${who.name} ${operation} ${resource}`) } })
 
   beforeEach(() => {
@@ -158,23 +156,5 @@ describe('an ACL', () => {
     expect(matching({ resourceName: 'orders' })).to.deep.equal(['orders'])
     expect(matching({ patternType: 'PREFIXED' })).to.deep.equal(['ord', 'orders2'])
     expect(matching({ principal: 'User:bob' })).to.deep.equal([])
-  })
-})
-
-describe('the audit', () => {
-  it('names who, from where and what, but no secret, and no flood of lines', async () => {
-    const [time, logger] = [new FakeTime(), new FakeLogger()]
-    const audit = new Audit({ clock: time, logger })
-    audit.changed(alice, 'AlterUsers', {
-      requestId: 'r', users: [{ user: 'bob', remove: [], set: [{ mechanism: 'M', salt: Buffer.from('hush') }] }] })
-    audit.changed(NODE, 'CreateTopics', {})
-    expect(logger.lines.map(({ fields }) => fields)).to.deep.equal([{
-      audit: 'changed', user: 'User:alice', from: '10.0.0.1', method: 'AlterUsers',
-      request: '{"users":[{"user":"bob","set":[{"mechanism":"M"}]}]}' }])
-    for (let count = 0; count < 500; count++) audit.refused(alice, 'READ', 'TOPIC:t')
-    expect(logger.lines).to.have.length(100)
-    await time.advance(10_000)
-    audit.refused(alice, 'READ', 'TOPIC:t')
-    expect(logger.lines.at(-1)!.fields).to.include({ unlogged: 401 })
   })
 })

@@ -2,7 +2,6 @@
 
 import { expect } from 'chai'
 
-import { Audit } from '../../src/access/audit.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { adminCalls } from '../../broker/cluster/admin-calls.ts'
 import { ControllerLink } from '../../broker/cluster/controller-link.ts'
@@ -58,8 +57,7 @@ describe('a controller lost during a call', () => {
     }
     const forwarder = new Forwarder({
       controller: controller as unknown as ActiveController, network: network.node('standby'), clock: time,
-      delays: new CancellableDelays(time), access: OPEN_ACCESS,
-      audit: new Audit({ clock: time, logger: new FakeLogger() }) })
+      delays: new CancellableDelays(time), access: OPEN_ACCESS })
     await serve('standby', forwarder.active(listTopics, () => Promise.resolve({ topics: [] })))
     const listed = network.node('client').dial('standby:1').call(listTopics, {}, TIMEOUT_MS)
     await time.advance(10)

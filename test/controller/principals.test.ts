@@ -3,7 +3,6 @@
 
 import { expect } from 'chai'
 
-import { Audit } from '../../src/access/audit.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { Quotas } from '../../src/access/quotas.ts'
 import { adminCalls, type AdminCalls } from '../../broker/cluster/admin-calls.ts'
@@ -57,12 +56,13 @@ describe('the principal of an admin request', () => {
   const startController = (name: string, isActive: boolean) => {
     const controller = {
       isActive, image: { ...EMPTY_IMAGE, brokers: new Map([[1, { epoch: EPOCH }]]) },
+      latestImage: EMPTY_IMAGE, leadership: { leaderId: 1 },
       notController: () => (
         { ...fault('NOT_CONTROLLER', 'standby'), leader: { id: 1, address: 'active:1', leaderEpoch: 1 } })
     } as unknown as ActiveController
     const forwarder = new Forwarder({
-      controller, network: network.node(name), clock: time, delays: new CancellableDelays(time), access: OPEN_ACCESS,
-      audit: new Audit({ clock: time, logger: new FakeLogger() }) })
+      controller, network: network.node(name), clock: time, delays: new CancellableDelays(time), access: OPEN_ACCESS
+    })
     return network.node(name).listen(`${name}:1`, Object.values(methods.admin).map((method) => (
       forwarder.active(method as AnyMethod, (_request, { principal }) => {
         arrived.push({ path: method.path, principal })

@@ -16,7 +16,8 @@ describe('regex subscriptions under ACLs', () => {
   beforeEach(async () => {
     let image = () => EMPTY_IMAGE
     const authorizer = new Authorizer({
-      acls: () => image().acls, hasMetadata: () => true, superUsers: new Set(), allowsUnnamed: false, onRefused: noop })
+      acls: () => image().acls, hasMetadata: () => true, superUsers: new Set(), allowsUnnamed: false, onRefused: noop,
+      onChange: noop })
     isEnforced = true
     bench = new CoordinatorBench({}, Object.defineProperty<Access>(authorizer, 'isEnforced', { get: () => isEnforced }))
     image = () => bench.image

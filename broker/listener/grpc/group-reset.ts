@@ -33,7 +33,12 @@ export async function resetOffsets(
   const found = needs.groups.describe(groupId, callFor.principal)
   // A group may begin with a reset: then its first members start there.
   const members = found.ok ? found.value.members : []
-  if (execute && members.length > 0) throw nonEmpty(groupId, members)
+  if (execute && members.length > 0) {
+    const error = nonEmpty(groupId, members)
+    needs.access.audit(
+      callFor.principal, { method: 'ResetOffsets', resource: `GROUP:${groupId}`, request, fault: error.fault() })
+    throw error
+  }
   const committed = valueOf(await needs.groups.fetchOffsets(
     { groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal))
   const image = needs.image()
@@ -115,7 +120,7 @@ async function carryOut(
 ): Promise<readonly ResetPartition[]> {
   const ready = planned.filter(({ status }) => status?.code === 0)
   if (ready.length === 0) return planned
-  const committed = valueOf(await needs.groups.commit({
+  const committed = valueOf(await needs.groups.reset({
     groupId, memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
     offsets: ready.map(({ newOffset, partition, topic }) => ({
       topic, topicId: image.topicIdByName.get(topic), partition, offset: newOffset, leaderEpoch: -1, metadata: '' }))

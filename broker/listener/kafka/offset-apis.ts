@@ -8,6 +8,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset } from '../../group/requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { OffsetResets } from './offset-resets.ts'
 
 export interface OffsetNeeds {
   readonly groups: GroupCoordinator
@@ -23,16 +24,20 @@ const GROUP_ERROR_FROM = 2
 
 export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
   const { groups } = needs
+  const resets = new OffsetResets()
   return [
     handler(offsetCommit, async (request, { client, version }) => {
       const topics = withNames(needs.image(), request.topics, version)
-      const committed = await groups.commit({
+      const commit = {
         ...request, offsets: topics.flatMap(({ known, partitions, topicId }) => (known === undefined ? []
           : partitions.map((one) => ({
             topic: known, topicId: version < TOPIC_IDS_FROM ? undefined : topicId,
             partition: one.partitionIndex, offset: one.committedOffset,
             leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))))
-      }, client.principal)
+      }
+      const committed = await (resets.isReset(client, commit) ? groups.reset(commit, client.principal)
+        : groups.commit(commit, client.principal))
+      if (committed.ok) resets.remember(client, commit)
       let next = 0
       const nextCode = () => (committed.ok ? committed.value[next++]!.fault?.code ?? 0 : committed.fault.code)
       return {

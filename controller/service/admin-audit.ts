@@ -1,0 +1,78 @@
+// Logs the outcome of Admin requests on the active controller: one audit line for each resource, also after retries.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import { assert } from '../../src/base/assert.ts'
+import { ErrorCode, WeirError, type Fault } from '../../src/base/error-code.ts'
+import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
+import type { Caller } from '../../src/ports.ts'
+import { faultOf } from '../../src/rpc/status-codec.ts'
+import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
+import { ADMIN_CHANGES } from './admin-changes.ts'
+
+const REQUEST_IDS_MAX = 10_000
+
+export type Handle<Req, Res> = (request: Req, caller: Caller) => Promise<Res>
+
+interface ChangeOptions { readonly requestId?: string; readonly validateOnly?: boolean }
+
+export class AdminAudit {
+  readonly #controller: ActiveController
+  readonly #access: Access
+  /** The latest requests whose changes this node has logged, oldest first. */
+  readonly #loggedIds = new Set<string>()
+
+  constructor(controller: ActiveController, access: Access) {
+    this.#controller = controller
+    this.#access = access
+  }
+
+  audited<Req, Res>(path: string, handle: Handle<Req, Res>): Handle<Req, Res> {
+    const split = ADMIN_CHANGES.get(path)
+    assert(split !== undefined, () => `${path} is in the table of controller/service/admin-changes.ts`)
+    const method = path.slice(path.lastIndexOf('/') + 1)
+    const controller = this.#controller
+    return async (request, caller) => {
+      const { requestId = '', validateOnly = false } = request as ChangeOptions
+      if (validateOnly) return handle(request, caller)
+      const { commandsWithoutEffect, latestImage, leadership } = controller
+      const isRepeat = latestImage.requests.has(requestId)
+      // The image already has the changes of a repeated request, so it cannot tell what existed before.
+      const before = { image: isRepeat ? EMPTY_IMAGE : latestImage, activeControllerId: leadership.leaderId }
+      const log = (response: Res | undefined, failure: Fault | undefined, onlyFailures = false) => {
+        const seen = new Set<string>()
+        for (const { status, ...change } of split(request, response, before)) {
+          const fault = failure ?? faultOf(status)
+          if (fault === undefined) {
+            // A request may list the same change twice.
+            const key = JSON.stringify(change)
+            if (onlyFailures || seen.has(key)) continue
+            seen.add(key)
+          }
+          this.#access.audit(caller.principal, { ...change, method, fault, isRepeat })
+        }
+      }
+      // Handlers submit their command before they first wait, so no other request is counted here.
+      const handled = handle(request, caller)
+      const hasNoEffect = !isRepeat && controller.commandsWithoutEffect > commandsWithoutEffect
+      const response = await handled.catch((error: unknown) => {
+        if (error instanceof WeirError && !isRedirect(error, hasNoEffect)) log(undefined, error.fault())
+        throw error
+      })
+      if (isRepeat && this.#loggedIds.has(requestId)) return response
+      if (!hasNoEffect) this.#remember(requestId)
+      log(response, undefined, hasNoEffect)
+      return response
+    }
+  }
+
+  #remember(requestId: string): void {
+    if (requestId === '') return
+    this.#loggedIds.add(requestId)
+    if (this.#loggedIds.size > REQUEST_IDS_MAX) this.#loggedIds.delete(this.#loggedIds.values().next().value!)
+  }
+}
+
+/** Whether nothing was done here, and the next active controller decides the request. */
+function isRedirect(error: WeirError, hasNoEffect: boolean): boolean {
+  return error.code === ErrorCode.NOT_CONTROLLER && (hasNoEffect || !(error instanceof OutcomeUnknown))
+}

@@ -1,0 +1,86 @@
+// The lines of the audit log, their limits, and what a controller logs when requests are retried.
+
+import { expect } from 'chai'
+
+import { OutcomeUnknown, type ActiveController } from '../../controller/active-controller.ts'
+import { AdminAudit } from '../../controller/service/admin-audit.ts'
+import { openAccess } from '../../src/access/access.ts'
+import { Audit } from '../../src/access/audit.ts'
+import { noop } from '../../src/base/async.ts'
+import { fault, WeirError } from '../../src/base/error-code.ts'
+import { NODE, userPrincipal } from '../../src/base/principal.ts'
+import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
+import type { Caller } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { FakeLogger } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+
+const alice = userPrincipal('alice', '10.0.0.1')
+const change = { method: 'AlterUsers', resource: 'USER:bob', fault: undefined }
+
+describe('the audit log', () => {
+  let time: FakeTime
+  let logger: FakeLogger
+  let audit: Audit
+  const linesOf = (outcome: string) => (
+    logger.lines.map(({ fields }) => fields).filter((one) => one?.['audit'] === outcome))
+
+  beforeEach(() => {
+    time = new FakeTime()
+    logger = new FakeLogger()
+    audit = new Audit({ clock: time, logger })
+  })
+
+  it('names the user, the address and the change, but no secret and nothing that nodes do', () => {
+    const set = [{ mechanism: 'M', salt: Buffer.from('hush') }]
+    audit.record(alice, { ...change, request: { remove: [], set, partition: 0 } })
+    audit.record(NODE, change)
+    expect(logger.lines.map(({ fields }) => fields)).to.deep.equal([{
+      audit: 'changed', user: 'User:alice', from: '10.0.0.1', method: 'AlterUsers', resource: 'USER:bob',
+      request: '{"set":[{"mechanism":"M"}],"partition":0}' }])
+    expect(logger.texts('info')).to.deep.equal(['audit'])
+  })
+
+  it('limits refusals and failures separately, and never drops a change or an unknown outcome', async () => {
+    const logEach = () => {
+      audit.refused(alice, 'READ', 'TOPIC:t')
+      audit.record(alice, { ...change, fault: fault('INVALID_REQUEST', 'bad') })
+      audit.record(alice, { ...change, fault: fault('REQUEST_TIMED_OUT', 'late') })
+      audit.record(alice, change)
+    }
+    for (let count = 0; count < 500; count++) logEach()
+    expect(['refused', 'failed', 'unknown', 'changed'].map((outcome) => linesOf(outcome).length))
+      .to.deep.equal([100, 100, 500, 500])
+    expect(logger.texts('warn')).to.have.length(700)
+    await time.advance(10_000)
+    audit.loginRefused(alice, 'wrong password')
+    logEach()
+    expect(linesOf('refused').at(-2)).to.include({ operation: 'LOGIN', unlogged: 400 })
+    expect(linesOf('failed').at(-1)).to.include({ unlogged: 400, error: 'INVALID_REQUEST', why: 'bad' })
+  })
+
+  it('truncates long names and requests', () => {
+    audit.refused(alice, 'READ', 'x'.repeat(30_000))
+    audit.record(alice, { ...change, request: { value: 'x'.repeat(30_000) } })
+    expect(linesOf('refused')[0]!['resource']).to.have.length(501)
+    expect(linesOf('changed')[0]!['request']).to.have.length(501)
+  })
+
+  it('has one change for a request that is retried across a controller failover', async () => {
+    const lost = fault('NOT_CONTROLLER', 'another controller is active')
+    const drainOn = (hasRequest: boolean, error?: WeirError) => {
+      const latestImage = { ...EMPTY_IMAGE, requests: new Map(hasRequest ? [['r', {}]] : []) }
+      const controller = { latestImage, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
+      const handle = new AdminAudit(controller as unknown as ActiveController, openAccess(audit)).audited(
+        methods.admin.drainBroker.path, () => (error === undefined ? Promise.resolve({}) : Promise.reject(error)))
+      return () => handle({ id: 1, requestId: 'r' }, { principal: alice } as Caller).catch(noop)
+    }
+    await drainOn(false, new WeirError(lost))()
+    await drainOn(false, new OutcomeUnknown(lost))()
+    const drainOnNext = drainOn(true)
+    await drainOnNext()
+    await drainOnNext()
+    expect(logger.lines.map(({ fields }) => [fields?.['audit'], fields?.['repeated']]))
+      .to.deep.equal([['unknown', undefined], ['changed', true]])
+  })
+})
