@@ -15,8 +15,8 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
     return {
       address: broker.address,
       health: () => {
-        const state = broker.state()
-        return { ok: state === 'active', detail: { kind: 'broker', id: broker.id, state, ...broker.status() } }
+        const { ready, state } = broker.readiness()
+        return { ok: ready, detail: { kind: 'broker', id: broker.id, state, ...broker.status() } }
       },
       visitorFault: broker.visitorFault,
       close: () => broker.close()

@@ -19,6 +19,7 @@ import { adminCalls, type AdminCalls } from './cluster/admin-calls.ts'
 import { BrokerCalls } from './cluster/broker-calls.ts'
 import { ControllerLink } from './cluster/controller-link.ts'
 import { BrokerLifecycle, type BrokerState } from './cluster/broker-lifecycle.ts'
+import { BrokerReadiness, type Readiness } from './cluster/broker-readiness.ts'
 import { InternalTopics } from './cluster/internal-topics.ts'
 import { LogEndReports } from './cluster/log-end-reports.ts'
 import { MetadataLoader } from './cluster/metadata-loader.ts'
@@ -28,6 +29,7 @@ import { adminService } from './listener/grpc/admin-service.ts'
 import { groupService } from './listener/grpc/group-service.ts'
 import { dataService } from './listener/grpc/data-service.ts'
 import { logService } from './listener/grpc/log-service.ts'
+import { nodeService, type NodeServiceNeeds } from './listener/grpc/node-service.ts'
 import { replicaService } from './listener/grpc/replica-service.ts'
 import { transactionLinks } from './listener/grpc/transaction-links.ts'
 import { transactionService } from './listener/grpc/transaction-service.ts'
@@ -70,6 +72,7 @@ export interface RunningBroker {
   /** host:port of the gRPC listener. */
   readonly address: string
   state(): BrokerState
+  readiness(): Readiness
   status(): BrokerStatus
   readonly visitorFault: VisitorFault
   /**
@@ -115,9 +118,10 @@ export async function startBroker(
   options.observe?.(parts)
   const listener = await listen(config, ports, parts, logs)
   parts.onState = (state) => {
-    listener.setServing(state === 'active')
+    parts.readiness.check()
     if (state === 'active') parts.kafka.serve()
   }
+  parts.readiness.start((ready) => { listener.setServing(ready) })
   parts.replicas.start()
   parts.lifecycle.start()
   parts.peers.start()
@@ -132,6 +136,7 @@ export async function startBroker(
     id: brokerId,
     address: listener.address,
     state: () => parts.lifecycle.state,
+    readiness: () => parts.readiness.current,
     status: () => {
       const partitions = [...parts.replicas.partitions()]
       return {
@@ -176,9 +181,9 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const brokerId = config['node.id']
   let address = config.listen
   let kafkaAddress = ''
-  const metadata = new MetadataLoader(logger)
-  const link = new ControllerLink({
-    clock, timers, network, logger, controllers: options.controllers ?? (() => config.controllers) })
+  const metadata = new MetadataLoader(logger, clock)
+  const controllers = options.controllers ?? (() => config.controllers)
+  const link = new ControllerLink({ clock, timers, network, logger, controllers })
   const incarnationId = random.id()
   const lifecycle: BrokerLifecycle = new BrokerLifecycle({
     clock, timers, logger, link, metadata, heartbeatMs: config['broker.heartbeat.interval.ms'], stored: logs.stored,
@@ -205,7 +210,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     onReplicaFailed: (replica) => { failedReplicas.add(replica) }, isDisconnected: (id) => peers.disconnected.has(id),
     keepAlive: () => { lifecycle.keepAlive() }, onLead: (partition) => { coordinators.onLead(partition) }
   })
-  const peers = peerMonitorOf(ports, { brokerId, metadata, replicas }, lifecycle)
+  const { peers, readiness } = monitorsOf(config, ports, { brokerId, metadata, replicas }, lifecycle)
   const brokerCalls = new BrokerCalls({ network, image, brokerId, brokerEpoch })
   const repairs = repairsOf(ports, logs, { brokerCalls, brokerId, metadata })
   const security = securityOf(config, ports, metadata)
@@ -220,7 +225,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const internalTopics = new InternalTopics({ brokerId, clock, timers, logger, onInternalError, calls, image }, [
     offsetsTopic(config), transactionsTopic(config)])
   const parts = {
-    visitorFault: security.visitorFault, repairs, peers,
+    visitorFault: security.visitorFault, repairs, peers, readiness,
     logEndReports: new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch }),
     groupLag: new GroupLagMetrics({ clock, timers, metrics: ports.metrics, onInternalError, groups, brokerCalls }),
     metadata, link, brokerCalls, lifecycle, isrUpdates, failedReplicas, replicas, ...coordinators, internalTopics,
@@ -234,23 +239,28 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
     },
     handlers: grpcHandlers(config, ports, {
       ...security, ...coordinators, brokerId, replicas, metadata, producerIds, calls, internalTopics, brokerCalls,
-      onUnreachable, peers })
+      onUnreachable, peers, readiness, controllers })
   }
   return parts
 }
 
-function peerMonitorOf(
-  ports: Ports, { brokerId, metadata, replicas }: Pick<GrpcParts, 'brokerId' | 'metadata' | 'replicas'>,
-  lifecycle: BrokerLifecycle): PeerMonitor {
+function monitorsOf(config: BrokerConfig, ports: Ports,
+  { brokerId, metadata, replicas }: Pick<GrpcParts, 'brokerId' | 'metadata' | 'replicas'>,
+  lifecycle: BrokerLifecycle): Pick<GrpcParts, 'peers' | 'readiness'> {
+  const readiness: BrokerReadiness = new BrokerReadiness({
+    ...ports, timers: new ErrorBoundary(ports, { task: 'readiness check' }), lifecycle,
+    heartbeatMs: config['broker.heartbeat.interval.ms'],
+    arePeersWithoutController: () => peers.areAllWithoutController })
   const peers = new PeerMonitor({
     ...ports, timers: new ErrorBoundary(ports, { task: 'peer monitor' }), brokerId, image: () => metadata.image,
+    isWithoutController: () => readiness.isWithoutController,
     onChange: () => {
       lifecycle.reportDisconnectedPeers()
       void replicas.checkIsrs()
     }
   })
   metadata.subscribe(() => Promise.resolve(peers.forgetFormerRegistrations()))
-  return peers
+  return { peers, readiness }
 }
 
 function repairsOf(ports: Ports, logs: LogManager,
@@ -266,7 +276,7 @@ function repairsOf(ports: Ports, logs: LogManager,
   return repairs
 }
 
-interface GrpcParts extends Security, Coordinators {
+interface GrpcParts extends Security, Coordinators, Pick<NodeServiceNeeds, 'controllers' | 'readiness'> {
   readonly brokerId: number
   readonly replicas: ReplicaManager
   readonly metadata: MetadataLoader
@@ -296,6 +306,7 @@ function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): rea
     ...groupService({
       access, brokerId, clock, timers, random, onInternalError, groups, internalTopics, brokerCalls, image }),
     ...adminService(calls),
+    ...nodeService(parts),
     ...transactionService({
       access, brokerId, clock, timers, random, brokerCalls, internalTopics, image, onMarker, producerIds, replicas,
       transactions })
@@ -337,6 +348,7 @@ async function leaveLostDirectory(path: string, parts: Parts, { clock, timers, l
 }
 
 async function stop(config: BrokerConfig, parts: Parts, listener: Listener, logs: LogManager): Promise<void> {
+  parts.readiness.close()
   listener.setServing(false)
   await parts.lifecycle.drain(config['drain.timeout.ms'])
   const brokerEpoch = parts.lifecycle.brokerEpoch

@@ -1,6 +1,7 @@
 // Sends and receives Raft messages: one stream to each other voter, opened again after a loss. Lost messages do no
 // harm, since Raft sends them again. A snapshot is sent in chunks on the same stream.
 
+import { LogThrottle } from '../src/base/log-throttle.ts'
 import type { Clock, Logger, MessageStream, Network, Peer } from '../src/ports.ts'
 import type { RaftEnvelope, RaftHello, RaftMessage, RaftReceipt } from '../src/rpc/messages.ts'
 import { methods } from '../src/rpc/protos.ts'
@@ -12,6 +13,7 @@ const RECONNECT_MS = 30
 /** Bytes of entries after which an envelope is closed, far below the largest message allowed. */
 const ENVELOPE_BYTES = 512 * 1024
 /** Minimum time between two log lines about the same reason, as a refused controller reconnects at once. */
+const UNREACHABLE_LOG_MS = 30_000
 const REFUSAL_LOG_MS = 10_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
 
@@ -56,6 +58,7 @@ interface Link {
 export class RaftTransport {
   readonly #needs: RaftTransportNeeds
   readonly #links = new Map<number, Link>()
+  readonly #unreachableLog = new LogThrottle<number>(UNREACHABLE_LOG_MS)
   readonly #lastHeardMs = new Map<number, number>()
   readonly #nearlyFull = new Set<number>()
   /** Streams that other controllers opened to this one. */
@@ -132,12 +135,15 @@ export class RaftTransport {
         sendChunks(link)
       },
       end: () => { stream.end() },
-      close: () => {
+      close: (error) => {
         if (link.stream !== stream) return
         link.stream = undefined
         link.retryAtMs = this.#needs.clock.monotonicMs() + RECONNECT_MS
         link.chunks = []
         if (this.#closed) return
+        if (error !== undefined && this.#unreachableLog.allows(link.to, this.#needs.clock.monotonicMs())) {
+          this.#needs.logger.warn('cannot reach controller, retrying', { peer: link.to, address, error: error.message })
+        }
         this.#needs.unreachable(link.to)
         if (link.carriedSnapshot) this.#needs.snapshotSent(link.to, false)
       }

@@ -29,6 +29,7 @@ import { configService } from './service/config-service.ts'
 import { reassignmentService } from './service/reassignment-service.ts'
 import { Forwarder } from './service/forwarder.ts'
 import { CancellableDelays } from './service/cancellable-delays.ts'
+import { nodeService } from './service/node-service.ts'
 import { raftService } from './service/raft-service.ts'
 import { topicService } from './service/topic-service.ts'
 import { userService } from './service/user-service.ts'
@@ -92,9 +93,11 @@ export async function startController(
     await store.close()
     throw error
   }
+  listener.setServing(false)
+  parts.readiness.onChange = (ready) => { listener.setServing(ready && closing === undefined) }
+  let closing: Promise<void> | undefined
   parts.driver.start()
   void parts.directory.start()
-  let closing: Promise<void> | undefined
   return {
     id: nodeId,
     address: listener.address,
@@ -140,8 +143,12 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     },
     restored: (image) => { feed.restart(image) } })
   const feed = new MetadataFeed(controller.image)
+  const readiness = { onChange: (_ready: boolean): void => { /* replaced once there is a listener */ } }
   const machine: StateMachine = {
-    leadershipChanged: (leadership) => { controller.leadershipChanged(leadership) },
+    leadershipChanged: (leadership) => {
+      controller.leadershipChanged(leadership)
+      readiness.onChange(leadership.leaderId !== -1)
+    },
     committed: (entries) => {
       controller.committed(entries)
       feed.flush()
@@ -162,7 +169,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     access, authorizer, config, controller, controllers, delays, driver, feed, brokerStreams, forwarder, logins,
     quotas: new Quotas(clock, () => controller.image.quotas), recovery, sessions, transport }
   return {
-    config, controller, directory, driver, transport, forwarder, delays, brokerStreams,
+    config, controller, directory, driver, transport, forwarder, delays, brokerStreams, readiness,
     handlers: handlersOf({ ...ports, logger }, services), visitorFault: visitorFault(logins, access) }
 }
 
@@ -226,6 +233,7 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
       ...reassignmentService({ controller, forwarder, random }),
       ...userService({ controller, forwarder }),
       ...accessService(of),
+      ...nodeService({ access, nodeId, controller, controllers }),
       ...clusterService({
         access, nodeId, controller, sessions, quorum: driver, forwarder, clock, delays, controllers,
         isOpen: config['tls.mode'] !== 'required', electionTimeoutMs: config['raft.election.timeout.ms'],

@@ -51,6 +51,7 @@ export class BrokerLifecycle {
   /** Metadata offset in the last heartbeat. */
   #sentOffset = -1
   #sentMs = 0
+  #lastResponseMs = -Infinity
   #wantShutdown = false
   #wantFence = false
   #mayStop = deferred<void>()
@@ -65,6 +66,8 @@ export class BrokerLifecycle {
   get state(): BrokerState { return this.#state }
   /** This process's registration; -1 before the first answer. */
   get brokerEpoch(): number { return this.#brokerEpoch }
+  /** When the active controller last sent a message, on the monotonic clock. */
+  get lastResponseMs(): number { return this.#lastResponseMs }
 
   /** Runs until `close`. */
   start(): void { void this.#run() }
@@ -170,10 +173,12 @@ export class BrokerLifecycle {
     this.#stream = stream
     this.#unansweredHeartbeats = 0
     let hint: string | undefined
+    let responded = false
     let worked = false
     return new Promise((resolve) => {
       stream.handle({
         message: (message) => {
+          responded = true
           this.#unansweredHeartbeats = 0
           const code = message.status?.code ?? 0
           if (code === ErrorCode.STALE_BROKER_EPOCH) this.#brokerEpoch = -1
@@ -186,12 +191,13 @@ export class BrokerLifecycle {
           } else stream.destroy(code === 0 ? 'the feed does not fit' : errorName(code))
         },
         end: () => { stream.end() },
-        close: () => {
+        close: (error) => {
           this.#stopHeartbeats()
           this.#stream = undefined
           for (const id of this.#reported) this.#unreachable.add(id)
           this.#reported.clear()
           const cut = worked && this.#unansweredHeartbeats <= UNANSWERED_HEARTBEATS_MAX
+          if (error !== undefined && !responded && this.#state !== 'stopped') link.logUnreachable(peer, error)
           if (this.#brokerEpoch >= 0 && !cut) link.moveOn(peer, hint)
           resolve(cut || hint !== undefined ? 'now' : 'later')
         }
@@ -210,6 +216,7 @@ export class BrokerLifecycle {
   }
 
   #handleResponse(message: WatchResponse): void {
+    this.#lastResponseMs = this.#needs.clock.monotonicMs()
     this.#reported.clear()
     if (this.#state === 'fenced' && !message.fenced) this.#setState('active')
     else if (this.#state === 'active' && message.fenced) this.#setState('fenced')

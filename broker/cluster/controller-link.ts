@@ -2,11 +2,13 @@
 
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
 import { sleep } from '../../src/base/async.ts'
+import { LogThrottle } from '../../src/base/log-throttle.ts'
 import {
   NetworkError, type Clock, type ForwardedCaller, type Logger, type Method, type Network, type Peer, type Timers
 } from '../../src/ports.ts'
 
 const RETRY_MS = 25
+const LOG_INTERVAL_MS = 30_000
 
 export interface ControllerLinkNeeds {
   readonly clock: Clock
@@ -20,6 +22,7 @@ export interface ControllerLinkNeeds {
 export class ControllerLink {
   readonly #needs: ControllerLinkNeeds
   readonly #peers = new Map<string, Peer>()
+  readonly #logThrottle = new LogThrottle<string>(LOG_INTERVAL_MS)
   #position = 0
   #hinted: string | undefined
   #closed = false
@@ -53,6 +56,14 @@ export class ControllerLink {
     this.#position = (at + 1) % controllers.length
   }
 
+  /** Logs the first failure to reach a controller, and then one in each interval. */
+  logUnreachable({ address }: Peer, error: NetworkError): void {
+    const { clock, logger } = this.#needs
+    if (this.#closed || !this.#logThrottle.allows(address, clock.monotonicMs())) return
+    logger.warn('cannot reach controller, retrying; check that it is running and the controllers setting', {
+      address, error: error.message })
+  }
+
   /**
    * Calls the active controller, looking for it until `timeoutMs` is over. Rejects with WeirError (the controller
    * refused, or REQUEST_TIMED_OUT) or NetworkError. A call whose connection was lost has an unknown outcome: it is sent
@@ -65,7 +76,7 @@ export class ControllerLink {
       const leftMs = deadlineMs - this.#needs.clock.monotonicMs()
       if (leftMs <= 0) {
         throw weirError('REQUEST_TIMED_OUT', `no active controller answered within ${timeoutMs} ms`,
-          'check `weir quorum status`')
+          '`weir cluster health` shows which controllers are down')
       }
       const peer = this.current()
       try {
@@ -74,7 +85,10 @@ export class ControllerLink {
         if (error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER) {
           this.moveOn(peer, error.leader?.address)
         } else {
-          if (error instanceof NetworkError) this.moveOn(peer)
+          if (error instanceof NetworkError) {
+            this.logUnreachable(peer, error)
+            this.moveOn(peer)
+          }
           if (options.mayRepeat !== true || !(error instanceof NetworkError)) throw error
         }
       }

@@ -5,7 +5,7 @@ import { SerialQueue } from '../../src/base/async.ts'
 import { decodeRecord } from '../../src/metadata/codec.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
-import type { Logger } from '../../src/ports.ts'
+import type { Clock, Logger } from '../../src/ports.ts'
 import type { WatchResponse } from '../../src/rpc/messages.ts'
 
 /** Resolves when the subsystem acts on the new image; the next change waits for it. */
@@ -13,17 +13,21 @@ export type Publish = (delta: MetadataDelta, previous: MetadataImage, next: Meta
 
 export class MetadataLoader {
   readonly #logger: Logger
+  readonly #clock: Clock
   readonly #queue = new SerialQueue()
   readonly #subscribers: Publish[] = []
   #image: MetadataImage = EMPTY_IMAGE
   #receivedOffset = -1
   #publishedOffset = -1
+  /** When the latest publication began, on the monotonic clock. */
+  #publishStartMs = 0
   #controllerEpoch = -1
   #controllerId = -1
   /** The records of a batch whose last part is still to come. */
   #incomplete: { readonly toOffset: number; readonly records: Uint8Array[] } | undefined
 
-  constructor(logger: Logger) {
+  constructor(logger: Logger, clock: Clock) {
+    this.#clock = clock
     this.#logger = logger
   }
 
@@ -32,6 +36,10 @@ export class MetadataLoader {
   /** Last metadata offset that every subsystem acts on; -1 before the first image. */
   get publishedOffset(): number { return this.#publishedOffset }
   get receivedOffset(): number { return this.#receivedOffset }
+  /** How long the subsystems have been applying the current change; 0 when they are done. */
+  get publishingMs(): number {
+    return this.#image.offset > this.#publishedOffset ? this.#clock.monotonicMs() - this.#publishStartMs : 0
+  }
   get controllerId(): number { return this.#controllerId }
 
   /** Called in the order given here. */
@@ -74,6 +82,7 @@ export class MetadataLoader {
   }
 
   async #publish(message: WatchResponse): Promise<void> {
+    this.#publishStartMs = this.#clock.monotonicMs()
     const previous = this.#image
     const delta = new MetadataDelta(message.image ? EMPTY_IMAGE : previous)
     for (const record of message.records) delta.replay(decodeRecord(record))

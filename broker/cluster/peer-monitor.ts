@@ -27,6 +27,8 @@ export interface PeerMonitorNeeds {
   readonly logger: Logger
   readonly metrics: Metrics
   image(): MetadataImage
+  /** See `BrokerReadiness.isWithoutController`. */
+  isWithoutController(): boolean
   /** Called when `disconnected` has changed. */
   onChange(): void
 }
@@ -40,6 +42,8 @@ interface MonitoredPeer {
   roundsWithoutPing: number
   /** False for a broker of a release without pings. It never counts as disconnected. */
   supportsPing: boolean
+  /** As of its last response. */
+  isWithoutController: boolean
 }
 
 export class PeerMonitor {
@@ -57,13 +61,22 @@ export class PeerMonitor {
   /** Broker ids. */
   get disconnected(): ReadonlySet<number> { return this.#disconnected }
 
+  /** True when there are other unfenced brokers, and all of them respond that they have no controller. */
+  get areAllWithoutController(): boolean {
+    const others = [...this.#needs.image().brokers.values()]
+      .filter(({ fenced, id }) => !fenced && id !== this.#needs.brokerId)
+    return others.length > 0
+      && others.every(({ id }) => this.#peers.get(id)?.isWithoutController === true && !this.#disconnected.has(id))
+  }
+
   /** Responds to the pings of other brokers. */
   get handler(): Handler {
     return stream(methods.replica.ping, (incoming) => {
       this.#incoming.add(incoming)
       incoming.handle({
         message: ({ brokerId }) => {
-          if (!incoming.send({})) incoming.destroy('the responses to pings are not read')
+          const response = this.#needs.isWithoutController() ? { withoutController: true } : {}
+          if (!incoming.send(response)) incoming.destroy('the responses to pings are not read')
           const peer = this.#peers.get(brokerId)
           if (peer === undefined) return
           peer.roundsWithoutPing = 0
@@ -111,7 +124,7 @@ export class PeerMonitor {
   #ping({ address, epoch, fenced, id }: BrokerImage): void {
     const peer = this.#peers.get(id) ?? {
       brokerEpoch: epoch, connection: this.#needs.network.dial(address), pings: undefined, roundsWithoutResponse: 0,
-      roundsWithoutPing: 0, supportsPing: true }
+      roundsWithoutPing: 0, supportsPing: true, isWithoutController: false }
     this.#peers.set(id, peer)
     if (!peer.supportsPing) return
     if (!fenced || peer.roundsWithoutResponse % FENCED_DIAL_ROUNDS === 0) peer.pings ??= this.#open(id, peer)
@@ -125,8 +138,9 @@ export class PeerMonitor {
   #open(id: number, peer: MonitoredPeer): MessageStream<PingRequest, PingResponse> {
     const pings = peer.connection.open(methods.replica.ping)
     pings.handle({
-      message: () => {
+      message: ({ withoutController = false }) => {
         peer.roundsWithoutResponse = 0
+        peer.isWithoutController = withoutController
         this.#update(id)
       },
       end: () => { pings.end() },

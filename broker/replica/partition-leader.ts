@@ -62,6 +62,8 @@ export class PartitionLeader {
   /** Requests that wait until all in-sync replicas have deleted old records. */
   readonly #deletions: Purgatory
   #proposedIsr: readonly number[] | undefined
+  /** When the high watermark last moved or was at the log end, on the monotonic clock. */
+  #progressMs: number
 
   /** `start` follows once the partition knows this leader. */
   constructor(partition: LedPartition, needs: PartitionLeaderNeeds, proposeIsr: (isr: readonly number[]) => void) {
@@ -73,6 +75,7 @@ export class PartitionLeader {
     this.epochStartOffset = partition.log.logEndOffset
     const { isr, replicas } = partition.image
     const nowMs = needs.clock.monotonicMs()
+    this.#progressMs = nowMs
     for (const id of replicas) {
       if (id !== needs.brokerId) this.#followers.set(id, newFollower(id, isr.includes(id) ? nowMs : 0))
     }
@@ -94,6 +97,12 @@ export class PartitionLeader {
 
   /** True when acks=all can be promised now. */
   get hasMinIsr(): boolean { return this.#partition.image.isr.length >= this.#partition.minIsr }
+
+  /** How long records have been waiting without any being committed; 0 when all are committed. */
+  get stalledMs(): number {
+    const { log } = this.#partition
+    return log.highWatermark >= log.logEndOffset ? 0 : this.#needs.clock.monotonicMs() - this.#progressMs
+  }
 
   /** False while too many requests wait: `awaitHighWatermark` would refuse. */
   get mayWait(): boolean { return !this.#produces.isFull }
@@ -138,6 +147,7 @@ export class PartitionLeader {
     const result = log.append(batch, image.leaderEpoch)
     if (log.logEndOffset !== endBefore) {
       const nowMs = this.#needs.clock.monotonicMs()
+      if (log.highWatermark >= endBefore) this.#progressMs = nowMs
       for (const follower of this.#followers.values()) {
         if (follower.ackOffset === endBefore) follower.lastCaughtUpMs = nowMs
       }
@@ -188,6 +198,7 @@ export class PartitionLeader {
       additions: this.#proposedIsr ?? this.#awaited(), minIsr, followers: this.#followers })
     if (offset === undefined || offset <= log.highWatermark) return
     log.setHighWatermark(offset)
+    this.#progressMs = this.#needs.clock.monotonicMs()
     this.#produces.reach(offset)
     watchers.highWatermarkMoved()
   }

@@ -7,6 +7,7 @@ import type { Principal } from '../../src/base/principal.ts'
 import { topicSetting, type NodeAddress } from '../../src/config/keys.ts'
 import { NO_CONFIGS, type BrokerImage, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
 import { isUnderReplicated, replicationFactor } from '../../src/metadata/reassignment.ts'
+import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { Clock, Handler } from '../../src/ports.ts'
 import type {
   BrokerDescription, ClusterHealth, DescribeClusterResponse, DescribeQuorumResponse, PartitionListing
@@ -29,7 +30,7 @@ export interface Quorum {
     readonly term: number; readonly commit: number; readonly last: number; readonly leaderId: number
     /** Target of the leadership transfer under way; 0 = none. */
     readonly transferee: number
-    readonly followers: readonly { readonly id: number; readonly match: number }[]
+    readonly followers: readonly { readonly id: number; readonly match: number; readonly canVote: boolean }[]
   }
   transfer(to: number): boolean
 }
@@ -90,6 +91,7 @@ function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: Meta
   const { leaderId, term } = needs.controller.leadership
   const leads = new Map<number, number>()
   const replicas = new Map<number, number>()
+  const unavailableInternal = new Set<string>()
   const health = {
     topics: image.topics.size, partitions: 0, leaderless: 0, underReplicated: 0, underMinIsr: 0,
     open: needs.isOpen
@@ -101,7 +103,9 @@ function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: Meta
       health.partitions++
       if (partition.leader === -1) health.leaderless++
       if (isUnderReplicated(partition)) health.underReplicated++
-      if (partition.isr.length < Math.min(minIsr, replicationFactor(partition))) health.underMinIsr++
+      const isUnderMinIsr = partition.isr.length < Math.min(minIsr, replicationFactor(partition))
+      if (isUnderMinIsr) health.underMinIsr++
+      if ((isUnderMinIsr || partition.leader === -1) && isInternalTopic(topic.name)) unavailableInternal.add(topic.name)
       leads.set(partition.leader, (leads.get(partition.leader) ?? 0) + 1)
       for (const id of partition.replicas) replicas.set(id, (replicas.get(id) ?? 0) + 1)
     }
@@ -112,7 +116,7 @@ function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: Meta
       needs, who, broker, { leads: leads.get(broker.id) ?? 0, replicas: replicas.get(broker.id) ?? 0 })),
     controllers: needs.controllers().map(({ id, address }) => (
       { id, address, active: id === leaderId, nearlyFull: needs.isNearlyFull(id) })),
-    health: health satisfies ClusterHealth
+    health: { ...health, unavailableInternalTopics: [...unavailableInternal] } satisfies ClusterHealth
   }
 }
 
@@ -145,9 +149,10 @@ function describeQuorum(needs: ClusterServiceNeeds): DescribeQuorumResponse {
     voters: needs.controllers().map(({ id, address }) => {
       if (id === needs.nodeId) return { id, address, role: 'leader', matchIndex: last, lastContactMs: 0 }
       const silentMs = nowMs - (needs.lastHeardMs(id) ?? -Infinity)
+      const follower = followers.find((one) => one.id === id)
       return {
         id, address, role: silentMs <= needs.electionTimeoutMs ? 'follower' : 'unknown',
-        matchIndex: followers.find((one) => one.id === id)?.match ?? 0,
+        matchIndex: follower?.match ?? 0, ...follower?.canVote === false ? { nonVoting: true } : {},
         lastContactMs: silentMs === Infinity ? -1 : Math.round(silentMs) }
     })
   }

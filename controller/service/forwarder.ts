@@ -77,7 +77,7 @@ export class Forwarder {
         const leftMs = deadlineMs - clock.monotonicMs()
         if (leftMs <= RETRY_MS || caller.signal.aborted || delays.closed) {
           throw weirError('REQUEST_TIMED_OUT', 'no active controller was found before the deadline',
-            '`weir quorum status` shows whether a majority of the controllers is up')
+            '`weir cluster health` shows which controllers are down')
         }
         await delays.for(RETRY_MS)
       }

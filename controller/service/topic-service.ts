@@ -9,6 +9,7 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
+import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { Handler, Random } from '../../src/ports.ts'
 import type {
@@ -94,7 +95,7 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
       const image = await controller.read()
       return {
         topics: visibleTopics(access, principal, image).map(({ name, id, partitions }) => ({
-          name, topicId: id, partitions: partitions.length, replicationFactor: partitions[0]?.replicas.length ?? 0,
+          name, topicId: id, partitions: partitions.length, ...replicationFactorRange(partitions),
           internal: isInternalTopic(name)
         })).sort((a, b) => (a.name < b.name ? -1 : 1))
       }

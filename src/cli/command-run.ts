@@ -16,7 +16,7 @@ export const EXIT = {
   usage: 2,
   /** No answer before the deadline, or no connection. */
   late: 3,
-  /** A drill or a verification found a problem. */
+  /** A drill, a verification or a health check found a problem. */
   red: 4
 } as const
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
@@ -37,6 +37,8 @@ export interface ProcessIo {
   readonly input: AsyncIterable<Uint8Array>
   /** Where `input` begins when it is a file, which can be read twice. */
   readonly inputFile: () => { readonly fd: number; readonly start: number } | undefined
+  /** Loads the modules that `connect` needs, which takes seconds on a busy machine. */
+  readonly loadSdk: () => Promise<unknown>
   readonly connect: (options: ConnectOptions) => Promise<Weir>
   /** The cluster that `weir context use` has chosen; undefined = none. */
   readonly context: () => ClientFile | undefined
@@ -64,6 +66,11 @@ interface Globals {
 
 /** What the user has given, and not the program by default. */
 interface Given { readonly timeout: boolean; readonly bootstrap: boolean }
+
+interface ConnectionOptions extends Pick<ConnectOptions, 'lazy'> {
+  /** Keeps trying when nothing listens yet, as with --timeout. */
+  readonly mayBeStarting?: boolean
+}
 
 /**
  * All output of all commands passes through here, so none of it can control a terminal. Only the payloads of records
@@ -150,20 +157,22 @@ export class CommandRun {
    * Connects once per run; `close` ends the connection. Rejects with WeirError when no node answers in time, and at
    * once when nothing listens there, unless --timeout was given.
    */
-  connect(): Promise<Weir> {
-    this.#weir ??= this.#connect()
+  connect(options: ConnectionOptions = {}): Promise<Weir> {
+    this.#weir ??= this.#connect(options)
     return this.#weir
   }
 
-  async #connect(): Promise<Weir> {
+  async #connect({ mayBeStarting = false, ...options }: ConnectionOptions): Promise<Weir> {
     const { access } = this
     // With --timeout it may not run yet.
-    const why = this.#given.timeout ? undefined : await this.io.whyUnreachable(access.bootstrap)
+    const why = this.#given.timeout || mayBeStarting ? undefined : await this.io.whyUnreachable(access.bootstrap)
     if (why !== undefined) {
       throw weirError('NETWORK_EXCEPTION', why, '`weir up` starts a cluster on this machine, --bootstrap names '
         + 'another; --timeout 30s waits for one that still starts')
     }
-    return this.within(this.io.connect({ ...access, timeoutMs: this.timeoutMs }),
+    // The timeout is for the cluster, so it starts after our own code is loaded.
+    await this.io.loadSdk()
+    return this.within(this.io.connect({ ...access, timeoutMs: this.timeoutMs, ...options }),
       () => `none of ${access.bootstrap.join(', ')} answered`)
   }
 

@@ -26,10 +26,8 @@ export function processIo(): ProcessIo {
     // Touch stdin only when a command reads it: an open pipe would keep the process alive.
     input: { [Symbol.asyncIterator]: () => (process.stdin as AsyncIterable<Uint8Array>)[Symbol.asyncIterator]() },
     inputFile,
-    connect: async (options) => {
-      const { connect } = await import('../client/index.ts')
-      return connect(options)
-    },
+    loadSdk,
+    connect: async (options) => (await loadSdk()).connect(options),
     context: currentContext,
     whyUnreachable,
     onInterrupt: (stop, withParent) => {
@@ -40,6 +38,8 @@ export function processIo(): ProcessIo {
     sleep: (ms) => new Promise((resolve) => { setTimeout(resolve, ms) })
   }
 }
+
+function loadSdk() { return import('../client/index.ts') }
 
 /** Rejects with WeirError when stdout takes nothing more, as on a full disk. */
 async function out(text: string | Uint8Array): Promise<void> {

@@ -59,6 +59,7 @@ async function onCluster(
   run: CommandRun, total: number, bench: (context: BenchContext) => Promise<void>): Promise<void> {
   const { io } = run
   const timeoutMs = Math.max(run.timeoutMs, TIMEOUT_MS_MIN)
+  await io.loadSdk()
   const weir = await run.within(io.connect({ ...run.access, timeoutMs }),
     () => `none of ${run.access.bootstrap.join(', ')} answered`)
   const stop = new AbortController()

@@ -120,6 +120,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admi
   describeConfigs: [['resource', configResource('warn')]],
   alterConfigs: [['resource', configResource('reject')], ['change', CHANGE]],
   describeCluster: [],
+  describeHealth: [],
   listPartitions: [['topics', listOf(STRING)], ['onlyUnhealthy', BOOLEAN]],
   electLeaders: [
     ['partitions', required(listOf(PARTITION))],

@@ -8,8 +8,11 @@ import { methods } from '../rpc/protos.ts'
 import { newCredential } from '../os/scram.ts'
 import { errorOf } from '../rpc/status-codec.ts'
 import { WeirAccessAdmin } from './access-admin.ts'
+import { clusterDescription } from './cluster-description.ts'
 import { asWeirError } from './errors.ts'
 import { GroupAdmin } from './group-admin.ts'
+import { assessHealth } from './health.ts'
+import { HealthObserver } from './health-observer.ts'
 import { callLeader } from './leader-call.ts'
 import { resolvePositions } from './offsets.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
@@ -17,7 +20,7 @@ import type { ClusterClient } from './cluster-client.ts'
 import type {
   AccessAnswer, AccessQuestion, Acl, AclFilter, ActiveProducer, Admin, ClusterDescription, ConfigChange, ConfigResource,
   ConfigValue, CreatedTopic, CreateTopicOptions, Decommission, GroupDescription, GroupListing, GroupReset,
-  GroupResetOptions, LogDirDescription,
+  GroupResetOptions, HealthReport, LogDirDescription,
   NewAcl, NewTopic, Outcome, PartitionDescription, PartitionListing, PartitionMove, PartitionOffset, Position,
   QuorumDescription, Quota, QuotaEntity, ResetTarget, TopicDescription, TopicListing, TopicPartition,
   TransactionDescription, TransactionListing, User
@@ -49,7 +52,8 @@ export class WeirAdmin implements Admin {
     if (error === undefined) return created
     if (error.code !== ErrorCode.TOPIC_ALREADY_EXISTS || topic.ifNotExists !== true) throw error
     const { name, topicId, partitions } = await this.describeTopic(topic.name)
-    return { name, topicId, partitions: partitions.length, replicationFactor: partitions[0]!.replicas.length }
+    const replicationFactor = partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity)
+    return { name, topicId, partitions: partitions.length, replicationFactor }
   }
 
   async createTopics(topics: readonly NewTopic[], options: { readonly validateOnly?: boolean } = {}):
@@ -67,8 +71,9 @@ export class WeirAdmin implements Admin {
 
   async listTopics(): Promise<readonly TopicListing[]> {
     return (await this.#call(methods.admin.listTopics, {})).topics.map(
-      ({ name, topicId, partitions, replicationFactor, internal }) => (
-        { name, topicId, partitions, replicationFactor, internal }))
+      ({ name, topicId, partitions, replicationFactor, maxReplicationFactor, internal }) => ({
+        name, topicId, partitions, replicationFactor, internal,
+        ...maxReplicationFactor > replicationFactor ? { maxReplicationFactor } : {} }))
   }
 
   async describeTopic(name: string): Promise<TopicDescription> {
@@ -104,11 +109,11 @@ export class WeirAdmin implements Admin {
   }
 
   async describeCluster(): Promise<ClusterDescription> {
-    const { health, ...cluster } = await this.#call(methods.admin.describeCluster, {})
-    return {
-      ...cluster,
-      health: health ?? { topics: 0, partitions: 0, leaderless: 0, underReplicated: 0, underMinIsr: 0 }
-    }
+    return clusterDescription(await this.#call(methods.admin.describeCluster, {}))
+  }
+
+  async describeHealth(): Promise<HealthReport> {
+    return assessHealth(await new HealthObserver(this.#cluster).observe())
   }
 
   async listPartitions(topics: readonly string[] = [], onlyUnhealthy = false): Promise<readonly PartitionListing[]> {

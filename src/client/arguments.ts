@@ -34,6 +34,7 @@ const CONNECT = required(shape<ConnectOptions>({
   password: CHECKED_ON_USE,
   token: CHECKED_ON_USE,
   timeoutMs: TUNING,
+  lazy: BOOLEAN,
   signal: ABORT_SIGNAL,
   ports: TUNING
 }, {
@@ -192,6 +193,7 @@ const GROUP_CONSUMER = shape<GroupConsumerOptions & Pick<ConsumerOptions, 'parti
   onAssigned: FUNCTION,
   onRevoked: FUNCTION,
   onCommitError: FUNCTION,
+  onCoordinatorTimeout: FUNCTION,
   rebalanceTimeoutMs: TUNING,
   sessionTimeoutMs: TUNING,
   instanceId: STRING,

@@ -63,6 +63,11 @@ export class ClusterClient {
   /** Address of the broker to ask when any will do; undefined while none is known. */
   get healthiestBroker(): string | undefined { return this.#byHealth(this.#view.brokerAddresses())[0] }
 
+  /** Addresses of the known brokers and of `bootstrap`, those that failed last at the end. */
+  get knownAddresses(): readonly string[] {
+    return this.#byHealth([...this.#view.brokerAddresses(), ...this.#bootstrap])
+  }
+
   topic(name: string): TopicView | undefined { return this.#view.topic(name) }
   partition(topic: string, index: number): PartitionView | undefined {
     return this.#view.topic(topic)?.partitions[index]
@@ -189,7 +194,7 @@ export class ClusterClient {
 
   /** As `callBroker`, but controllers may answer as well. */
   callAny<Req, Res>(method: Method<Req, Res>, request: Req, deadlineMs: number): Promise<Res> {
-    return this.#call(method, request, deadlineMs, () => [...this.#view.brokerAddresses(), ...this.#bootstrap])
+    return this.#call(method, request, deadlineMs, () => this.knownAddresses)
   }
 
   /** Makes one attempt at one node. Rejects with NetworkError or WeirError, as the port does. */
@@ -271,9 +276,8 @@ export class ClusterClient {
 
   async #refresh(topics: () => readonly string[]): Promise<void> {
     this.lifetime.check()
-    const nodes = this.#byHealth([...this.#view.brokerAddresses(), ...this.#bootstrap])
     const ask = (address: string) => this.#ask(address, topics())
-    await metadataRound({ lifetime: this.lifetime, hedgeMs: HEDGE_MS, ask }, nodes)
+    await metadataRound({ lifetime: this.lifetime, hedgeMs: HEDGE_MS, ask }, this.knownAddresses)
   }
 
   async #ask(address: string, topics: readonly string[]): Promise<readonly string[] | undefined> {

@@ -68,7 +68,7 @@ class Connection implements Weir {
   }
 }
 
-/** Resolves when one node of `bootstrap` has answered. */
+/** Resolves when one node of `bootstrap` has answered, or at once with `lazy`. */
 export async function openConnection(options: ConnectOptions, ports: ClientPorts): Promise<Weir> {
   const { bootstrap, signal } = options
   if (bootstrap.length === 0) {
@@ -82,7 +82,8 @@ export async function openConnection(options: ConnectOptions, ports: ClientPorts
   else signal?.addEventListener('abort', abort, { once: true })
   cluster.lifetime.onEnd(() => { signal?.removeEventListener('abort', abort) })
   try {
-    await cluster.start(cluster.nowMs + timeoutMs)
+    if (options.lazy === true) cluster.lifetime.check()
+    else await cluster.start(cluster.nowMs + timeoutMs)
     return new Connection(cluster)
   } catch (error) {
     cluster.close()

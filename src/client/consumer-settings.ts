@@ -69,7 +69,7 @@ function bufferedBytes({ maxBufferedBytes }: Pick<ConsumerOptions, 'maxBufferedB
 }
 
 export interface GroupSettings extends Omit<ConsumerSettings, 'partitions' | 'resetTo'>,
-  Pick<GroupConsumerOptions, 'onAssigned' | 'onCommitError' | 'onRevoked'> {
+  Pick<GroupConsumerOptions, 'onAssigned' | 'onCommitError' | 'onCoordinatorTimeout' | 'onRevoked'> {
   readonly atMostOnce: boolean
   readonly autoCommit: boolean
   readonly commitIntervalMs: number
@@ -98,6 +98,7 @@ export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptio
     ...(options.onAssigned === undefined ? {} : { onAssigned: options.onAssigned }),
     ...(options.onRevoked === undefined ? {} : { onRevoked: options.onRevoked }),
     ...(options.onCommitError === undefined ? {} : { onCommitError: options.onCommitError }),
+    ...(options.onCoordinatorTimeout === undefined ? {} : { onCoordinatorTimeout: options.onCoordinatorTimeout }),
     join: {
       group, topics, topicRegex: '', instanceId: options.instanceId ?? '', rack: '',
       clientId: options.clientId ?? 'weir',

@@ -65,6 +65,12 @@ export interface GroupConsumerOptions {
    * Default: a process warning with code WEIR_COMMIT_FAILED, once until a commit succeeds.
    */
   readonly onCommitError?: (error: WeirError) => void | Promise<void>
+  /**
+   * Called once for each outage in which the group has no coordinator for the connection's `timeoutMs`. `hasJoined`
+   * tells whether this member ever had one. It keeps trying; if this throws, the consumer fails instead. Default: a
+   * process warning with code WEIR_COORDINATOR_TIMEOUT.
+   */
+  readonly onCoordinatorTimeout?: (error: WeirError, member: { readonly hasJoined: boolean }) => void | Promise<void>
   /** How long one record may take while others wait for partitions, ms; then they get them. Default 60000. */
   readonly rebalanceTimeoutMs?: number
   /**

@@ -11,6 +11,7 @@ import { AutoCommit } from './auto-commit.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import { POLL_RECORDS_MAX } from './consumer.ts'
 import { groupSettings, type GroupSettings } from './consumer-settings.ts'
+import { CoordinatorTimeout } from './coordinator-timeout.ts'
 import { FetchedPartition } from './fetched-partition.ts'
 import { GroupMembership } from './group-membership.ts'
 import { GroupOffsets } from './group-offsets.ts'
@@ -59,6 +60,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#lookup = new StartLookup(cluster, lifetime, this.#settings, {
       found: (starts) => { this.#membership.runStep(() => this.#runHandover(() => this.#assign(starts))) }, failed })
     this.#membership = new GroupMembership(cluster, lifetime, join, {
+      coordinator: new CoordinatorTimeout(lifetime, this.#settings, cluster.timeoutMs, failed),
       held: () => [...this.#reader.partitions, ...this.#lookup.pending],
       rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned), failed })
     this.#offsets = new GroupOffsets(cluster, join.group, this.#reader, this.#membership)

@@ -39,6 +39,8 @@ export interface OffsetSource {
 }
 
 export interface GroupMembershipEvents {
+  /** `lost` is also called for each failed attempt to reach one. */
+  readonly coordinator: { lost(reason: string): void; found(): void }
   /** What this client reads, or is about to read. */
   held(): readonly GroupPartition[]
   /** Resolves when `revoked` is given up, and what `assigned` returns after that is held. */
@@ -127,7 +129,7 @@ export class GroupMembership {
         if (stream !== this.#stream) return
         // Only the connection may be lost. Asking another broker first could take longer than the grace period.
         const coordinator = this.#coordinator === '' ? undefined : this.#coordinator
-        this.#lostCoordinator()
+        this.#lostCoordinator(error?.message ?? `${address} closed the stream`)
         this.#left.resolve()
         if (error !== undefined) this.#cluster.suspect(address)
         this.#connectLater(coordinator)
@@ -146,7 +148,8 @@ export class GroupMembership {
     this.#lifetime.after(waitMs, () => { this.#connect(address ?? this.#cluster.healthiestBroker ?? '') })
   }
 
-  #lostCoordinator(): void {
+  #lostCoordinator(reason: string): void {
+    if (!this.#leaving) this.#events.coordinator.lost(reason)
     this.#stream = undefined
     this.#acceptsHeartbeats = false
     if (this.#coordinator === '') return
@@ -164,6 +167,7 @@ export class GroupMembership {
     this.#failures = 0
     this.#coordinator = address
     this.#accepted.resolve()
+    this.#events.coordinator.found()
     this.runStep(async () => {
       // After a lost stream the coordinator says all this again.
       if (stream !== this.#stream) return
@@ -181,7 +185,7 @@ export class GroupMembership {
   }
 
   #refused(stream: Stream, error: WeirError): void {
-    this.#lostCoordinator()
+    this.#lostCoordinator(error.message)
     stream.end()
     if (error.code === ErrorCode.NOT_COORDINATOR && error.leader !== undefined && error.leader.address !== '') {
       return this.#connect(error.leader.address)

@@ -13,6 +13,7 @@ import { openConnection } from './connection.ts'
 import type { ClientPorts, ConnectOptions, Weir } from './types.ts'
 
 export { WeirError } from '../base/error-code.ts'
+export { assessHealth } from './health.ts'
 export { readClientFile } from '../os/client-file.ts'
 export type * from './types.ts'
 

@@ -11,6 +11,8 @@ import type {
   Consumer, ConsumerOptions, GroupConsumer, GroupConsumerOptions, Position
 } from './consumer-types.ts'
 import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, ResetTarget } from './group-types.ts'
+import type { ClusterDescription, QuorumDescription } from './cluster-types.ts'
+import type { HealthReport } from './health-types.ts'
 import type { Producer, ProducerOptions } from './producer-types.ts'
 import type { TopicPartition } from './topic-partition.ts'
 import type {
@@ -18,8 +20,10 @@ import type {
 } from './transaction-types.ts'
 
 export type * from './access-types.ts'
+export type * from './cluster-types.ts'
 export type * from './consumer-types.ts'
 export type * from './group-types.ts'
+export type * from './health-types.ts'
 export type * from './producer-types.ts'
 export type * from './topic-partition.ts'
 export type * from './transaction-types.ts'
@@ -50,6 +54,11 @@ export interface ConnectOptions {
   readonly token?: string | (() => string)
   /** How long one operation may take with all its retries, ms. Default 30000. */
   readonly timeoutMs?: number
+  /**
+   * Resolves without contacting a node: the first operation connects. With it `admin.describeHealth` works on a cluster
+   * that accepts no clients. Default false.
+   */
+  readonly lazy?: boolean
   /** Closes everything that came from this connection when aborted. */
   readonly signal?: AbortSignal
   /** Default: the machine's. */
@@ -102,7 +111,10 @@ export interface TopicListing {
   readonly name: string
   readonly topicId: string
   readonly partitions: number
+  /** The lowest of its partitions. Replicas that a move is still adding do not count. */
   readonly replicationFactor: number
+  /** The highest of its partitions; present only when they differ. */
+  readonly maxReplicationFactor?: number
   /** Made by the cluster for itself, such as `__consumer_offsets`: clients only read it. */
   readonly internal: boolean
 }
@@ -152,65 +164,6 @@ export interface ConfigChange {
   /** Back to the default. */
   readonly unset?: readonly string[]
   readonly validateOnly?: boolean
-}
-
-export interface BrokerDescription {
-  readonly id: number
-  readonly address: string
-  readonly rack: string
-  readonly brokerEpoch: number
-  /** starting, active, fenced or draining. */
-  readonly state: string
-  readonly leads: number
-  readonly replicas: number
-  readonly metadataOffset: number
-  readonly httpAddress: string
-  /** host:port for Kafka clients, empty = none. */
-  readonly kafkaAddress: string
-  /** Its volume has less than `log.min.free.bytes` free: it takes no records. */
-  readonly full: boolean
-  /** Replicas on it whose log has failed; each comes back by itself once its files can be used. */
-  readonly failedReplicas: number
-  /** The first 100, of the topics that the caller may see. */
-  readonly damaged?: readonly DamagedRange[]
-}
-
-/** Records that a broker cannot read from its disk. It fetches them from another replica by itself. */
-export interface DamagedRange {
-  readonly topic: string
-  readonly partition: number
-  readonly firstOffset: number
-  readonly lastOffset: number
-  /** No other replica could help so far: readers get CORRUPT_MESSAGE. */
-  readonly noGoodCopy: boolean
-}
-
-export interface ControllerDescription {
-  readonly id: number
-  readonly address: string
-  readonly active: boolean
-  /** The volume of its data.dir is nearly full: once it is full, the controller takes no changes. */
-  readonly nearlyFull: boolean
-}
-
-export interface ClusterHealth {
-  /** Nodes listen beyond their machines, and everybody who reaches them may do everything. */
-  readonly open?: boolean
-  readonly topics: number
-  readonly partitions: number
-  readonly leaderless: number
-  readonly underReplicated: number
-  readonly underMinIsr: number
-}
-
-export interface ClusterDescription {
-  readonly clusterId: string
-  readonly metadataOffset: number
-  readonly controllerId: number
-  readonly controllerEpoch: number
-  readonly brokers: readonly BrokerDescription[]
-  readonly controllers: readonly ControllerDescription[]
-  readonly health: ClusterHealth
 }
 
 export interface PartitionListing extends PartitionDescription {
@@ -269,23 +222,6 @@ export interface LogDirDescription {
   readonly replicas: readonly ReplicaSize[]
 }
 
-export interface QuorumVoter {
-  readonly id: number
-  readonly address: string
-  /** leader, follower, candidate or unknown. */
-  readonly role: string
-  readonly matchIndex: number
-  /** -1 = unknown. */
-  readonly lastContactMs: number
-}
-
-export interface QuorumDescription {
-  readonly leaderId: number
-  readonly term: number
-  readonly commitIndex: number
-  readonly voters: readonly QuorumVoter[]
-}
-
 export interface PartitionOffset {
   readonly partition: number
   readonly offset: number
@@ -323,6 +259,8 @@ export interface Admin extends AccessAdmin {
   describeConfigs(resource: ConfigResource): Promise<readonly ConfigValue[]>
   alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void>
   describeCluster(): Promise<ClusterDescription>
+  /** Asks the active controller and every broker. Also resolves without a quorum, provided that a node responds. */
+  describeHealth(): Promise<HealthReport>
   /** Default: all topics, all partitions. Unhealthy: no leader, or an ISR smaller than the replicas. */
   listPartitions(topics?: readonly string[], onlyUnhealthy?: boolean): Promise<readonly PartitionListing[]>
   /** Preferred leaders; `unclean` allows a replica outside the ISR and may lose acknowledged records. */

@@ -25,6 +25,13 @@ export function replicationFactor(partition: Replicas): number {
   return Math.min(originalReplicas(partition).length, targetReplicas(partition).length)
 }
 
+/** The lowest and the highest of a topic, whose partitions may differ after reassignments. */
+export function replicationFactorRange(partitions: readonly Replicas[]):
+  { readonly replicationFactor: number; readonly maxReplicationFactor: number } {
+  const factors = [...new Set(partitions.map(replicationFactor))].sort((a, b) => a - b)
+  return { replicationFactor: factors[0] ?? 0, maxReplicationFactor: factors.at(-1) ?? 0 }
+}
+
 export function isUnderReplicated(partition: Replicas & Pick<PartitionImage, 'isr'>): boolean {
   return partition.isr.length < replicationFactor(partition)
 }

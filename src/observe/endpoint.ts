@@ -1,4 +1,4 @@
-// The HTTP server for monitoring: /metrics for Prometheus, /health for probes, /status for people.
+// The HTTP server for monitoring: /metrics for Prometheus, /live and /health for probes, /status for people.
 
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
@@ -32,7 +32,7 @@ export interface EndpointOptions {
   readonly onInternalError: Ports['onInternalError']
   /** Without it, and while it allows plain connections, the endpoint has no TLS. */
   readonly tls?: TlsAcceptance | undefined
-  /** Why somebody may not read more than /health, which probes need; undefined when it may. Only with TLS. */
+  /** Why somebody may not read more than the probes /live and /health; undefined when it may. Only with TLS. */
   readonly faultOf?: (visitor: Visitor) => Promise<string | undefined>
 }
 
@@ -66,7 +66,7 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
   }
 }
 
-/** Clients without a certificate are let in, since probes have none, and get /health only. */
+/** Clients without a certificate are let in, since probes have none, and get /live and /health only. */
 function secureServer(
   { certificates }: TlsAcceptance, limits: ServerOptions,
   serve: (request: IncomingMessage, response: ServerResponse) => void): Server {
@@ -103,7 +103,7 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
     return
   }
   const path = request.url?.split('?', 1)[0]
-  if (path !== '/health' && options.tls?.allowsPlain === false) {
+  if (path !== '/health' && path !== '/live' && options.tls?.allowsPlain === false) {
     const fault = await options.faultOf?.({
       certificate: verifiedName(request.socket, options.tls), authorization: request.headers.authorization,
       peer: request.socket.remoteAddress ?? '' })
@@ -115,6 +115,8 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
   }
   if (path === '/metrics') {
     send(response, 200, options.metrics.contentType, await options.metrics.render())
+  } else if (path === '/live') {
+    sendJson(response, 200, { ok: true })
   } else if (path === '/health') {
     const health = options.health()
     sendJson(response, health.ok ? 200 : 503, { ok: health.ok, detail: health.detail })
@@ -122,7 +124,7 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
     const health = options.health()
     sendJson(response, 200, { ok: health.ok, detail: health.detail })
   } else {
-    sendJson(response, 404, { error: 'not found: there are /metrics, /health and /status' })
+    sendJson(response, 404, { error: 'not found: there are /metrics, /live, /health and /status' })
   }
 }
 

@@ -8,6 +8,8 @@ import { asBuffer } from './call-stream.ts'
 import { codecOf } from './codec.ts'
 
 export const HEALTH_SERVICE = 'grpc.health.v1.Health'
+/** Serving for as long as the process responds. All other names report readiness. */
+const LIVENESS = 'liveness'
 const SERVING = 1
 const NOT_SERVING = 2
 const SERVICE_UNKNOWN = 3
@@ -22,20 +24,21 @@ const messages = new protobuf.Root()
 
 /** Reports on `services` and on the whole server, whose name is empty. They serve until the result says otherwise. */
 export function addHealth(server: Pick<Server, 'register'>, services: readonly string[]): (serving: boolean) => void {
-  const known = ['', ...services]
+  const known = ['', LIVENESS, ...services]
   const watchers = new Set<Watcher>()
   let current = { status: SERVING }
+  const statusOf = (service: string) => (service === LIVENESS ? { status: SERVING } : current)
   const check: handleUnaryCall<Request, object> = ({ request }, answer) => {
-    if (known.includes(request.service)) answer(null, current)
+    if (known.includes(request.service)) answer(null, statusOf(request.service))
     else answer({ code: status.NOT_FOUND, details: `no such service here: expected one of ${services.join(', ')}` })
   }
   const list: handleUnaryCall<Request, object> = (_call, answer) => {
-    answer(null, { statuses: Object.fromEntries(known.map((service) => [service, current])) })
+    answer(null, { statuses: Object.fromEntries(known.map((service) => [service, statusOf(service)])) })
   }
   const watch = (call: Watcher) => {
     if (known.includes(call.request.service)) watchers.add(call)
     call.on('cancelled', () => { watchers.delete(call) })
-    call.write(watchers.has(call) ? current : { status: SERVICE_UNKNOWN })
+    call.write(watchers.has(call) ? statusOf(call.request.service) : { status: SERVICE_UNKNOWN })
   }
   const decode = codecOf(messages.lookupType('Request')).decode as (bytes: Buffer) => Request
   server.register(`/${HEALTH_SERVICE}/Check`, check, encoderOf('Response'), decode, 'unary')
@@ -43,7 +46,7 @@ export function addHealth(server: Pick<Server, 'register'>, services: readonly s
   server.register(`/${HEALTH_SERVICE}/Watch`, watch, encoderOf('Response'), decode, 'serverStream')
   return (serving) => {
     current = { status: serving ? SERVING : NOT_SERVING }
-    for (const watcher of watchers) watcher.write(current)
+    for (const watcher of watchers) if (watcher.request.service !== LIVENESS) watcher.write(current)
   }
 }
 

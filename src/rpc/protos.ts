@@ -11,6 +11,7 @@ import type { AdminDefinition } from './generated/weir/v1/Admin.ts'
 import type { BrokerLinkDefinition } from './generated/weir/v1/BrokerLink.ts'
 import type { DataDefinition } from './generated/weir/v1/Data.ts'
 import type { GroupsDefinition } from './generated/weir/v1/Groups.ts'
+import type { NodeDefinition } from './generated/weir/v1/Node.ts'
 import type { RaftDefinition } from './generated/weir/v1/Raft.ts'
 import type { ReplicaDefinition } from './generated/weir/v1/Replica.ts'
 import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts'
@@ -78,6 +79,7 @@ export const methods = Object.freeze({
   data: methodsOf<DataDefinition>('Data'),
   groups: methodsOf<GroupsDefinition>('Groups'),
   admin: methodsOf<AdminDefinition>('Admin'),
+  node: methodsOf<NodeDefinition>('Node'),
   transactions: methodsOf<TransactionsDefinition>('Transactions'),
   brokerLink: methodsOf<BrokerLinkDefinition>('BrokerLink'),
   replica: methodsOf<ReplicaDefinition>('Replica'),

@@ -71,6 +71,7 @@ export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
   'alterClusterConfigs Admin/AlterConfigs': of({
     resources: [{ resource: clusterConfig, set: [], unset: [] }], validateOnly: true, ...change }),
   'Admin/DescribeCluster': of({}), 'Admin/DescribeQuorum': of({}), 'Admin/ListMoves': of({ topics: [] }),
+  'Node/DescribeNode': of({}),
   'Admin/MovePartitions': of({ partitions: [{ topic: 'secret', partition: 99, replicas: [1] }], ...change }),
   'Admin/ElectLeaders': of({ partitions: [{ topic: 'secret', partition: 99 }], unclean: false, ...change }),
   'Admin/DrainBroker': of({ id: 99, ...change }), 'Admin/ResumeBroker': of({ id: 99, ...change }),

@@ -1,56 +1,64 @@
-// `weir cluster health`: what it warns of before anything is wrong.
+// `weir cluster health`: output, exit codes and waiting. test/client/health.test.ts has the rules.
 
 import { expect } from 'chai'
 
+import { weirError } from '../../src/base/error-code.ts'
 import { addCluster } from '../../src/cli/commands/cluster.ts'
-import type { ClusterDescription } from '../../src/client/types.ts'
+import { assessHealth } from '../../src/client/health.ts'
+import type { ClusterObservation } from '../../src/client/types.ts'
+import { observation } from '../client/observations.ts'
 import { FakeWeir, run } from './fake-process.ts'
 
+/** Runs the command on virtual time. It gets one observation after another, and the last one repeatedly. */
+async function health(observed: readonly (ClusterObservation | Error)[], ...args: readonly string[]) {
+  let calls = 0
+  let nowMs = 0
+  const weir = new FakeWeir({ describeHealth: () => {
+    const next = observed[Math.min(calls++, observed.length - 1)]!
+    return next instanceof Error ? Promise.reject(next) : Promise.resolve(assessHealth(next))
+  } })
+  const ran = await run([addCluster], ['cluster', 'health', ...args], { weir, io: {
+    nowMs: () => nowMs, sleep: (ms) => Promise.resolve(void (nowMs += ms)) } })
+  return { ...ran, nowMs }
+}
+
 describe('weir cluster health', () => {
-  it('warns of a controller whose volume is nearly full, in a cluster that is well', async () => {
-    const controller = (id: number, nearlyFull: boolean) => ({ id, address: `c${id}:1`, active: id === 1, nearlyFull })
-    const described: ClusterDescription = {
-      clusterId: 'c', metadataOffset: 1, controllerId: 1, controllerEpoch: 1, brokers: [],
-      controllers: [controller(1, false), controller(2, true)],
-      health: { topics: 0, partitions: 0, leaderless: 0, underReplicated: 0, underMinIsr: 0 } }
-    const weir = new FakeWeir({ describeCluster: () => Promise.resolve(described) })
-    const ran = await run([addCluster], ['cluster', 'health'], { weir })
+  const failed = observation({ broker: { failedReplicas: 2 } })
+  const silence = weirError('REQUEST_TIMED_OUT', 'no node responded')
+
+  it('prints warnings, which do not make a cluster unhealthy', async () => {
+    const warned = observation({ controller: { nearlyFull: true }, offsetsReplicas: { now: 1, wanted: 3 } })
+    const ran = await health([warned], '--check')
     expect(ran.code).to.equal(0)
     expect(ran.out).to.match(/health +good/).and.contain('warning: the volume of controller 2 is nearly full')
-    const machine = await run([addCluster], ['cluster', 'health', '--format', 'json'], { weir })
-    expect(machine.json()).to.deep.include({ healthy: true, nearlyFull: [2] })
+      .and.contain('warning: __consumer_offsets has 1 of 3 replicas')
+    expect((await health([warned], '--format', 'json')).json()).to.deep.include({
+      healthy: true, nearlyFull: [2], offsetsReplicas: { now: 1, wanted: 3 } })
+    expect((await health([observation()])).out).not.to.contain('warning')
   })
 
-  const broker = (id: number, failedReplicas: number) => ({
-    id, address: `b${id}:1`, rack: '', brokerEpoch: 1, state: 'active', leads: 2, replicas: 2, metadataOffset: 1,
-    httpAddress: '', kafkaAddress: '', full: false, failedReplicas })
-
-  it('warns while committed offsets have fewer replicas than the brokers want', async () => {
-    const described: ClusterDescription = {
-      clusterId: 'c', metadataOffset: 1, controllerId: 1, controllerEpoch: 1, brokers: [broker(1, 0)], controllers: [],
-      health: { topics: 1, partitions: 4, leaderless: 0, underReplicated: 0, underMinIsr: 0 } }
-    const replicas = async (replicationFactor: number) => {
-      const weir = new FakeWeir({
-        describeCluster: () => Promise.resolve(described),
-        listTopics: () => Promise.resolve([
-          { name: '__consumer_offsets', topicId: 'a', partitions: 4, replicationFactor, internal: true }]),
-        describeConfigs: () => Promise.resolve([
-          { key: 'offsets.topic.replication.factor', value: '3', source: 'default', type: 'int', unit: 'replicas',
-            doc: '', defaultValue: '3', readOnly: true }]) })
-      return run([addCluster], ['cluster', 'health'], { weir })
-    }
-    expect((await replicas(1)).out).to.match(/health +good/).and.contain('__consumer_offsets has 1 of 3 replicas')
-    expect((await replicas(3)).out).not.to.contain('warning')
-  })
-
-  it('names the brokers whose disk fails some replicas, though their partitions have a leader', async () => {
-    const described: ClusterDescription = {
-      clusterId: 'c', metadataOffset: 1, controllerId: 1, controllerEpoch: 1, brokers: [broker(1, 0), broker(2, 2)],
-      controllers: [], health: { topics: 1, partitions: 4, leaderless: 0, underReplicated: 0, underMinIsr: 0 } }
-    const weir = new FakeWeir({ describeCluster: () => Promise.resolve(described) })
-    const ran = await run([addCluster], ['cluster', 'health'], { weir })
+  it('names the brokers with failed replicas, and exits 4 only with --check', async () => {
+    const ran = await health([failed])
     expect(ran.out).to.match(/health +not good/).and.contain('2 cannot use the files of 2 replicas')
-    const machine = await run([addCluster], ['cluster', 'health', '--format', 'json'], { weir })
-    expect(machine.json()).to.deep.include({ healthy: false, failed: [{ id: 2, replicas: 2 }] })
+    const checked = await health([failed], '--check', '--format', 'json')
+    expect(checked.json()).to.deep.include({ healthy: false, failed: [{ id: 2, replicas: 2 }] })
+    expect([ran.code, checked.code]).to.deep.equal([0, 4])
+  })
+
+  it('--wait outlasts silence and problems, and prints one report', async () => {
+    const ran = await health([silence, { probes: [] }, failed, observation()], '--wait', '1m', '--format', 'json')
+    expect([ran.code, ran.nowMs]).to.deep.equal([0, 1_500])
+    expect(ran.json()).to.include({ healthy: true })
+    expect(ran.err).to.contain('waiting: broker 2 cannot use')
+  })
+
+  it('--wait exits 4 at its deadline, or 3 when no node responds', async () => {
+    expect(await health([failed], '--wait', '1200ms')).to.include({ code: 4, nowMs: 1_200 })
+    expect(await health([silence], '--wait', '1200ms')).to.include({ code: 3, nowMs: 1_200 })
+  })
+
+  it('--wait does not retry a rejected request', async () => {
+    const denied = weirError('CLUSTER_AUTHORIZATION_FAILED', 'denied')
+    expect(await health([denied], '--wait', '1m')).to.include({ code: 1, nowMs: 0 })
   })
 })

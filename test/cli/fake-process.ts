@@ -47,6 +47,7 @@ export async function run(commands: readonly AddCommand[], args: readonly string
     },
     input: chunksOf(input === undefined ? [] : [input]),
     inputFile: () => undefined,
+    loadSdk: () => Promise.resolve(),
     connect: (given) => {
       if (world.weir === undefined) return Promise.reject(weirError('NETWORK_EXCEPTION', 'nobody is there'))
       world.weir.connectedWith = given

@@ -5,6 +5,7 @@ import { expect } from 'chai'
 import { WeirError, weirError, type ErrorName } from '../../src/base/error-code.ts'
 import { addConfig } from '../../src/cli/commands/config.ts'
 import { addTopic } from '../../src/cli/commands/topic.ts'
+import type { Weir } from '../../src/client/types.ts'
 import { BROKER_KEYS, CONTROLLER_KEYS, TOPIC_KEYS } from '../../src/config/keys.ts'
 import { failureOf } from '../support/failures.ts'
 import { FakeWeir, run } from './fake-process.ts'
@@ -169,6 +170,14 @@ describe('an error of the cluster', () => {
     const ran = await run(COMMANDS, ['topic', 'list', '--timeout', '20ms', '--bootstrap', 'h:1'], { io: never })
     expect(ran.code).to.equal(3)
     expect(ran.err).to.contain('h:1').and.to.contain('20 ms')
+  })
+
+  it('is not caused by the time that loading the SDK takes', async () => {
+    // The timer of the load is longer than --timeout, so it fires after a deadline that was started too early.
+    let loading: Promise<void> | undefined
+    const loadSdk = () => loading ??= new Promise((resolve) => { setTimeout(resolve, 60) })
+    const connect = () => loadSdk().then(() => new FakeWeir() as unknown as Weir)
+    expect((await run(COMMANDS, ['topic', 'list', '--timeout', '20ms'], { io: { loadSdk, connect } })).code).to.equal(0)
   })
 
   it('that is unexpected is thrown', async () => {

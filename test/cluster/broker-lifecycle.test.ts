@@ -56,7 +56,7 @@ class Controller {
   }
 }
 
-async function bench() {
+async function bench(addressOf = (id: number) => `c${id}`) {
   const time = new FakeTime()
   const network = new FakeNetwork(time)
   const logger = new FakeLogger()
@@ -68,10 +68,10 @@ async function bench() {
   const busy = { ms: 0 }
   const lifecycle = new BrokerLifecycle({
     clock: { monotonicMs: () => time.monotonicMs() + busy.ms, wallMs: () => time.wallMs() },
-    timers: time, logger, heartbeatMs: HEARTBEAT_MS, metadata: new MetadataLoader(logger),
+    timers: time, logger, heartbeatMs: HEARTBEAT_MS, metadata: new MetadataLoader(logger, time),
     link: new ControllerLink({
       clock: time, timers: time, network: network.node('b7'), logger,
-      controllers: () => controllers.map(({ id }) => ({ id, address: `c${id}` })) }),
+      controllers: () => controllers.map(({ id }) => ({ id, address: addressOf(id) })) }),
     stored: { hasReplicas: false, topicIds: [] },
     registration: () => ({
       clusterId: 'c', brokerId: 7, incarnationId: 'i', address: 'b7', httpAddress: '', kafkaAddress: '', rack: '',
@@ -79,7 +79,7 @@ async function bench() {
     storage: () => ({ full: false, replicasMax: 100, failedReplicas: 0, damaged: [] }), disconnectedPeers: () => [],
     onState: (state) => { states.push(state) }, onRefused: (reason) => { refusals.push(reason) } })
   lifecycle.start()
-  return { busy, time, network, lifecycle, states, refusals, first: controllers[0], second: controllers[1] }
+  return { busy, logger, time, network, lifecycle, states, refusals, first: controllers[0], second: controllers[1] }
 }
 
 describe('broker lifecycle', () => {
@@ -119,6 +119,17 @@ describe('broker lifecycle', () => {
     expect(second.heartbeats).to.deep.equal([])
     await time.advance(2 * HEARTBEAT_MS)
     expect([second.registrations, second.heartbeats[0]?.brokerEpoch, lifecycle.state]).to.deep.equal([0, 11, 'active'])
+    lifecycle.close()
+  })
+
+  it('logs each controller address that it cannot reach at once, and again every 30 s', async () => {
+    const { lifecycle, logger, time } = await bench((id) => `mistyped${id}`)
+    const logged = () => logger.lines.filter(({ text }) => text.startsWith('cannot reach controller'))
+      .map(({ fields }) => fields['address'])
+    await time.advance(1_000)
+    expect(logged()).to.deep.equal(['mistyped1', 'mistyped2'])
+    await time.advance(40_000)
+    expect(logged()).to.have.length(4)
     lifecycle.close()
   })
 

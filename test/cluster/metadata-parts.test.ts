@@ -3,11 +3,13 @@
 import { expect } from 'chai'
 
 import { MetadataLoader } from '../../broker/cluster/metadata-loader.ts'
+import { deferred } from '../../src/base/async.ts'
 import { imageHash } from '../../src/metadata/image.ts'
 import type { WatchResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { ControllerBench } from '../controller/controller-bench.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
 
 const MESSAGE_BYTES_MAX = 300_000
 
@@ -35,7 +37,8 @@ describe('metadata in parts', function () {
     return responses
   }
 
-  async function load(responses: readonly WatchResponse[], loader = new MetadataLoader(new FakeLogger())) {
+  async function load(
+    responses: readonly WatchResponse[], loader = new MetadataLoader(new FakeLogger(), new FakeTime())) {
     const isAccepted = responses.every((response) => loader.accept(response))
     await loader.idle()
     return { isAccepted, loader }
@@ -59,6 +62,20 @@ describe('metadata in parts', function () {
   })
 
   after(() => bench.stop())
+
+  it('shows for how long a change is being applied', async () => {
+    const time = new FakeTime()
+    const loader = new MetadataLoader(new FakeLogger(), time)
+    const applied = deferred<void>()
+    loader.subscribe(() => applied.promise)
+    const loading = load(image, loader)
+    await time.settle()
+    await time.advance(3_000)
+    expect(loader.publishingMs).to.equal(3_000)
+    applied.resolve()
+    await loading
+    expect(loader.publishingMs).to.equal(0)
+  })
 
   it('a starting broker gets the image in bounded messages', async () => {
     expect(Math.max(...image.map(bytesOf))).to.be.below(MESSAGE_BYTES_MAX)

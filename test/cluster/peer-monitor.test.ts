@@ -15,15 +15,17 @@ function twoBrokers() {
   const time = new FakeTime()
   const network = new FakeNetwork(time)
   const cluster = new StateCluster().brokers(1, 2)
+  const withoutController = new Set<number>()
   const broker = (brokerId: number) => {
     const node = network.node(`h${brokerId}:1`)
     const changes: number[][] = []
     const monitor: PeerMonitor = new PeerMonitor({
       brokerId, timers: time, network: node, logger: new FakeLogger(), metrics: new FakeMetrics(),
+      isWithoutController: () => withoutController.has(brokerId),
       image: () => cluster.image, onChange: () => { changes.push([...monitor.disconnected]) } })
     return { monitor, changes, listen: (handlers = [monitor.handler]) => node.listen(`h${brokerId}:1`, handlers) }
   }
-  return { time, network, cluster, first: broker(1), second: broker(2) }
+  return { time, network, cluster, withoutController, first: broker(1), second: broker(2) }
 }
 
 async function connectedBrokers() {
@@ -47,6 +49,17 @@ describe('peer monitor', () => {
     network.heal('h1:1', 'h2:1')
     await time.advance(600)
     expect([first.changes, second.changes]).to.deep.equal([[[2], []], [[1], []]])
+  })
+
+  it('knows that the other brokers have no controller only while they say so', async () => {
+    const { first, network, time, withoutController } = await connectedBrokers()
+    expect(first.monitor.areAllWithoutController).to.equal(false)
+    withoutController.add(2)
+    await time.advance(300)
+    expect(first.monitor.areAllWithoutController).to.equal(true)
+    network.cut('h1:1', 'h2:1')
+    await time.advance(1_300)
+    expect(first.monitor.areAllWithoutController).to.equal(false)
   })
 
   it('reports at both ends when only one broker accepts no connections', async () => {

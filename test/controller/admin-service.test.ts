@@ -206,7 +206,8 @@ describe('admin service', () => {
       await bench.time.advance(200)
       const well = await bench.call(admin.describeCluster, {})
       expect(well.health).to.deep.equal({
-        topics: 1, partitions: 3, leaderless: 0, underReplicated: 0, underMinIsr: 0, open: true })
+        topics: 1, partitions: 3, leaderless: 0, underReplicated: 0, underMinIsr: 0, open: true,
+        unavailableInternalTopics: [] })
       expect(well.brokers.map(({ id, state, leads, replicas }) => [id, state, leads, replicas])).to.deep.equal(
         [[1, 'active', 1, 3], [2, 'active', 1, 3], [3, 'active', 1, 3]])
       expect(well.brokers.map(({ metadataOffset }) => metadataOffset)).to.deep.equal(
@@ -216,7 +217,8 @@ describe('admin service', () => {
       await bench.time.advance(50)
       const ill = await bench.call(admin.describeCluster, {})
       expect(ill.health).to.deep.equal({
-        topics: 1, partitions: 3, leaderless: 0, underReplicated: 3, underMinIsr: 3, open: true })
+        topics: 1, partitions: 3, leaderless: 0, underReplicated: 3, underMinIsr: 3, open: true,
+        unavailableInternalTopics: [] })
       expect(ill.brokers[0]).to.include({ id: 1, state: 'fenced', leads: 0, replicas: 3 })
     })
 

@@ -78,6 +78,16 @@ describe('raft transport', () => {
     expect(b.transport.lastHeardMs(3)).to.equal(undefined)
   })
 
+  it('logs a controller that it cannot reach, every 30 s', async () => {
+    const a = await side(1, { addressOf: () => 'mistyped:1' })
+    for (let second = 0; second < 40; second++) {
+      a.transport.send([heartbeat(1, 2)])
+      await time.advance(1_000)
+    }
+    expect(a.logger.lines.map(({ text, fields }) => `${text} ${String(fields['address'])}`))
+      .to.deep.equal(Array.from({ length: 2 }, () => 'cannot reach controller, retrying mistyped:1'))
+  })
+
   describe('refuses', () => {
     const refusals: readonly [string, Partial<RaftTransportNeeds>, string][] = [
       ['a controller of another cluster', { clusterId: 'x' }, 'cluster.id x is not c'],

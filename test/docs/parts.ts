@@ -31,6 +31,7 @@ export const PARTS: Readonly<Record<string, () => string>> = {
   'data-methods': () => methods('data.proto', 'Data'),
   'groups-methods': () => methods('groups.proto', 'Groups'),
   'admin-methods': () => methods('admin.proto', 'Admin'),
+  'node-methods': () => methods('node.proto', 'Node'),
   'transactions-methods': () => methods('transactions.proto', 'Transactions'),
   'errors': errors,
   'permissions': permissions,

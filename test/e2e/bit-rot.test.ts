@@ -54,7 +54,7 @@ describe('bit rot', function () {
   }
 
   async function health(): Promise<string> {
-    const seen = new FakeWeir({ describeCluster: () => weir.admin.describeCluster() })
+    const seen = new FakeWeir({ describeHealth: () => weir.admin.describeHealth() })
     return (await run([addCluster], ['cluster', 'health'], { weir: seen })).out
   }
 

@@ -150,6 +150,7 @@ describe('users with passwords', function () {
         resolve(response.statusCode)
       }).on('error', reject)
     })
+    expect(await status('/live')).to.equal(200)
     expect([await status('/health'), await status('/status'), await status('/metrics')]).to.deep.equal([200, 401, 401])
     const alice = { authorization: `Basic ${Buffer.from(`alice:${PASSWORD}`).toString('base64')}` }
     expect(await status('/metrics', alice)).to.equal(401)

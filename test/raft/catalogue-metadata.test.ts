@@ -21,6 +21,7 @@ import { change, entries as run, entry, hard, memoryBench, refusal, snapshot } f
 import { bytes } from '../support/bytes.ts'
 import { failureOf } from '../support/failures.ts'
 import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
 import { powerLossAtEachIo } from './power-loss.ts'
 
 const turn = () => new Promise<void>((resolve) => { setImmediate(resolve) })
@@ -240,7 +241,7 @@ describe('known metadata failures', () => {
   })
 
   it("C11 a topic that was deleted while a broker was away is missing in the broker's next image", async () => {
-    const metadata = new MetadataLoader(new FakeLogger())
+    const metadata = new MetadataLoader(new FakeLogger(), new FakeTime())
     const shown: string[][] = []
     metadata.subscribe((_delta, _previous, next) => {
       shown.push([...next.topics.values()].map(({ name }) => name))
@@ -259,7 +260,7 @@ describe('known metadata failures', () => {
   })
 
   it('C12 a metadata update that arrives several times is applied once', async () => {
-    const metadata = new MetadataLoader(new FakeLogger())
+    const metadata = new MetadataLoader(new FakeLogger(), new FakeTime())
     let published = 0
     metadata.subscribe(() => {
       published++

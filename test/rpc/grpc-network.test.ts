@@ -267,6 +267,7 @@ describe('calls over gRPC', () => {
     expect([await check(''), await check('weir.v1.Data')]).to.deep.equal([SERVING, SERVING])
     listener.setServing(false)
     expect([await check(''), await check('weir.v1.Data')]).to.deep.equal([NOT_SERVING, NOT_SERVING])
+    expect(await check('liveness')).to.equal(SERVING)
     listener.setServing(true)
     expect(await check('')).to.equal(SERVING)
     expect(await failureOf(check('weir.v1.Raft'))).to.have.property('code', status.NOT_FOUND)
@@ -282,7 +283,7 @@ describe('calls over gRPC', () => {
         (error, response) => { resolve(error ?? response) })
     })
     const serving = { status: 'SERVING' }
-    expect(listed).to.deep.equal({ statuses: { '': serving, 'weir.v1.Data': serving } })
+    expect(listed).to.deep.equal({ statuses: { '': serving, 'liveness': serving, 'weir.v1.Data': serving } })
     const watching = (service: string) => client.makeServerStreamRequest(
       watch.path, watch.requestSerialize, watch.responseDeserialize, { service }).on('error', () => {})
     const unknown = watching('none')

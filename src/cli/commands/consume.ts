@@ -55,8 +55,14 @@ async function consume(run: CommandRun, topics: readonly string[], options: Opti
   const weir = await run.connect()
   const selection = await selectRecords(weir, topics, options, (text) => { run.note(text) })
   const onCommitError = ({ message }: WeirError) => { run.note(`failed to commit offsets: ${message}`) }
+  // A member that is already at work outlasts an outage.
+  const onCoordinatorTimeout = (error: WeirError, { hasJoined }: { readonly hasJoined: boolean }) => {
+    if (!hasJoined) throw error
+    run.note(`warning: ${error.message}; still trying`)
+  }
   const consumer = weir.consumer({
-    ...selection.consumer, isolation: options.isolation, ...(options.group === undefined ? {} : { onCommitError }) })
+    ...selection.consumer, isolation: options.isolation,
+    ...(options.group === undefined ? {} : { onCommitError, onCoordinatorTimeout }) })
   const stop = new AbortController()
   const forget = run.io.onInterrupt(() => {
     stop.abort()

@@ -92,8 +92,8 @@ async function list(run: CommandRun): Promise<void> {
   const { admin } = await run.connect()
   const topics = await admin.listTopics()
   await run.print({ topics }, () => table(['name', 'partitions', 'replicas', 'topic id', 'internal'],
-    topics.map(({ name, partitions, replicationFactor, topicId, internal }) => (
-      [name, partitions, replicationFactor, topicId, internal ? 'yes' : '']))))
+    topics.map(({ name, partitions, replicationFactor: least, maxReplicationFactor: most, topicId, internal }) => (
+      [name, partitions, most === undefined ? least : `${least}-${most}`, topicId, internal ? 'yes' : '']))))
 }
 
 async function describe(run: CommandRun, name: string): Promise<void> {

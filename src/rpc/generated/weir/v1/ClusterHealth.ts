@@ -8,6 +8,7 @@ export interface ClusterHealth {
   'underReplicated'?: (number);
   'underMinIsr'?: (number);
   'open'?: (boolean);
+  'unavailableInternalTopics'?: (string)[];
 }
 
 export interface ClusterHealth__Output {
@@ -17,4 +18,5 @@ export interface ClusterHealth__Output {
   'underReplicated': (number);
   'underMinIsr': (number);
   'open': (boolean);
+  'unavailableInternalTopics': (string)[];
 }

@@ -2,7 +2,11 @@
 
 
 export interface PingResponse {
+  'withoutController'?: (boolean);
+  '_withoutController'?: "withoutController";
 }
 
 export interface PingResponse__Output {
+  'withoutController'?: (boolean);
+  '_withoutController'?: "withoutController";
 }

@@ -8,6 +8,8 @@ export interface QuorumVoter {
   'role'?: (string);
   'matchIndex'?: (number | string | Long);
   'lastContactMs'?: (number | string | Long);
+  'nonVoting'?: (boolean);
+  '_nonVoting'?: "nonVoting";
 }
 
 export interface QuorumVoter__Output {
@@ -16,4 +18,6 @@ export interface QuorumVoter__Output {
   'role': (string);
   'matchIndex': (number);
   'lastContactMs': (number);
+  'nonVoting'?: (boolean);
+  '_nonVoting'?: "nonVoting";
 }

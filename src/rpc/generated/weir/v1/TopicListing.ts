@@ -7,6 +7,7 @@ export interface TopicListing {
   'partitions'?: (number);
   'replicationFactor'?: (number);
   'internal'?: (boolean);
+  'maxReplicationFactor'?: (number);
 }
 
 export interface TopicListing__Output {
@@ -15,4 +16,5 @@ export interface TopicListing__Output {
   'partitions': (number);
   'replicationFactor': (number);
   'internal': (boolean);
+  'maxReplicationFactor': (number);
 }

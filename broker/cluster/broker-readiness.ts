@@ -1,0 +1,84 @@
+// Decides whether this broker should get traffic, for readiness probes.
+//
+// A broker without a controller cannot know whether it was fenced, so it is not ready. The exception is an outage of
+// the controllers: while all other brokers confirm that they have none either, nobody can have taken over its
+// partitions, and it continues to serve them.
+
+import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
+import type { BrokerState } from './broker-lifecycle.ts'
+
+const CHECK_MS = 250
+/** Longer than an election of the controllers. */
+const SILENCE_MS_MIN = 2_000
+const SILENT_HEARTBEATS_MAX = 10
+
+export interface Readiness {
+  /** `disconnected`: it was active when it last had a controller. */
+  readonly state: BrokerState | 'disconnected'
+  readonly ready: boolean
+}
+
+export interface BrokerReadinessNeeds {
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+  readonly heartbeatMs: number
+  /** `lastResponseMs` is on the monotonic clock. */
+  readonly lifecycle: { readonly state: BrokerState; readonly lastResponseMs: number }
+  /** See `PeerMonitor.areAllWithoutController`. */
+  arePeersWithoutController(): boolean
+}
+
+export class BrokerReadiness {
+  readonly #needs: BrokerReadinessNeeds
+  readonly #silenceMaxMs: number
+  #onChange: ((ready: boolean) => void) | undefined
+  #reported: Readiness = { state: 'starting', ready: false }
+  #timer: Timer | undefined
+
+  constructor(needs: BrokerReadinessNeeds) {
+    this.#needs = needs
+    this.#silenceMaxMs = Math.max(SILENCE_MS_MIN, SILENT_HEARTBEATS_MAX * needs.heartbeatMs)
+  }
+
+  get current(): Readiness {
+    const { state } = this.#needs.lifecycle
+    if (state !== 'active' || this.#silenceMs <= this.#silenceMaxMs) return { state, ready: state === 'active' }
+    return { state: 'disconnected', ready: this.#needs.arePeersWithoutController() }
+  }
+
+  /** What other brokers are told. It turns true early, so that they know it by the time they need it. */
+  get isWithoutController(): boolean { return this.#silenceMs > this.#silenceMaxMs / 2 }
+
+  get #silenceMs(): number { return this.#needs.clock.monotonicMs() - this.#needs.lifecycle.lastResponseMs }
+
+  /** Calls `onChange` whenever readiness changes, until `close`. A broker is not ready at first. */
+  start(onChange: (ready: boolean) => void): void {
+    this.#onChange = onChange
+    this.#schedule()
+  }
+
+  close(): void {
+    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    this.#onChange = undefined
+  }
+
+  /** Reports a change now instead of at the next periodic check. */
+  check(): void {
+    const [before, now] = [this.#reported, this.current]
+    this.#reported = now
+    if (now.state === 'disconnected' && (before.state !== now.state || before.ready !== now.ready)) {
+      this.#needs.logger.warn('no active controller, serving from the last known metadata', { ready: now.ready })
+    } else if (before.state === 'disconnected' && now.state === 'active') {
+      this.#needs.logger.info('reconnected to the active controller')
+    }
+    if (now.ready !== before.ready) this.#onChange?.(now.ready)
+  }
+
+  #schedule(): void {
+    this.#timer = this.#needs.timers.after(CHECK_MS, () => {
+      this.#schedule()
+      this.check()
+    })
+  }
+}

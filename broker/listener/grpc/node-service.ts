@@ -1,0 +1,42 @@
+// The Node service of a broker: its own state, which needs no controller.
+
+import type { Access } from '../../../src/access/authorizer.ts'
+import { WeirError } from '../../../src/base/error-code.ts'
+import { unary, type Handler } from '../../../src/ports.ts'
+import type { DescribeNodeResponse, NodeEndpoint } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import type { BrokerReadiness } from '../../cluster/broker-readiness.ts'
+import type { MetadataLoader } from '../../cluster/metadata-loader.ts'
+import type { PeerMonitor } from '../../cluster/peer-monitor.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+
+/** Work that makes no progress for this long is reported as stalled, ms. */
+const STALL_MS = 3_000
+
+export interface NodeServiceNeeds {
+  readonly access: Access
+  readonly brokerId: number
+  readonly metadata: MetadataLoader
+  readonly peers: PeerMonitor
+  readonly readiness: BrokerReadiness
+  readonly replicas: ReplicaManager
+  readonly controllers: () => readonly NodeEndpoint[]
+}
+
+export function nodeService(needs: NodeServiceNeeds): readonly Handler[] {
+  return [unary(methods.node.describeNode, (_request, { principal }) => {
+    const refused = needs.access.fault(principal, 'describeCluster')
+    return refused === undefined ? Promise.resolve(describeNode(needs)) : Promise.reject(new WeirError(refused))
+  })]
+}
+
+function describeNode(needs: NodeServiceNeeds): DescribeNodeResponse {
+  const { brokerId, controllers, metadata, peers, readiness, replicas } = needs
+  let stalledPartitions = 0
+  for (const { leader } of replicas.partitions()) if ((leader?.stalledMs ?? 0) >= STALL_MS) stalledPartitions++
+  return {
+    kind: 'broker', id: brokerId, ...readiness.current, controllers: controllers(),
+    brokers: [...metadata.image.brokers.values()].map(({ id, address }) => ({ id, address })),
+    disconnectedBrokers: [...peers.disconnected], stalledPartitions,
+    metadataStalled: metadata.publishingMs >= STALL_MS }
+}

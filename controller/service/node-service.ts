@@ -1,0 +1,32 @@
+// The Node service of a controller: its own state, which needs no quorum.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import { WeirError } from '../../src/base/error-code.ts'
+import type { NodeAddress } from '../../src/config/keys.ts'
+import { unary, type Handler } from '../../src/ports.ts'
+import type { DescribeNodeResponse } from '../../src/rpc/messages.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { ActiveController } from '../active-controller.ts'
+
+export interface NodeServiceNeeds {
+  readonly access: Access
+  readonly nodeId: number
+  readonly controller: ActiveController
+  readonly controllers: () => readonly NodeAddress[]
+}
+
+export function nodeService(needs: NodeServiceNeeds): readonly Handler[] {
+  return [unary(methods.node.describeNode, (_request, { principal }) => {
+    const refused = needs.access.fault(principal, 'describeCluster')
+    return refused === undefined ? Promise.resolve(describeNode(needs)) : Promise.reject(new WeirError(refused))
+  })]
+}
+
+function describeNode({ controller, controllers, nodeId }: NodeServiceNeeds): DescribeNodeResponse {
+  const ready = controller.leadership.leaderId !== -1
+  return {
+    kind: 'controller', id: nodeId, state: controller.isActive ? 'active' : ready ? 'standby' : 'disconnected', ready,
+    controllers: controllers(),
+    brokers: [...controller.image.brokers.values()].map(({ id, address }) => ({ id, address })),
+    disconnectedBrokers: [], stalledPartitions: 0, metadataStalled: false }
+}

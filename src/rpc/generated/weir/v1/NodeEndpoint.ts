@@ -1,0 +1,12 @@
+// Original file: proto/node.proto
+
+
+export interface NodeEndpoint {
+  'id'?: (number);
+  'address'?: (string);
+}
+
+export interface NodeEndpoint__Output {
+  'id': (number);
+  'address': (string);
+}

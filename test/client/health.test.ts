@@ -1,0 +1,63 @@
+// The rules by which the SDK judges the health of a cluster.
+
+import { expect } from 'chai'
+
+import { assessHealth, type HealthProblemCode } from '../../src/client/index.ts'
+import { read } from '../docs/pages.ts'
+import { observation, type Changes } from './observations.ts'
+
+const RANGE = { topic: 't', partition: 0, firstOffset: 1, lastOffset: 2, noGoodCopy: true }
+
+const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum'>, readonly Changes[]>> = {
+  'controller-down': [{ voter: { role: 'unknown', lastContactMs: 900 } }],
+  'controller-behind': [{ voter: { matchIndex: 8 } }, { voter: { nonVoting: true } }],
+  'broker-inactive': [
+    { broker: { state: 'fenced' }, probe: { error: 'timed out' } }, { node: { state: 'disconnected' } },
+    { broker: { state: 'fenced' }, otherNode: { disconnectedBrokers: [2] } }],
+  'broker-unreachable': [{ probe: { error: 'timed out' } }],
+  'brokers-disconnected': [{ node: { disconnectedBrokers: [1] }, otherNode: { disconnectedBrokers: [2] } }],
+  'metadata-stalled': [{ node: { metadataStalled: true } }],
+  'disk-full': [{ broker: { full: true } }],
+  'replicas-failed': [{ broker: { failedReplicas: 1 } }],
+  'records-corrupt': [{ broker: { damaged: [RANGE] } }],
+  'leaderless': [{ health: { leaderless: 1 } }],
+  'under-min-isr': [{ health: { underMinIsr: 1 } }],
+  'under-replicated': [{ health: { underReplicated: 1 } }],
+  'partitions-stalled': [{ node: { stalledPartitions: 1 } }],
+  'internal-topic-unavailable': [{ health: { unavailableInternalTopics: ['__transaction_state'] } }]
+}
+
+describe('assessHealth', () => {
+  it('finds nothing in a healthy cluster, even when followers lack the newest entry', () => {
+    expect(assessHealth(observation())).to.deep.include({ healthy: true, problems: [], warnings: [] })
+  })
+
+  it('accepts brokers of an earlier release, which do not describe themselves', () => {
+    const { probes, ...rest } = observation()
+    const bare = probes.map(({ kind, id, address }) => ({ kind, id, address }))
+    expect(assessHealth({ ...rest, probes: bare }).healthy).to.equal(true)
+  })
+
+  for (const [code, cases] of Object.entries(CASES)) {
+    it(`reports ${code}, and nothing else`, () => {
+      for (const changes of cases) {
+        const { healthy, problems } = assessHealth(observation(changes))
+        expect([healthy, problems.map((problem) => problem.code)]).to.deep.equal([false, [code]])
+      }
+    })
+  }
+
+  it('reports no-quorum, with the nodes that are unreachable', () => {
+    const { problems } = assessHealth({ probes: [
+      { kind: 'controller', id: 1, address: 'c1:1' },
+      { kind: 'controller', id: 2, address: 'c2:1', error: 'timed out' },
+      { kind: 'broker', id: 1, address: 'b1:1', error: 'ECONNREFUSED' }] })
+    expect(problems.map(({ code }) => code)).to.deep.equal(['no-quorum', 'controller-down', 'broker-unreachable'])
+    expect(problems[0]!.message).to.contain('1 of 2 controllers are reachable, and a quorum needs 2')
+  })
+
+  it('has every code in the manual', () => {
+    const manual = read('docs/operations.md')
+    for (const code of ['no-quorum', ...Object.keys(CASES)]) expect(manual).to.contain(`\`${code}\``)
+  })
+})
