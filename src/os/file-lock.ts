@@ -2,7 +2,8 @@
 //
 // Node has no flock(2). But the command flock(1) can lock an open file that it inherits from this process, and the lock
 // remains when the command ends. The kernel releases it when this process dies, and it works between containers.
-// Without the command (macOS) the lock is a file that names its holder; it is taken over when the holder is dead.
+// Without the command (macOS, Windows) the lock is a file that names its holder; it is taken over when the holder is
+// dead.
 
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -10,6 +11,7 @@ import * as fs from 'node:fs'
 import { resolve } from 'node:path'
 
 import type { DiskLock } from '../ports.ts'
+import { commandOutputSync } from './command-output.ts'
 import { asDiskError, diskError, errnoOf } from './disk-error.ts'
 
 /** Paths locked by this process, which must not lock them twice either. */
@@ -90,10 +92,15 @@ function flock(fd: number): Promise<number | undefined> {
 
 // ---- the lock in a file -----------------------------------------------------------------------------------
 
-/** `started` distinguishes processes that had the same id; empty when the system does not provide it. */
+/**
+ * `started` distinguishes processes that had the same id. It is the result of `startOf`, or without /proc `@` and the
+ * time of locking in ms since the Unix epoch. Earlier releases left it empty there.
+ */
 interface Holder { readonly pid: number; readonly started: string }
 
 const ATTEMPTS = 5
+/** Allows for coarse timestamps and small corrections of the clock. */
+const CLOCK_TOLERANCE_MS = 2_000
 
 function fileLock(path: string): () => void {
   const mine = describe(myself())
@@ -101,7 +108,7 @@ function fileLock(path: string): () => void {
     if (createWith(path, mine)) return () => { fs.rmSync(path, { force: true }) }
     const found = read(path)
     const holder = found === undefined ? undefined : parse(found)
-    if (holder !== undefined && isAlive(holder)) throw busy(path, nameOf(holder))
+    if (holder !== undefined && isAlive(holder, path)) throw busy(path, nameOf(holder))
     if (found !== undefined) setAside(path, found)
   }
   throw busy(path, 'processes that contend for it')
@@ -135,7 +142,7 @@ function setAside(path: string, found: string): void {
   fs.rmSync(aside, { force: true })
 }
 
-function isAlive(holder: Holder): boolean {
+function isAlive(holder: Holder, path: string): boolean {
   // A dead holder may have had our process id. Locks of this process are in `held`.
   if (holder.pid === process.pid) return false
   try {
@@ -144,13 +151,29 @@ function isAlive(holder: Holder): boolean {
     if (errnoOf(error) === 'ESRCH') return false
     if (errnoOf(error) !== 'EPERM') throw error
   }
+  if (holder.started === '' || holder.started.startsWith('@')) return !startedAfterLocking(holder, path)
   const started = startOf(holder.pid)
-  return started === '' || holder.started === '' || started === holder.started
+  return started === '' || started === holder.started
+}
+
+/** True when the process that has the holder's id now is too young to have taken the lock. False when unknown. */
+function startedAfterLocking({ pid, started }: Holder, path: string): boolean {
+  const lockedMs = started === '' ? fs.statSync(path, { throwIfNoEntry: false })?.mtimeMs : Number(started.slice(1))
+  return lockedMs !== undefined && startTimeMs(pid) > lockedMs + CLOCK_TOLERANCE_MS
+}
+
+/** In ms since the Unix epoch; NaN when unknown. */
+function startTimeMs(pid: number): number {
+  if (process.platform !== 'win32') {
+    return Date.parse(`${commandOutputSync('ps', ['-o', 'lstart=', '-p', String(pid)])} UTC`)
+  }
+  const script = `(Get-Process -Id ${pid}).StartTime.ToUniversalTime().ToString('o')`
+  return Date.parse(commandOutputSync('powershell.exe', ['-NoProfile', '-NonInteractive', '-Command', script]))
 }
 
 // ---- who holds it -----------------------------------------------------------------------------------------
 
-function myself(): Holder { return { pid: process.pid, started: startOf(process.pid) } }
+function myself(): Holder { return { pid: process.pid, started: startOf(process.pid) || `@${Date.now()}` } }
 
 /**
  * Boot id and start time in clock ticks since boot (field 22 of /proc/PID/stat; field 2, a name, may contain spaces).

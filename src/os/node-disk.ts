@@ -7,12 +7,15 @@ import type { Disk } from '../ports.ts'
 import { asDiskError, errnoOf } from './disk-error.ts'
 import { takeLock } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
+import { openFilesMax } from './open-files-limit.ts'
+import { volumeMeter } from './volume-space.ts'
 
 const open = promisify(fs.open)
 const readdir = promisify(fs.readdir)
 const fsync = promisify(fs.fsync)
 
 export function nodeDisk(): Disk {
+  const measureVolume = volumeMeter()
   return {
     open: (path, options) => attempt(path, options.create ? 'open or create' : 'open', async () => {
       const fd = await open(path, fs.constants.O_RDWR | (options.create ? fs.constants.O_CREAT : 0), 0o644)
@@ -44,6 +47,8 @@ export function nodeDisk(): Disk {
     rename: (from, to) => attempt(from, `rename to ${to}`, () => fs.promises.rename(from, to)),
     remove: (path) => attempt(path, 'remove', () => fs.promises.rm(path, { recursive: true, force: true })),
     syncDir: (dir) => attempt(dir, 'sync directory', async () => {
+      // Windows cannot sync a directory. A missing one is still an error.
+      if (process.platform === 'win32') return fs.promises.access(dir)
       const fd = fs.openSync(dir, fs.constants.O_RDONLY)
       try {
         await fsync(fd)
@@ -51,10 +56,7 @@ export function nodeDisk(): Disk {
         fs.closeSync(fd)
       }
     }),
-    space: (dir) => attempt(dir, 'measure the volume', async () => {
-      const { bsize, blocks, bavail } = await fs.promises.statfs(dir)
-      return { totalBytes: bsize * blocks, usableBytes: bsize * bavail }
-    }),
+    space: (dir) => attempt(dir, 'measure the volume', () => measureVolume(dir)),
     openFilesMax,
     lock: (path) => takeLock(path)
   }
@@ -89,16 +91,5 @@ export function identityOf(path: string): string | undefined {
   } catch (error) {
     if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR') return undefined
     throw error
-  }
-}
-
-/** The soft limit, which Node.js raises to the hard one when it starts. */
-function openFilesMax(): number {
-  try {
-    const found = /^Max open files +(\d+)/m.exec(fs.readFileSync('/proc/self/limits', 'utf8'))?.[1]
-    return found === undefined ? Infinity : Number(found)
-  } catch (error) {
-    if (errnoOf(error) === undefined) throw error
-    return Infinity
   }
 }

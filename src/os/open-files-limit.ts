@@ -1,0 +1,39 @@
+// Finds out how many files this process may have open.
+
+import * as fs from 'node:fs'
+
+import { commandOutputSync } from './command-output.ts'
+import { errnoOf } from './disk-error.ts'
+
+/** Size of the descriptor table of the C runtime, which Node.js uses for files. */
+const WINDOWS_LIMIT = 8_192
+/** OPEN_MAX, assumed when the tools report nothing. */
+const MACOS_DEFAULT_LIMIT = 10_240
+
+let limitFromTools: number | undefined
+
+/** The soft limit, which Node.js raises to the hard one when it starts. Infinity when it is unknown. */
+export function openFilesMax(): number {
+  if (process.platform === 'win32') return WINDOWS_LIMIT
+  return limitFromProc() ?? (limitFromTools ??= askTools())
+}
+
+function limitFromProc(): number | undefined {
+  try {
+    return parseLimit(/^Max open files +(\d+)/m.exec(fs.readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? '')
+  } catch (error) {
+    if (errnoOf(error) === undefined) throw error
+    return undefined
+  }
+}
+
+function askTools(): number {
+  // The shell inherits the limit of this process.
+  const soft = parseLimit(commandOutputSync('sh', ['-c', 'ulimit -n']))
+  if (process.platform !== 'darwin') return soft
+  // The kernel enforces its own limit, even when ulimit reports a higher one.
+  const limit = Math.min(soft, parseLimit(commandOutputSync('sysctl', ['-n', 'kern.maxfilesperproc'])))
+  return limit === Infinity ? MACOS_DEFAULT_LIMIT : limit
+}
+
+function parseLimit(text: string): number { return /^\d+$/.test(text) ? Number(text) : Infinity }

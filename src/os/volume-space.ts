@@ -1,0 +1,29 @@
+// Measures the size and free space of a volume.
+//
+// statfs(2) counts in fragments, but not every release of Node.js reports their size. It is usually the block size. On
+// a Docker Desktop mount a block is hundreds of times larger, so the size is derived from the output of df(1).
+
+import * as fs from 'node:fs'
+import { resolve } from 'node:path'
+
+import type { DiskSpace } from '../ports.ts'
+import { commandOutput } from './command-output.ts'
+
+/** Returns a function that rejects as `fs.promises.statfs` does. It runs df at most once for each directory. */
+export function volumeMeter(): (dir: string) => Promise<DiskSpace> {
+  const fragmentBytesByDir = new Map<string, number>()
+  return async (dir) => {
+    const stats: fs.StatsFs & { readonly frsize?: number } = await fs.promises.statfs(dir)
+    const unit = stats.frsize || (fragmentBytesByDir.get(dir) ?? await fragmentBytes(dir, stats))
+    fragmentBytesByDir.set(dir, unit)
+    return { totalBytes: unit * stats.blocks, usableBytes: unit * stats.bavail }
+  }
+}
+
+async function fragmentBytes(dir: string, { blocks, bsize }: fs.StatsFs): Promise<number> {
+  if (process.platform === 'win32' || blocks === 0) return bsize
+  const output = await commandOutput('df', ['-Pk', resolve(dir)])
+  const totalKiB = Number(/ (\d+) +\d+ +-?\d+ +\d+% /.exec(output)?.[1] ?? 0)
+  // Rounded to a power of two, because some volumes change their size between the two measurements.
+  return totalKiB === 0 ? bsize : 2 ** Math.round(Math.log2(totalKiB * 1024 / blocks))
+}
