@@ -2,6 +2,7 @@
 
 import { BROKER_KEYS } from '../src/config/keys.ts'
 import type { NodeProgram } from '../src/node/run.ts'
+import { findLocalHost } from '../src/os/local-host.ts'
 import { cleaningThread } from './cleaning-thread.ts'
 import { compressionThread } from './compression-thread.ts'
 import { startBroker } from './server.ts'
@@ -11,7 +12,7 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
   table: BROKER_KEYS,
   start: async (config, ports, httpAddress) => {
     const broker = await startBroker(config, ports, {
-      httpAddress, cleaning: cleaningThread(), recompress: compressionThread() })
+      httpAddress, findLocalHost, cleaning: cleaningThread(), recompress: compressionThread() })
     return {
       address: broker.address,
       health: () => {

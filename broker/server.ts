@@ -15,6 +15,7 @@ import type { Handler, Listener, Ports, Protection } from '../src/ports.ts'
 import type { PingRequest, ReplicaRequest } from '../src/rpc/messages.ts'
 import { forNodesOnly } from '../src/rpc/node-callers.ts'
 import { methods } from '../src/rpc/protos.ts'
+import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
 import { adminCalls, type AdminCalls } from './cluster/admin-calls.ts'
 import { BrokerCalls } from './cluster/broker-calls.ts'
 import { ControllerLink } from './cluster/controller-link.ts'
@@ -86,6 +87,8 @@ export interface BrokerOptions {
   readonly controllers?: () => readonly NodeAddress[]
   /** host:port of /metrics and /health, for others to see; empty = none. */
   readonly httpAddress?: string
+  /** Finds the host to advertise for a wildcard listener; by default there is none but loopback. */
+  readonly findLocalHost?: FindLocalHost
   /** Does the work of compaction on files; by default on the event loop of the broker. */
   readonly cleaning?: SegmentCleaning
   /** Compresses batches for topics with a compression.type of their own; by default on the event loop as well. */
@@ -116,7 +119,7 @@ export async function startBroker(
   const lostFile = await ownershipCheck(ports.disk, config['data.dir'])
   const parts = connect(config, { ...ports, logger }, logs, options)
   options.observe?.(parts)
-  const listener = await listen(config, ports, parts, logs)
+  const listener = await listen(config, { ...ports, logger }, parts, logs, options)
   parts.onState = (state) => {
     parts.readiness.check()
     if (state === 'active') parts.kafka.serve()
@@ -155,7 +158,8 @@ export async function startBroker(
 type Parts = ReturnType<typeof connect>
 
 /** Both doors; whoever comes before this broker is active waits, or is told. */
-async function listen(config: BrokerConfig, ports: Ports, parts: Parts, logs: LogManager): Promise<Listener> {
+async function listen(
+  config: BrokerConfig, ports: Ports, parts: Parts, logs: LogManager, options: BrokerOptions): Promise<Listener> {
   let listener: Listener | undefined
   try {
     listener = await ports.network.listen(config.listen, parts.handlers)
@@ -166,7 +170,10 @@ async function listen(config: BrokerConfig, ports: Ports, parts: Parts, logs: Lo
         name, needsLogin: protocol.startsWith('SASL'), ...isOwn ? { protection: PROTECTION[protocol] } : {} })
       kafka.set(name, advertised === 'auto' ? bound : advertised)
     }
-    parts.setAddresses(config.advertised === 'auto' ? listener.address : config.advertised, writeListeners(kafka))
+    const grpc = config.advertised === 'auto' ? listener.address : config.advertised
+    parts.setAddresses(await advertisedAddresses({ grpc, kafka, http: options.httpAddress ?? '' }, {
+      controllers: config.controllers.map(({ address }) => address), logger: ports.logger,
+      findLocalHost: options.findLocalHost ?? (() => Promise.resolve(undefined)) }))
   } catch (error) {
     await listener?.close(0)
     await logs.close(undefined)
@@ -179,8 +186,7 @@ async function listen(config: BrokerConfig, ports: Ports, parts: Parts, logs: Lo
 function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: BrokerOptions) {
   const { clock, timers, random, network, logger, onInternalError } = ports
   const brokerId = config['node.id']
-  let address = config.listen
-  let kafkaAddress = ''
+  let addresses = { address: config.listen, httpAddress: '', kafkaAddress: '' }
   const metadata = new MetadataLoader(logger, clock)
   const controllers = options.controllers ?? (() => config.controllers)
   const link = new ControllerLink({ clock, timers, network, logger, controllers })
@@ -188,8 +194,8 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const lifecycle: BrokerLifecycle = new BrokerLifecycle({
     clock, timers, logger, link, metadata, heartbeatMs: config['broker.heartbeat.interval.ms'], stored: logs.stored,
     registration: () => ({
-      clusterId: config['cluster.id'], brokerId, incarnationId, address, httpAddress: options.httpAddress ?? '',
-      kafkaAddress, rack: config.rack, previousBrokerEpoch: logs.previousBrokerEpoch, directoryId: logs.directoryId }),
+      clusterId: config['cluster.id'], brokerId, incarnationId, ...addresses, rack: config.rack,
+      previousBrokerEpoch: logs.previousBrokerEpoch, directoryId: logs.directoryId }),
     storage: () => ({
       full: logs.isFull, replicasMax: config['max.replicas'], failedReplicas: failedReplicas.count,
       damaged: repairs.ranges }),
@@ -233,9 +239,8 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
       ...security, ...coordinators, config: withinFiles(config, ports), ports, replicas, producerIds, internalTopics,
       calls, image }),
     onState: (_state: BrokerState): void => { /* replaced once the listener stands */ },
-    setAddresses: (bound: string, boundKafka: string) => {
-      address = bound
-      kafkaAddress = boundKafka
+    setAddresses: ({ grpc, http, kafka }: BrokerAddresses) => {
+      addresses = { address: grpc, httpAddress: http, kafkaAddress: writeListeners(kafka) }
     },
     handlers: grpcHandlers(config, ports, {
       ...security, ...coordinators, brokerId, replicas, metadata, producerIds, calls, internalTopics, brokerCalls,

@@ -19,3 +19,8 @@ export function isLoopback(address: string): boolean {
   const host = bareHost(parseAddress(address)?.host ?? '')
   return host === 'localhost' || host === '::1' || host.startsWith('127.')
 }
+
+/** Whether `address`, a host:port, stands for every address of a machine: `0.0.0.0` or `[::]` in any notation. */
+export function isWildcard(address: string): boolean {
+  return /^(0(\.0){0,3}|\[[0:]+\])$/.test(parseAddress(address)?.host ?? '')
+}

@@ -19,7 +19,7 @@ const MAY_BE_LOST = [
   'users, passwords, permissions and quotas: what was revoked is allowed again',
   'deletions of topics: these come back empty']
 
-export interface RecoverOptions { readonly config: string; readonly yes?: boolean; readonly dryRun?: boolean }
+export interface RecoverOptions { readonly config?: string; readonly yes?: boolean; readonly dryRun?: boolean }
 
 export async function recover(run: CommandRun, options: RecoverOptions): Promise<void> {
   const config = readConfig(options.config)
@@ -57,7 +57,7 @@ function planText(config: ControllerConfig, { image, lastIndex, lastTerm }: Reco
     + `metadataOffset. They may be:\n${MAY_BE_LOST.map((text) => `  - ${text}\n`).join('')}`
 }
 
-function readConfig(file: string): ControllerConfig {
+function readConfig(file: string | undefined): ControllerConfig {
   try {
     return loadConfig(CONTROLLER_KEYS, 'controller', { file, env: readEnv() })
   } catch (error) {

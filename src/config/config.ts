@@ -10,7 +10,7 @@ export { ConfigError } from './config-file.ts'
 
 export interface ConfigSources {
   /** Path of a JSON or YAML file with a flat map of keys. */
-  readonly file?: string
+  readonly file?: string | undefined
   /** `WEIR_NODE_ID=3` sets `node.id`. Variables of other programs, and WEIR_BOOTSTRAP, are ignored. */
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly flags?: Readonly<Record<string, string>>
@@ -44,7 +44,7 @@ export function loadConfig<T extends KeyTable>(table: T, what: string, sources: 
     if (name !== undefined && value !== undefined) take(name, value, `environment ${variable}`)
   }
   for (const [name, value] of Object.entries(sources.flags ?? {})) take(name, value, `flag --${name}`)
-  return finish(table, texts, faults)
+  return finish(table, texts, faults, sources.file === undefined && sources.env !== undefined)
 }
 
 function takesList(key: Key): boolean { return key.type === 'nodes' || (key.type === 'enum' && key.list === true) }
@@ -54,12 +54,13 @@ function variableOf(name: string): string {
 }
 
 function finish<T extends KeyTable>(
-  table: T, texts: ReadonlyMap<string, Given>, faults: string[]): ConfigOf<T> {
+  table: T, texts: ReadonlyMap<string, Given>, faults: string[], isFromEnvironment: boolean): ConfigOf<T> {
   const config: Record<string, ValueOf<Key>> = {}
   for (const [name, key] of Object.entries<Key>(table)) {
     const given = texts.get(name)
     if (given === undefined) {
-      if (key.required === true) faults.push(`${name} is missing: ${key.doc}`)
+      const hint = isFromEnvironment ? ` (set ${variableOf(name)}, or use --config FILE)` : ''
+      if (key.required === true) faults.push(`${name} is missing: ${key.doc}${hint}`)
       else config[name] = key.default
       continue
     }

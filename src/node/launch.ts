@@ -5,7 +5,7 @@ import { loadBundle, saveCacheSoon } from '../os/bundle.ts'
 
 interface NodeBundle { readonly run: (args: readonly string[]) => Promise<void> }
 
-/** `args` are `--config FILE`. See `runNode`. */
+/** `args` are `--config FILE`, or none. See `runNode`. */
 export async function launchNode(kind: 'controller' | 'broker', args: readonly string[]): Promise<void> {
   const bundle = loadBundle(new URL(`../../bundle/${kind}.js`, import.meta.url))
   await (bundle.exports as NodeBundle).run(args)

@@ -56,7 +56,7 @@ export interface NodeProgram<T extends KeyTable> {
  * the environment it also ends, as if killed, when its stdin ends, so that it never outlives the test or `weir up` that
  * started it.
  */
-export async function runNode<T extends KeyTable>(program: NodeProgram<T>, configFile: string): Promise<void> {
+export async function runNode<T extends KeyTable>(program: NodeProgram<T>, configFile?: string): Promise<void> {
   const config = readConfig(program, configFile)
   if (config === undefined) return setExitCode(EXIT.usage)
   const common = config as unknown as NodeConfig
@@ -126,7 +126,7 @@ function endWithParent(logger: Logger): void {
   })
 }
 
-function readConfig<T extends KeyTable>(program: NodeProgram<T>, file: string): ConfigOf<T> | undefined {
+function readConfig<T extends KeyTable>(program: NodeProgram<T>, file?: string): ConfigOf<T> | undefined {
   try {
     return loadConfig(program.table, program.kind, { file, env: readEnv() })
   } catch (error) {
@@ -145,11 +145,13 @@ function refuseToStart(kind: string, error: unknown): void {
 }
 
 /**
- * The file in `--config FILE`, the only arguments of broker/main.ts and controller/main.ts. Exits 2 when they differ.
+ * The file in `--config FILE`, the only arguments of broker/main.ts and controller/main.ts. Undefined without
+ * arguments. Exits 2 on any others.
  */
-export function configFileOf(args: readonly string[], program: string): string {
+export function configFileOf(args: readonly string[], program: string): string | undefined {
+  if (args.length === 0) return undefined
   const [flag, file] = args
   if (flag === '--config' && file !== undefined && args.length === 2) return file
-  writeError(`usage: ${program} --config FILE\n`)
+  writeError(`usage: ${program} [--config FILE]\n`)
   return exit(EXIT.usage)
 }

@@ -14,6 +14,7 @@ import { createLogger } from '../observe/logger.ts'
 import { createMetrics } from '../observe/metrics.ts'
 import { writeError } from '../os/error-output.ts'
 import { levelStore } from '../os/level-kv.ts'
+import { findLocalHost } from '../os/local-host.ts'
 import { nodeDisk } from '../os/node-disk.ts'
 import { readEnv } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
@@ -140,7 +141,7 @@ export class TestNode {
         flags: {
           ...flags, 'kafka.listen': this.kafkaAddress, 'rack': options.racks?.[this.id - 1] ?? '',
           ...LOCAL_GROUPS, ...options.brokerConfig } })
-      return { config, start: (ports) => startBroker(config, ports) }
+      return { config, start: (ports) => startBroker(config, ports, { findLocalHost }) }
     }
     const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags: { ...flags, ...options.controllerConfig } })
     return { config, start: (ports) => startController(config, ports) }

@@ -16,9 +16,9 @@ export type ClientPlace = Pick<Client, 'dialled' | 'listener'>
 const WILDCARD_HOSTS = new Set(['0.0.0.0', '::'])
 
 /**
- * The active brokers that have a listener of the same name; with `includeFenced` also the fenced ones. For one that
- * listens on every address and sets no `kafka.advertised`, this is the host under which the client reached this broker
- * (`dialled`): right on one machine.
+ * The active brokers that have a listener of the same name; with `includeFenced` also the fenced ones. A broker
+ * registers a wildcard only when the cluster is on one machine (broker/advertised-addresses.ts), or in earlier
+ * releases. It is replaced by the host at which the client reached this broker (`dialled`).
  */
 export function brokerEndpoints(
   image: MetadataImage, { dialled, listener }: ClientPlace, includeFenced = false): Endpoint[] {

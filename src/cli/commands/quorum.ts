@@ -14,7 +14,7 @@ export function addQuorum(program: Command, cli: CommandLine): void {
     .description('make another controller the active one').action(cli.action(transfer))
   quorum.command('recover')
     .description('after most controllers lost their disks: make this one, which is stopped, the seed of a new quorum')
-    .requiredOption('--config <file>', 'the file with which this controller runs')
+    .option('--config <file>', 'the file with which this controller runs, unless WEIR_… variables configure it')
     .option('--dry-run', 'only show what it holds, and what may be lost')
     .option('--yes', 'do not ask')
     .action(cli.action(async (run, options: RecoverOptions) => (
