@@ -25,6 +25,13 @@ describe('broken promises', () => {
     expect(changed('= long, default "5"', '= long in ms, default "6"')).to.have.length(1)
   })
 
+  it('lets a required option become optional, but not the reverse', () => {
+    const required = ['weir broker --config = with a value, required']
+    const optional = ['weir broker --config = with a value']
+    expect(brokenPromises(required, optional)).to.deep.equal([])
+    expect(brokenPromises(optional, required)).to.have.length(1)
+  })
+
   it('names what is gone, changed, or newly required', () => {
     expect(changed(THEN[1]!, '')).to.deep.equal([
       'weir topic create --partitions is gone (it was: with a value, default 1)'])

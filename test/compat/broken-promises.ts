@@ -37,9 +37,13 @@ function isDemanded(name: string, facts: string): boolean {
 /** Of an option or argument its command, of a setting its kind of node. */
 function parentOf(name: string): string { return name.replace(/ (argument )?\S+$/, '') }
 
-/** The same, but for a range that has grown, a unit of a value that had none, and an argument that takes several. */
+/**
+ * The same, but for a range that has grown, a unit of a value that had none, an argument that takes several, and an
+ * option that is no longer required.
+ */
 function holds(then: string, now: string): boolean {
   if (now === `${then}, and more`) return true
+  if (then === 'with a value, required' && now === 'with a value') return true
   const unit = /^long( in \w+)?,/
   const [before, range] = then.split('range ')
   const [after, wider] = (then.startsWith('long,') ? now.replace(unit, 'long,') : now).split('range ')
