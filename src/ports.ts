@@ -225,11 +225,19 @@ export interface StreamHandlers<In> {
   close(error: NetworkError | undefined): void
 }
 
-export type Handler =
+interface Authenticating {
+  /**
+   * Rejects with WeirError when the caller may make no such call. A listener uses it to read nothing from strangers and
+   * to time out their connections; `run` does not rely on that.
+   */
+  readonly authenticate?: (caller: Caller) => Promise<unknown>
+}
+
+export type Handler = Authenticating & (
   | { readonly kind: 'unary'; readonly method: Method<never, never>
     readonly run: (request: never, caller: Caller) => Promise<unknown> }
   | { readonly kind: 'stream'; readonly method: Method<never, never>
-    readonly run: (stream: MessageStream<never, never>, caller: Caller) => void }
+    readonly run: (stream: MessageStream<never, never>, caller: Caller) => void })
 
 /** Typed constructors for Handler. `run` may reject with WeirError: the caller gets that code. */
 export function unary<Req, Res>(

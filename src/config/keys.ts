@@ -169,7 +169,13 @@ const NODE_KEYS = {
   'log.level': { type: 'enum', values: ['debug', 'info', 'warn', 'error', 'silent'], default: 'info',
     doc: 'Least severe log line written' },
   'max.request.bytes': { type: 'int', unit: 'bytes', min: MIB, max: 64 * MIB, default: 16 * MIB,
-    doc: 'Largest request accepted, of gRPC and of Kafka clients' }
+    doc: 'Largest request accepted, of gRPC and of Kafka clients' },
+  'grpc.max.connections': { type: 'int', unit: 'connections', min: 1, max: 1_000_000, default: 20_000,
+    doc: 'Most connections to the gRPC port; with tls.mode=required, those of other nodes are exempt' },
+  'grpc.max.connections.per.ip': { type: 'int', unit: 'connections', min: 1, max: 1_000_000, default: 10_000,
+    doc: 'Most such connections from one address' },
+  'grpc.max.concurrent.streams': { type: 'int', unit: 'streams', min: 100, max: 1_000_000, default: 20_000,
+    doc: 'Most calls and streams in progress on one gRPC connection; further ones wait in the client' }
 } as const satisfies KeyTable
 
 export const BROKER_KEYS = {
@@ -192,6 +198,8 @@ export const BROKER_KEYS = {
     doc: 'The same from one address' },
   'connections.max.idle.ms': { type: 'int', unit: 'ms', min: 1_000, max: 86_400_000, default: 600_000,
     doc: 'Idle time after which a Kafka client is disconnected' },
+  'sasl.server.max.receive.size': { type: 'int', unit: 'bytes', min: 1024, max: 64 * MIB, default: 512 * 1024,
+    doc: 'Largest request or SASL token accepted from a Kafka client until it has authenticated' },
   'broker.heartbeat.interval.ms': { type: 'int', unit: 'ms', min: 10, max: 60_000, default: 100,
     doc: 'Time between two heartbeats to the active controller' },
   'replica.lag.time.max.ms': { type: 'int', unit: 'ms', min: 100, max: 600_000, default: 10_000,
@@ -239,6 +247,8 @@ export const BROKER_KEYS = {
     doc: 'Longest session time-out that a member of a classic group may choose' },
   'group.max.size': { type: 'int', unit: 'members', min: 1, max: 1_000_000, default: 10_000,
     doc: 'Most members of a consumer group' },
+  'max.groups': { type: 'int', unit: 'groups', min: 1, max: 10_000_000, default: 100_000,
+    doc: 'Number of groups that this broker coordinates at which it rejects new ones' },
   'group.connection.loss.grace.ms': { type: 'int', unit: 'ms', min: -1, max: 60_000, default: -1,
     doc: 'How long any group member may take to reconnect; 0 = its whole session timeout; -1 = the session timeout '
       + 'for Kafka clients, and group.grpc.connection.loss.grace.ms for gRPC clients' },
@@ -273,6 +283,8 @@ export const BROKER_KEYS = {
     doc: 'Longest time that a producer may allow its transactions' },
   'transactional.id.expiration.ms': { type: 'int', unit: 'ms', min: 1, max: 2 ** 31 - 1, default: 7 * DAY_MS,
     doc: 'How long a transactional id is remembered that nobody uses' },
+  'max.transactional.ids': { type: 'int', unit: 'ids', min: 1, max: 10_000_000, default: 1_000_000,
+    doc: 'Number of transactional ids that this broker coordinates at which it rejects new ones' },
   'offset.metadata.max.bytes': { type: 'int', unit: 'bytes', min: 0, max: 32_767, default: 4_096,
     doc: 'Text that a client may commit with an offset' },
   'drain.timeout.ms': { type: 'int', unit: 'ms', min: 0, max: 600_000, default: 5_000,

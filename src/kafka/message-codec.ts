@@ -1,7 +1,7 @@
 // Compiles the description of a message (schema.ts) into the reader and writer of one version.
 //
-// A length or a count alone allocates nothing: counts are checked against the bytes left, and all lists of a message
-// share one limit of elements.
+// A length or a count alone allocates nothing: counts are checked against the bytes left, and all lists and unknown
+// tagged fields of a message share one limit of elements.
 
 import { assert } from '../base/assert.ts'
 import type { ByteReader } from '../base/bytes.ts'
@@ -30,6 +30,11 @@ export interface Codec {
 export interface Version { readonly version: number; readonly flexible: boolean }
 
 export function startDecoding(reader: ByteReader): DecodeState { return { reader, elementsLeft: ELEMENTS_MAX } }
+
+function chargeElements(from: DecodeState, count: number): void {
+  from.elementsLeft -= count
+  if (from.elementsLeft < 0) from.reader.fail(`more than ${ELEMENTS_MAX} elements in one message`)
+}
 
 const compiled = new WeakMap<Shape, Codec[]>()
 
@@ -97,6 +102,7 @@ function readTagged(from: DecodeState, tagged: readonly TaggedMember[], value: R
     const size = reader.uvarint()
     const member = tagged.find((one) => one.tag === tag)
     const end = reader.position + size
+    if (member === undefined) chargeElements(from, 1)
     if (member === undefined || size > reader.remaining) {
       reader.skip(size)
       continue
@@ -250,8 +256,7 @@ function listCodec(element: Codec, length: LengthCodec): Codec {
       const declared = length.read(from)
       if (declared < 0) return null
       const count = from.reader.count(declared, element.minBytes)
-      from.elementsLeft -= count
-      if (from.elementsLeft < 0) from.reader.fail(`more than ${ELEMENTS_MAX} elements in one message`)
+      chargeElements(from, count)
       const values: unknown[] = []
       for (let index = 0; index < count && from.reader.fault === undefined; index++) values.push(element.read(from))
       return values

@@ -10,24 +10,34 @@ import { noLogin, type Login, type Logins } from './logins.ts'
  * need not prove who they are (their `node` is undefined) they stay anonymous.
  */
 export function forKnownCallers(logins: Logins | undefined, handlers: readonly Handler[]): readonly Handler[] {
+  const attempts = new WeakMap<Caller, Promise<Login>>()
+  /** Checks the credentials of a call once, although both the listener and the handler ask. */
+  const loginOf = (caller: Caller): Promise<Login> => {
+    const attempt = attempts.get(caller) ?? admit(logins, caller)
+    attempts.set(caller, attempt)
+    return attempt
+  }
+  const authenticate = async (caller: Caller) => KnownCaller.of(caller) ?? loginOf(caller)
   return handlers.map((handler): Handler => {
     if (handler.kind === 'stream') {
-      return { ...handler, run: (stream: MessageStream<never, never>, caller: Caller) => {
+      return { ...handler, authenticate, run: (stream: MessageStream<never, never>, caller: Caller) => {
         const known = KnownCaller.of(caller)
         if (known !== undefined) return handler.run(stream, known)
         const closed = new AbortController()
         caller.signal.addEventListener('abort', () => { closed.abort(caller.signal.reason) }, { once: true })
         const user = new KnownCaller(caller, caller.principal, closed.signal)
-        handler.run(ofUser(logins, admit(logins, caller).then((login) => {
+        handler.run(ofUser(logins, loginOf(caller).then((login) => {
           user.principal = userPrincipal(login.user, caller.peer)
           return login
         }), stream, closed), user)
       } }
     }
-    return { ...handler, run: async (request: never, caller: Caller) => {
+    return { ...handler, authenticate, run: async (request: never, caller: Caller) => {
       const known = KnownCaller.of(caller)
       if (known !== undefined) return handler.run(request, known)
-      const login = await admit(logins, caller)
+      let login = await loginOf(caller)
+      // It may have expired or been revoked while the request arrived.
+      if (logins?.isValid(login) === false) login = await admit(logins, caller)
       return handler.run(request, new KnownCaller(caller, userPrincipal(login.user, caller.peer)))
     } }
   })

@@ -22,15 +22,15 @@ import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
 import { DiskError, NetworkError, type Logger, type Ports, type Visitor } from '../ports.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
+import { listenerLimits, type ListenerLimitConfig } from '../rpc/listener-limits.ts'
 import { nodeTls, type TlsConfig } from '../rpc/node-tls.ts'
 import { watchExpiry } from './certificate-expiry.ts'
 
 /** The keys that every node has. */
-interface CommonConfig {
+interface CommonConfig extends ListenerLimitConfig {
   readonly 'node.id': number
   readonly 'http': string
   readonly 'log.level': LogLevel
-  readonly 'max.request.bytes': number
 }
 type NodeConfig = CommonConfig & TlsConfig
 
@@ -89,7 +89,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
     node = await program.start(config, {
       clock, timers, random: systemRandom(), disk: nodeDisk(),
       openKeyValueStore: async (path) => (await import('../os/level-kv.ts')).levelStore(path), network: grpcNetwork({
-        maxRequestBytes: common['max.request.bytes'], tls, onInternalError }),
+        ...listenerLimits(common, { clock, logger }), tls, onInternalError }),
       tcp: systemTcp(tls?.accept), logger, metrics, die: dieWith(logger), onInternalError }, endpoint?.address ?? '')
   } catch (error) {
     endWatch()

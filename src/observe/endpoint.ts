@@ -17,6 +17,8 @@ const REQUEST_TIMEOUT_MS = 10_000
 const CHECK_INTERVAL_MS = 10_000
 const KEEP_ALIVE_MS = 5_000
 const MAX_CONNECTIONS = 64
+/** Node.js starts all pipelined requests at once, and each one may render all metrics. */
+const MAX_REQUESTS_PER_CONNECTION = 32
 
 export interface Health {
   readonly ok: boolean
@@ -56,6 +58,7 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
   const { tls } = options
   const server = tls === undefined || tls.allowsPlain ? createServer(limits, serve) : secureServer(tls, limits, serve)
   server.maxConnections = MAX_CONNECTIONS
+  server.maxRequestsPerSocket = MAX_REQUESTS_PER_CONNECTION
   server.timeout = REQUEST_TIMEOUT_MS
   return {
     address: await bind(server, options.address),
@@ -72,7 +75,8 @@ function secureServer(
   serve: (request: IncomingMessage, response: ServerResponse) => void): Server {
   let used = certificates.current
   const server = createSecureServer({
-    ...limits, ...contextOptions(used.pem), requestCert: true, rejectUnauthorized: false }, serve)
+    ...limits, ...contextOptions(used.pem), requestCert: true, rejectUnauthorized: false,
+    handshakeTimeout: HEADERS_TIMEOUT_MS }, serve)
   server.prependListener('connection', () => {
     const { current } = certificates
     if (current !== used) server.setSecureContext(contextOptions(current.pem))

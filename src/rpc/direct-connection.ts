@@ -42,6 +42,7 @@ export class DirectConnection {
   readonly #waiting: (() => void)[] = []
   readonly #stopHeartbeat: () => void
   #wanted = false
+  #held = false
   #delivering = false
   #missed = 0
   #ignoresInput = false
@@ -79,8 +80,20 @@ export class DirectConnection {
     this.#deliver()
   }
 
+  /** Reads no more from the socket until the next `read`. */
+  hold(): void { this.#held = true }
+
+  /** Drops all further input, but keeps reading in order to see the peer close. */
+  discardInput(): void {
+    this.#ignoresInput = true
+    this.#held = false
+    this.#waiting.length = 0
+    this.#socket.resume()
+  }
+
   /** Requests one event: a message, or the peer's end. */
   read(): void {
+    this.#held = false
     this.#wanted = true
     this.#deliver()
   }
@@ -135,7 +148,7 @@ export class DirectConnection {
     }
     this.#delivering = false
     const socket = this.#socket
-    if (this.#waiting.length > 0) socket.pause()
+    if (!this.#ignoresInput && (this.#held || this.#waiting.length > 0)) socket.pause()
     else if (socket.isPaused()) socket.resume()
   }
 

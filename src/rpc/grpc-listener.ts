@@ -1,8 +1,7 @@
 // The server's side of the Network port: handlers on a gRPC server, with the standard health and reflection services.
 
 import {
-  Metadata, Server, ServerCredentials, ServerInterceptingCall, status, type handleUnaryCall, type ServerInterceptor,
-  type StatusObject
+  Metadata, Server, ServerCredentials, ServerInterceptingCall, status, type ServerInterceptor, type StatusObject
 } from '@grpc/grpc-js'
 
 import { assert } from '../base/assert.ts'
@@ -11,9 +10,11 @@ import { certificateUser } from '../os/certificate-identity.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
 import type { Handler, Listener, Method, Ports } from '../ports.ts'
 import { asBuffer } from './call-stream.ts'
+import { ConnectionLimits, type LimitedConnection, type ListenerLimits } from './connection-limits.ts'
 import { addHealth, HEALTH_SERVICE } from './health.ts'
 import { defaultDeadlineMs, IncomingCall, type Identity } from './incoming-call.ts'
 import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
+import { limitPublicCall } from './public-calls.ts'
 import { sharedPort } from './shared-port.ts'
 import type { DirectMethods } from './direct-methods.ts'
 import { addReflection } from './reflection.ts'
@@ -34,6 +35,7 @@ export interface ListenerOptions {
   /** The streams that are also served on direct connections. */
   readonly direct: DirectMethods
   readonly tls: ServerTls | undefined
+  readonly limits: ListenerLimits
 }
 
 /** Rejects with NetworkError. */
@@ -41,17 +43,20 @@ export async function listenGrpc(
   address: string, handlers: readonly Handler[], options: ListenerOptions): Promise<Listener> {
   const errors = new ErrorResponses(options.onInternalError)
   const { tls } = options
-  const streams = new Map<string, StreamHandler>()
+  const byPath = new Map(handlers.map((handler) => [handler.method.path, handler]))
+  const connections = new ConnectionLimits(options.limits, tls)
   const server = new Server({
     'grpc.max_receive_message_length': options.maxRequestBytes,
     'grpc.max_send_message_length': options.maxMessageBytes,
     'grpc.keepalive_time_ms': KEEPALIVE_MS,
     'grpc.keepalive_timeout_ms': KEEPALIVE_MS,
-    interceptors: [interceptor(streams, options, errors)]
+    'grpc.max_concurrent_streams': options.limits.streams,
+    interceptors: [interceptor(byPath, connections, options, errors)]
   })
-  for (const handler of handlers) {
-    if (handler.kind === 'unary') serveUnary(server, handler, errors, tls)
-    else serveStream(server, handler, streams)
+  for (const { kind, method: { path } } of handlers) {
+    // Never runs: the interceptor takes over the call before.
+    const isNew = server.register(path, noop, same, same, kind === 'unary' ? 'unary' : 'bidi')
+    assert(isNew, `${path} has two handlers`)
   }
   const services = [...new Set(handlers.map(({ method }) => serviceOf(method.path)))]
   const setServing = addHealth(server, services)
@@ -59,7 +64,7 @@ export async function listenGrpc(
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure())
   const { maxMessageBytes, maxRequestBytes, direct } = options
   const sockets = await listenForSockets(address, sharedPort({
-    streams, direct, maxMessageBytes, maxRequestBytes, errors, tls,
+    handlers: byPath, direct, maxMessageBytes, maxRequestBytes, errors, tls, connections,
     other: (socket) => { injector.injectConnection(socket) } }), { tls }).catch((error: unknown) => {
     server.forceShutdown()
     throw error
@@ -78,48 +83,109 @@ async function close(server: Server, sockets: SocketListener, graceMs: number): 
   server.forceShutdown()
 }
 
+// ---- calls ------------------------------------------------------------------------------------------------
+
+type ServerCall = Parameters<ServerInterceptor>[1]
+
+interface CallContext {
+  readonly connection: LimitedConnection | undefined
+  readonly options: ListenerOptions
+  readonly errors: ErrorResponses
+}
+
+/**
+ * Runs handlers on the call itself: gRPC would read a unary request before its caller is known, and its stream object
+ * writes only one message at a time.
+ */
+function interceptor(
+  handlers: ReadonlyMap<string, Handler>, connections: ConnectionLimits, options: ListenerOptions,
+  errors: ErrorResponses): ServerInterceptor {
+  return (method, call) => {
+    const handler = handlers.get(method.path)
+    const connection = connections.find(call.getPeer())
+    if (handler === undefined) return limitPublicCall(call, connection)
+    return new TakenOver(call, () => {
+      if (handler.kind === 'unary') runUnary(handler, call, { connection, options, errors })
+      else runStream(handler, call, { connection, options, errors })
+    })
+  }
+}
+
+class TakenOver extends ServerInterceptingCall {
+  readonly #run: () => void
+
+  constructor(call: ServerCall, run: () => void) {
+    super(call)
+    this.#run = run
+  }
+
+  override start(): void {
+    this.#run()
+  }
+}
+
 // ---- unary ------------------------------------------------------------------------------------------------
 
 const same = (bytes: Buffer): Buffer => bytes
 
 function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | undefined): Identity {
+  let context: ReturnType<ServerCall['getAuthContext']> | undefined
   // Undefined unless the certificate was verified.
-  const certificate = () => call.getAuthContext().sslPeerCertificate
+  const certificate = () => (context ??= call.getAuthContext()).sslPeerCertificate
   return {
     node: () => nodeOf(tls, () => certificate()?.subjectaltname),
     certificate: () => certificateUser(certificate(), tls?.principalMapping) }
 }
 
-function serveUnary(
-  server: Server, handler: Handler & { readonly kind: 'unary' }, errors: ErrorResponses, tls: ServerTls | undefined
-): void {
+/** Reads the request only once the caller has authenticated. */
+function runUnary(
+  handler: Handler & { readonly kind: 'unary' }, call: ServerCall, { connection, errors, options }: CallContext): void {
   const { path } = handler.method
-  const serve: handleUnaryCall<Buffer, Buffer> = (call, callback) => {
-    const caller = new IncomingCall(call, identityOf(call, tls), defaultDeadlineMs(path), call.metadata)
-    let stopAlarm = noop
-    let open = true
-    const reply = ({ response, refused }: Answer) => {
-      if (!open) return
-      open = false
-      stopAlarm()
-      caller.answered()
-      callback(refused, response)
-    }
-    call.on('cancelled', () => {
+  let caller: IncomingCall
+  let request: Buffer | undefined
+  let stopAlarm = noop
+  let open = true
+  const reply = ({ response, refused }: Answer) => {
+    if (!open) return
+    open = false
+    stopAlarm()
+    caller.answered()
+    if (refused === null) call.sendMessage(response, () => { call.sendStatus({ code: status.OK, details: 'OK' }) })
+    else call.sendStatus(refused)
+  }
+  const rejectMessageCount = () => {
+    reply({ refused: { code: status.UNIMPLEMENTED, details: `${path} takes one request`, metadata: new Metadata() } })
+  }
+  call.start({
+    onReceiveMetadata: (metadata) => {
+      caller = new IncomingCall(call, identityOf(call, options.tls), defaultDeadlineMs(path), metadata)
+      // gRPC itself enforces the deadlines that clients set.
+      if (call.getDeadline() === Infinity) {
+        stopAlarm = after(caller.timeoutMs, () => {
+          caller.gone()
+          reply({ refused: errors.timedOut(path, caller.timeoutMs) })
+        })
+      }
+      if (caller.node === undefined || handler.authenticate === undefined) return call.startRead()
+      handler.authenticate(caller).then(() => {
+        connection?.authenticated()
+        call.startRead()
+      }, (error: unknown) => { reply({ refused: errors.of(error, path) }) })
+    },
+    onReceiveMessage: (message: Buffer) => {
+      if (request !== undefined) return rejectMessageCount()
+      request = message
+      call.startRead()
+    },
+    onReceiveHalfClose: () => {
+      if (request === undefined) rejectMessageCount()
+      else if (open) void answer(handler, request, caller, errors).then(reply)
+    },
+    onCancel: () => {
       stopAlarm()
       caller.gone()
-    })
-    // gRPC itself enforces the deadlines that clients set.
-    if (call.getDeadline() === Infinity) {
-      stopAlarm = after(caller.timeoutMs, () => {
-        caller.gone()
-        reply({ refused: errors.timedOut(path, caller.timeoutMs) })
-      })
     }
-    void answer(handler, call.request, caller, errors).then(reply)
-  }
-  const isNew = server.register(path, serve, same, same, 'unary')
-  assert(isNew, `${path} has two handlers`)
+  })
 }
 
 interface Answer { readonly response?: Buffer; readonly refused: StatusObject | null }
@@ -144,41 +210,9 @@ async function answer(
 
 // ---- streams ----------------------------------------------------------------------------------------------
 
-type ServerCall = Parameters<ServerInterceptor>[1]
-
-function serveStream(server: Server, handler: StreamHandler, streams: Map<string, StreamHandler>): void {
-  const { path } = handler.method
-  // Never runs: the interceptor takes over the call before.
-  const isNew = server.register(path, () => {}, same, same, 'bidi')
-  assert(isNew, `${path} has two handlers`)
-  streams.set(path, handler)
-}
-
-/** Handles streams on the call itself, because gRPC's own stream object writes only one message at a time. */
-function interceptor(
-  streams: ReadonlyMap<string, StreamHandler>, options: ListenerOptions, errors: ErrorResponses): ServerInterceptor {
-  return (method, call) => {
-    const handler = streams.get(method.path)
-    return handler === undefined ? new ServerInterceptingCall(call)
-      : new TakenOver(call, () => { runStream(handler, call, options, errors) })
-  }
-}
-
-class TakenOver extends ServerInterceptingCall {
-  readonly #run: () => void
-
-  constructor(call: ServerCall, run: () => void) {
-    super(call)
-    this.#run = run
-  }
-
-  override start(): void {
-    this.#run()
-  }
-}
-
 function runStream(
-  handler: StreamHandler, call: ServerCall, { maxMessageBytes, tls }: ListenerOptions, errors: ErrorResponses): void {
+  handler: StreamHandler, call: ServerCall, { connection, errors, options: { maxMessageBytes, tls } }: CallContext
+): void {
   const { path } = handler.method
   const caller = new IncomingCall(call, identityOf(call, tls))
   const stream = new IncomingStream(handler, caller, errors, {
@@ -198,7 +232,7 @@ function runStream(
       caller.takeAuthorization(metadata)
       // Send the metadata at once, so that the client knows that the stream was accepted.
       call.sendMetadata(new Metadata())
-      stream.run()
+      stream.run(connection)
     },
     onReceiveMessage: (message: Buffer) => { stream.received(message) },
     onReceiveHalfClose: () => {

@@ -3,6 +3,7 @@
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import type { Certificates } from '../os/certificates.ts'
 import type { Handler, Network, Ports } from '../ports.ts'
+import type { ListenerLimits } from './connection-limits.ts'
 import { GrpcPeer } from './grpc-peer.ts'
 import { directMethods, type DirectMethods } from './direct-methods.ts'
 import type { ServerTls } from './node-certificate.ts'
@@ -18,11 +19,16 @@ const MESSAGE_BYTES = STORED_BATCH_BYTES_MAX + SLACK_BYTES
  */
 const RESPONSE_WINDOW_BYTES = 16 * 1024 * 1024
 
+const NO_LIMITS: ListenerLimits = {
+  connections: Infinity, connectionsPerAddress: Infinity, streams: 2 ** 32 - 1, onClosed: () => {} }
+
 export interface GrpcNetworkOptions {
   /** Largest message sent, and accepted in answers. Default 136 MiB. */
   readonly maxMessageBytes?: number
   /** Largest message a listener accepts. Default `maxMessageBytes`. */
   readonly maxRequestBytes?: number
+  /** Of a listener. Default: none. */
+  readonly limits?: ListenerLimits
   /** Called when a handler fails with an error that is no WeirError. Its caller gets UNKNOWN_SERVER_ERROR. */
   readonly onInternalError?: Ports['onInternalError']
   /** The streams that use direct connections. Default: those that carry records or heartbeats. */
@@ -51,7 +57,8 @@ export function grpcNetwork(options: GrpcNetworkOptions = {}): Network {
       // Clients start faster without the server's side.
       const { listenGrpc } = await import('./grpc-listener.ts')
       return listenGrpc(address, handlers, {
-        maxMessageBytes, maxRequestBytes, onInternalError, direct, tls: tls?.accept })
+        maxMessageBytes, maxRequestBytes, onInternalError, direct, tls: tls?.accept,
+        limits: options.limits ?? NO_LIMITS })
     },
     dial: (address: string) => new GrpcPeer(address, {
       maxMessageBytes, windowBytes: RESPONSE_WINDOW_BYTES, direct, certificates: tls?.dial,

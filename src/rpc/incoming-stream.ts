@@ -3,8 +3,10 @@
 import type { StatusObject } from '@grpc/grpc-js'
 
 import { assert } from '../base/assert.ts'
+import { noop } from '../base/async.ts'
 import { NetworkError, type Handler, type Method } from '../ports.ts'
 import { CallStream, type StreamTransport } from './call-stream.ts'
+import type { LimitedConnection } from './connection-limits.ts'
 import type { IncomingCall } from './incoming-call.ts'
 import type { ErrorResponses } from './error-responses.ts'
 
@@ -41,7 +43,11 @@ export class IncomingStream extends CallStream<unknown, unknown> {
   }
 
   /** Calls the handler, which must call `handle` on the stream before it returns. */
-  run(): void {
+  run(connection: LimitedConnection | undefined): void {
+    // The handler itself ends the stream of a caller that it rejects.
+    if (this.#caller.node !== undefined) {
+      this.#handler.authenticate?.(this.#caller).then(connection?.authenticated, noop)
+    }
     const run = this.#handler.run as unknown as (stream: CallStream<unknown, unknown>, caller: IncomingCall) => void
     try {
       run(this, this.#caller)

@@ -1,6 +1,7 @@
 // The services that nodes have for each other. Where certificates are required only a node may call them, and only in
 // its own name.
 
+import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import type { Caller, Handler, MessageStream } from '../ports.ts'
 
@@ -11,26 +12,39 @@ type SenderOf<Req> = (request: Req) => number | undefined
 /** Lets nobody but nodes of this `kind` call `handlers`. */
 export function forNodesOnly<Req>(
   kind: Kind, senderOf: SenderOf<Req>, handlers: readonly Handler[]): readonly Handler[] {
-  const fault = (request: Req, { node }: Caller): string | undefined => {
+  /** Without a request, checks only the kind of node. */
+  const fault = (request: Req | undefined, { node }: Caller): string | undefined => {
     if (node === undefined) return undefined
-    const sender = senderOf(request)
+    const sender = request === undefined ? undefined : senderOf(request)
     const isAllowed = sender === undefined ? node.startsWith(`${kind}-`) : node === `${kind}-${sender}`
     if (isAllowed) return undefined
     const wanted = sender === undefined ? `a ${kind}` : `${kind} ${sender}`
     return `the certificate of the caller is that of ${node === '' ? 'no node' : node}, not of ${wanted}`
   }
+  const authenticate = (caller: Caller): Promise<void> => {
+    const wrong = fault(undefined, caller)
+    return wrong === undefined ? Promise.resolve() : Promise.reject(weirError('CLUSTER_AUTHORIZATION_FAILED', wrong))
+  }
   return handlers.map((handler): Handler => {
     if (handler.kind === 'stream') {
       return { ...handler, run: (stream: MessageStream<never, never>, caller: Caller) => {
+        const wrong = fault(undefined, caller)
+        if (wrong !== undefined) return rejectUnread(stream, wrong)
         handler.run(caller.node === undefined ? stream : checked(stream, (message) => fault(message, caller)), caller)
       } }
     }
-    return { ...handler, run: async (request: never, caller: Caller) => {
+    return { ...handler, authenticate, run: async (request: never, caller: Caller) => {
       const wrong = fault(request, caller)
       if (wrong !== undefined) throw weirError('CLUSTER_AUTHORIZATION_FAILED', wrong)
       return handler.run(request, caller)
     } }
   })
+}
+
+function rejectUnread(stream: MessageStream<never, never>, reason: string): void {
+  stream.pause()
+  stream.handle({ message: noop, close: noop })
+  stream.destroy(reason)
 }
 
 /** The same stream, which ends at the first message with a fault. */

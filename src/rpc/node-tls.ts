@@ -98,7 +98,7 @@ function checkIdentities(config: TlsConfig): void {
   }
 }
 
-function refusalLog(
+export function refusalLog(
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger }): ServerTls['onRefused'] {
   let loggedMs = -Infinity
   let unlogged = 0

@@ -6,6 +6,7 @@ import type { MethodDefinition } from '@grpc/proto-loader'
 import { assert } from '../base/assert.ts'
 import type { Method } from '../ports.ts'
 import { codecOf, type Codec } from './codec.ts'
+import { checkElementCount } from './element-limit.ts'
 import { bulkCodecOf, partsEncoder } from './message-parts.ts'
 import type { AdminDefinition } from './generated/weir/v1/Admin.ts'
 import type { BrokerLinkDefinition } from './generated/weir/v1/BrokerLink.ts'
@@ -69,7 +70,10 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
     path: `/${PACKAGE}.${rpc.parent!.name}/${rpc.name}`,
     kind: streams ? 'stream' : 'unary',
     encodeRequest: request.encode,
-    decodeRequest: request.decode,
+    decodeRequest: (bytes: Uint8Array) => {
+      checkElementCount(rpc.resolvedRequestType!, bytes)
+      return request.decode(bytes)
+    },
     encodeResponse: response.encode,
     decodeResponse: response.decode
   })

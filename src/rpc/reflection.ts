@@ -117,7 +117,11 @@ function answer({ definition, answer: handle }: Loaded, stream: Bytes): void {
       }
       stream.on(event, event === 'data' ? decoded : listener)
     },
-    write: (message: unknown) => { stream.write(definition.responseSerialize(message)) },
+    write: (message: unknown) => {
+      // A response can be thousands of times larger than its request, so only one is buffered.
+      stream.pause()
+      stream.write(definition.responseSerialize(message), () => { stream.resume() })
+    },
     end: () => { stream.end() }
   })
 }

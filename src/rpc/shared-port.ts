@@ -5,8 +5,10 @@ import { status } from '@grpc/grpc-js'
 import { free } from '../base/free.ts'
 import type { Socket, SocketListener } from '../os/sockets.ts'
 import { verifiedName, verifiedNames } from '../os/tls-server.ts'
+import type { Handler } from '../ports.ts'
+import { peerOf, type ConnectionLimits } from './connection-limits.ts'
 import { IncomingCall } from './incoming-call.ts'
-import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
+import { IncomingStream } from './incoming-stream.ts'
 import { frameKind } from './direct-frames.ts'
 import type { DirectMethods } from './direct-methods.ts'
 import { INFLIGHT_BYTES_MAX, DirectConnection } from './direct-connection.ts'
@@ -18,12 +20,14 @@ import { statusToText, type PartialStatus } from './grpc-status.ts'
 const FIRST_BYTE_MS = 10_000
 
 export interface SharedPortNeeds {
-  readonly streams: ReadonlyMap<string, StreamHandler>
+  /** By the path of their method. */
+  readonly handlers: ReadonlyMap<string, Handler>
   readonly direct: DirectMethods
   readonly maxMessageBytes: number
   readonly maxRequestBytes: number
   readonly errors: ErrorResponses
   readonly tls: ServerTls | undefined
+  readonly connections: ConnectionLimits
   /** Takes over every connection that is not a direct one. */
   readonly other: (socket: Socket) => void
 }
@@ -36,6 +40,7 @@ export function sharedPort(needs: SharedPortNeeds): (socket: Socket, listener: L
     const drop = () => { socket.destroy() }
     socket.setTimeout(FIRST_BYTE_MS, drop)
     socket.on('error', drop)
+    if (!needs.connections.admit(socket)) return
     socket.once('readable', () => {
       const first = socket.read() as Buffer | null
       if (first === null || !listener.listening) return drop()
@@ -49,9 +54,14 @@ export function sharedPort(needs: SharedPortNeeds): (socket: Socket, listener: L
 
 function serve(socket: Socket, listener: Listening, needs: SharedPortNeeds): void {
   let stream: IncomingStream | undefined
+  let isOpened = false
   const connection = new DirectConnection(socket, needs.maxRequestBytes, {
     open: (text) => {
-      if (listener.listening) stream ??= open(text, socket, connection, needs)
+      if (isOpened) return
+      isOpened = true
+      // The handler reads only once the caller has authenticated.
+      connection.hold()
+      if (listener.listening) stream = open(text, socket, connection, needs)
       else connection.destroy('this server is closed')
     },
     message: (bytes) => { stream?.received(bytes) },
@@ -71,6 +81,7 @@ function serve(socket: Socket, listener: Listening, needs: SharedPortNeeds): voi
 
 function refuse(connection: DirectConnection, how: PartialStatus): void {
   connection.send(frameKind.failure, [Buffer.from(statusToText(how))])
+  connection.discardInput()
   connection.end()
 }
 
@@ -80,11 +91,11 @@ function refuse(connection: DirectConnection, how: PartialStatus): void {
  */
 function open(
   text: string, socket: Socket, connection: DirectConnection, needs: SharedPortNeeds): IncomingStream | undefined {
-  const { maxMessageBytes, direct, errors, streams } = needs
+  const { maxMessageBytes, direct, errors, handlers } = needs
   const [path = '', dialled = '', ...authorization] = text.split(' ')
-  const handler = streams.get(path)
+  const handler = handlers.get(path)
   const encode = direct.get(path)
-  if (handler === undefined || encode === undefined) {
+  if (handler?.kind !== 'stream' || encode === undefined) {
     refuse(connection, { code: status.UNIMPLEMENTED, details: `${path} is not served on direct connections` })
     return undefined
   }
@@ -103,6 +114,6 @@ function open(
       refuse(connection, code === status.INVALID_ARGUMENT ? errors.malformed(details, path) : { code, details })
     }
   })
-  stream.run()
+  stream.run(needs.connections.find(peerOf(socket)))
   return stream
 }

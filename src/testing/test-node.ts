@@ -21,6 +21,7 @@ import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
 import type { Disk, OpenKeyValueStore, Ports } from '../ports.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
+import { listenerLimits, type ListenerLimitConfig } from '../rpc/listener-limits.ts'
 import { nodeTls, type TlsConfig } from '../rpc/node-tls.ts'
 import { MemoryDisk } from './memory-disk.ts'
 import { memoryStores } from './memory-kv.ts'
@@ -110,7 +111,7 @@ export class TestNode {
     const control = nodePorts({
       clock, timers: systemTimers(), random: systemRandom(), disk: this.#data.disk,
       openKeyValueStore: this.#data.openKeyValueStore, metrics, onInternalError,
-      network: grpcNetwork({ maxRequestBytes: program.config['max.request.bytes'], tls, onInternalError }),
+      network: grpcNetwork({ ...listenerLimits(program.config, { clock, logger }), tls, onInternalError }),
       tcp: systemTcp(tls?.accept), logger,
       die: () => { /* nodePorts calls the one below */ }
     }, (reason, cause) => {
@@ -128,7 +129,7 @@ export class TestNode {
 
   /** The server with its configuration; throws ConfigError. */
   #program(): {
-    readonly config: TlsConfig & { readonly 'max.request.bytes': number }
+    readonly config: TlsConfig & ListenerLimitConfig
     start(ports: Ports): Promise<RunningBroker | RunningController>
   } {
     const { clusterId, nodes, options } = this.#shape

@@ -59,7 +59,8 @@ async function startBroker(batchBytes: number) {
   let accept!: (connection: Connection) => ConnectionHandlers
   const listener = new KafkaListener({
     ...needs, dispatch: new Dispatch([produceHandler(needs), fetchHandler(needs)], needs), isRevoked: () => false,
-    limits: { requestBytes: 16 * MIB, connections: 1_000, connectionsPerAddress: 1_000, idleMs: 600_000 },
+    limits: {
+      requestBytes: 16 * MIB, saslBytes: 16 * MIB, connections: 1_000, connectionsPerAddress: 1_000, idleMs: 600_000 },
     tcp: { listen: (address, given) => {
       accept = given
       return Promise.resolve({ address, close: () => Promise.resolve() })

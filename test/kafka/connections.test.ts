@@ -17,7 +17,8 @@ import { quotaKey } from '../../src/metadata/quota.ts'
 import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-const LIMITS: KafkaLimits = { requestBytes: 10_000, connections: 3, connectionsPerAddress: 2, idleMs: 60_000 }
+const LIMITS: KafkaLimits = {
+  requestBytes: 10_000, saslBytes: 1_000, connections: 3, connectionsPerAddress: 2, idleMs: 60_000 }
 
 /** The connection of one client, without a socket. */
 class Peer implements Connection {

@@ -42,6 +42,8 @@ const LINGER_MS = 10_000
 
 export interface KafkaLimits {
   readonly requestBytes: number
+  /** Largest frame before and during authentication. */
+  readonly saslBytes: number
   readonly connections: number
   readonly connectionsPerAddress: number
   readonly idleMs: number
@@ -285,7 +287,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#waiting = undefined
       this.#start(frame)
     }
-    const pause = !this.#open || this.#waiting !== undefined
+    const pause = !this.#open || this.#waiting !== undefined || this.#exceedsSaslLimit
     if (pause === this.#paused || this.#closed) return
     this.#paused = pause
     this.#frameSinceMs = this.#listener.nowMs
@@ -309,11 +311,27 @@ class ClientConnection implements ConnectionHandlers, Client {
     })
   }
 
+  get #mustAuthenticate(): boolean { return this.needsLogin && !this.isCertified && this.login === undefined }
+
+  /** Whether the next frame is too large for a client that has yet to authenticate, or is re-authenticating. */
+  get #exceedsSaslLimit(): boolean {
+    return (this.exchange !== undefined || this.#mustAuthenticate)
+      && (this.#frames.length ?? 0) > this.#listener.needs.limits.saslBytes
+  }
+
   #takeFrame(): Uint8Array | undefined {
     const { length } = this.#frames
     if (length === undefined) return undefined
     const lengthMin = this.onSaslToken === undefined ? FRAME_BYTES_MIN : 0
-    if (length >= lengthMin && length <= this.#listener.needs.limits.requestBytes) return this.#frames.next()
+    const { requestBytes, saslBytes } = this.#listener.needs.limits
+    const isValid = length >= lengthMin && length <= requestBytes
+    if (isValid && !this.#exceedsSaslLimit) return this.#frames.next()
+    if (isValid) {
+      // A request in progress may complete the authentication.
+      if (this.#slots.length > 0) return undefined
+      this.abort('request exceeds sasl.server.max.receive.size before authentication', { length, limit: saslBytes })
+      return undefined
+    }
     const protocol = detectProtocol(length)
     if (protocol === undefined) this.abort('a request of a length beyond max.request.bytes, or of none', { length })
     else this.abort('something that does not speak Kafka: wrong port?', { speaks: protocol })
@@ -402,7 +420,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       return this.abort('credentials changed or removed', { user: this.login.user })
     }
     if (this.#slots.length > 0) return
-    if (this.needsLogin && !this.isCertified && this.login === undefined && nowMs - this.openedMs > LOGIN_MS) {
+    if (this.#mustAuthenticate && nowMs - this.openedMs > LOGIN_MS) {
       return this.abort('no login in time', { afterMs: LOGIN_MS })
     }
     const frameMs = nowMs - this.#frameSinceMs

@@ -70,8 +70,9 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
   return new KafkaListener({
     tcp, clock, timers, logger, metrics, onInternalError, quotas,
     limits: {
-      requestBytes: config['max.request.bytes'], connections: config['max.connections'],
-      connectionsPerAddress: config['max.connections.per.ip'], idleMs: config['connections.max.idle.ms'] },
+      requestBytes: config['max.request.bytes'], saslBytes: config['sasl.server.max.receive.size'],
+      connections: config['max.connections'], connectionsPerAddress: config['max.connections.per.ip'],
+      idleMs: config['connections.max.idle.ms'] },
     isRevoked: (login) => logins?.isRevoked(login) === true,
     dispatch: new Dispatch([
       ...saslHandlers(logins === undefined ? undefined
