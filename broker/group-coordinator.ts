@@ -7,6 +7,7 @@ import type { MetadataImage } from '../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../src/metadata/topic-name.ts'
 import type { Ports } from '../src/ports.ts'
 import type { MissingTopic } from './cluster/topic-creation.ts'
+import { idLimit } from './coordinator/id-limit.ts'
 import { CoordinatorRuntime } from './coordinator/runtime.ts'
 import { GroupShard } from './group/group-shard.ts'
 import { recordCodec } from './group/record-codec.ts'
@@ -21,11 +22,15 @@ export function groupRuntime(
 ): CoordinatorRuntime<GroupRecord, GroupShard> {
   const { clock, timers, random, logger, metrics, onInternalError } = ports
   const settings = groupSettings(config)
-  return new CoordinatorRuntime({
+  const limit = idLimit({
+    noun: 'groups', setting: 'max.groups', max: config['max.groups'], error: 'GROUP_MAX_SIZE_REACHED',
+    count: () => runtime.sum(({ groups }) => groups.size) }, ports)
+  const runtime: CoordinatorRuntime<GroupRecord, GroupShard> = new CoordinatorRuntime({
     topic: OFFSETS_TOPIC, brokerId: config['node.id'], codec: recordCodec, clock, timers, random, logger, metrics,
     image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
-    newShard: (context) => new GroupShard(context, settings, compileTopicPattern, access)
+    newShard: (context) => new GroupShard(context, settings, compileTopicPattern, access, limit)
   })
+  return runtime
 }
 
 /**

@@ -8,6 +8,7 @@ import { TRANSACTIONS_TOPIC } from '../src/metadata/topic-name.ts'
 import type { Ports } from '../src/ports.ts'
 import type { ProducerIdManager } from './cluster/producer-id-manager.ts'
 import type { MissingTopic } from './cluster/topic-creation.ts'
+import { idLimit } from './coordinator/id-limit.ts'
 import { CoordinatorRuntime } from './coordinator/runtime.ts'
 import { transactionMarkers, type MarkerRoutes } from './transaction/markers.ts'
 import { transactionCodec } from './transaction/record-codec.ts'
@@ -24,14 +25,18 @@ export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: Tr
   const needs = {
     markers: transactionMarkers(parts, random),
     newProducerId: () => newProducerId(producerIds),
+    checkLimit: idLimit({
+      noun: 'transactional ids', setting: 'max.transactional.ids', max: config['max.transactional.ids'],
+      error: 'POLICY_VIOLATION', count: () => runtime.sum(({ size }) => size) }, ports),
     settings: {
       timeoutMaxMs: config['transaction.max.timeout.ms'], expirationMs: config['transactional.id.expiration.ms'] }
   }
-  return new CoordinatorRuntime({
+  const runtime: TransactionRuntime = new CoordinatorRuntime({
     topic: TRANSACTIONS_TOPIC, brokerId: config['node.id'], codec: transactionCodec, clock, timers, random, logger,
     metrics, image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
     newShard: (context) => new TransactionShard(context, needs)
   })
+  return runtime
 }
 
 async function newProducerId(producerIds: ProducerIdManager): Promise<Result<number>> {

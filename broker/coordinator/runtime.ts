@@ -112,6 +112,11 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     return lists.find((one) => !one.ok) ?? ok(lists.flatMap((one) => (one.ok ? one.value : [])))
   }
 
+  /** Adds up `countOf` over the shards that are loaded. */
+  sum(countOf: (shard: S) => number): number {
+    return this.#serving().reduce((sum, handle) => sum + handle.call(countOf, () => 0), 0)
+  }
+
   #serving(): ShardHandle<S>[] {
     return [...this.#slots].sort(([a], [b]) => a - b).flatMap(([, { running }]) => (running.isServing ? [running] : []))
   }

@@ -8,6 +8,16 @@ import type { GroupSettings } from './settings.ts'
 
 /** Of all members and protocols: more than the largest record of a group can hold. */
 const METADATA_BYTES_MAX = 16 * 1024 * 1024
+/** Longer protocol names count as metadata. */
+const SHORT_NAME_LENGTH = 100
+/** Of one member. Clients offer one protocol for each assignor that they are configured with. */
+const PROTOCOLS_MAX = 32
+
+/** To be checked before anything else looks at the protocols. */
+export function checkProtocolCount({ protocols: { length } }: JoinRequest): Fault | undefined {
+  return length <= PROTOCOLS_MAX ? undefined
+    : fault('INCONSISTENT_GROUP_PROTOCOL', `${length} protocols: at most ${PROTOCOLS_MAX}`, 'configure fewer assignors')
+}
 
 export function checkClassicJoin(
   group: ClassicGroupView, { membersMax }: GroupSettings, request: JoinRequest): Fault | undefined {
@@ -40,7 +50,8 @@ export function checkClassicJoin(
 }
 
 function sizeOf(protocols: readonly Protocol[]): number {
-  return protocols.reduce((sum, { metadata }) => sum + metadata.length, 0)
+  return protocols.reduce((sum, { metadata, name }) => (
+    sum + metadata.length + (name.length > SHORT_NAME_LENGTH ? name.length : 0)), 0)
 }
 
 export function refusedJoin(reason: Fault, memberId: string): JoinAnswer {

@@ -67,10 +67,15 @@ function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 /** The protocols that all `members` know, in the order of the first. */
-export function commonProtocols(members: readonly ClassicMember[]): readonly string[] {
-  const [first, ...others] = members
-  const names = (first?.protocols ?? []).map(({ name }) => name)
-  return names.filter((name) => others.every(({ protocols }) => protocols.some((one) => one.name === name)))
+export function commonProtocols(members: readonly Pick<ClassicMember, 'protocols'>[]): readonly string[] {
+  let common = (members[0]?.protocols ?? []).map(({ name }) => name)
+  for (const { protocols } of members) {
+    // The members of a group usually have the same protocols, which needs no set.
+    if (common.every((name, index) => protocols[index]?.name === name)) continue
+    const known = new Set(protocols.map(({ name }) => name))
+    common = common.filter((name) => known.has(name))
+  }
+  return common
 }
 
 /** Each member votes for the first of the common protocols in its own order; most votes win. */

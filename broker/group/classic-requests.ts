@@ -9,6 +9,7 @@ import {
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Random } from '../../src/ports.ts'
 import { refusedJoin } from './classic-join.ts'
+import { commonProtocols } from './classic-member.ts'
 import { NO_EXPRESSIONS, type ConsumerGroup, type MemberStep } from './consumer-group.ts'
 import { findMember } from './consumer-heartbeats.ts'
 import { unknownMember, type ConsumerMember } from './consumer-state.ts'
@@ -80,19 +81,16 @@ function readSubscription(
   group: ConsumerGroup, { memberId, protocolType, protocols }: JoinRequest): Result<ConsumerSubscription> {
   const [first] = protocols
   const read = protocolType === CONSUMER && first !== undefined ? readConsumerSubscription(first.metadata) : undefined
-  if (read?.ok === true && sharesProtocol(group, memberId, protocols.map(({ name }) => name))) return read
+  if (read?.ok === true && sharesProtocol(group, memberId, protocols)) return read
   return refuse('INCONSISTENT_GROUP_PROTOCOL',
     `group ${group.id} has members of the new protocol: only consumers that share an assignor may join`)
 }
 
 /** Whether all classic members could go on without the others: they need one assignor that all of them know. */
-function sharesProtocol(group: ConsumerGroup, memberId: string, names: readonly string[]): boolean {
-  let common = names
-  for (const { id, metadata: { classicMemberMetadata } } of group.members.values()) {
-    if (classicMemberMetadata === null || id === memberId) continue
-    common = common.filter((name) => classicMemberMetadata.supportedProtocols.some((one) => one.name === name))
-  }
-  return common.length > 0
+function sharesProtocol(group: ConsumerGroup, memberId: string, protocols: JoinRequest['protocols']): boolean {
+  const others = [...group.members.values()].flatMap(({ id, metadata: { classicMemberMetadata: classic } }) => (
+    classic === null || id === memberId ? [] : [{ protocols: classic.supportedProtocols }]))
+  return commonProtocols([{ protocols }, ...others]).length > 0
 }
 
 function metadataOf(

@@ -4,6 +4,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { IdLimit } from '../coordinator/id-limit.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { Shard, ShardContext, TransactionalProducer } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic-group.ts'
@@ -36,10 +37,10 @@ export class GroupShard implements Shard<GroupRecord> {
   /** `compile` reads the regular expressions to which members subscribe. */
   constructor(
     context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>,
-    access: Access) {
+    access: Access, checkLimit: IdLimit) {
     this.#context = context
     this.#settings = settings
-    this.groups = new Groups(context, settings, compile, access)
+    this.groups = new Groups(context, settings, compile, access, checkLimit)
   }
 
   // ---- shard ------------------------------------------------------------------------------------------------
@@ -176,8 +177,9 @@ export class GroupShard implements Shard<GroupRecord> {
     // TxnOffsetCommit has no member before version 3, and many clients leave it out later too.
     if (group !== undefined) return isTxnOffsetCommit && !namesMember ? undefined : group.checkCommit(request)
     if (generationIdOrMemberEpoch >= 0) return unknownGroup(request.groupId)
-    this.groups.ensure(request.groupId)
-    return undefined
+    const exceeded = this.groups.checkLimit()
+    if (exceeded === undefined) this.groups.ensure(request.groupId)
+    return exceeded
   }
 
   #checkOffset(image: MetadataImage, { metadata, partition, topic, topicId = '' }: OffsetToCommit): Fault | undefined {

@@ -4,9 +4,10 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { fault, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic-group.ts'
-import { refusedJoin } from './classic-join.ts'
+import { checkProtocolCount, refusedJoin } from './classic-join.ts'
 import {
   heartbeatToConsumerGroup, joinConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup
 } from './classic-requests.ts'
@@ -31,19 +32,23 @@ export class Groups {
   readonly #context: ShardContext<GroupRecord>
   readonly #needs: ConsumerGroupNeeds
   readonly #expressions: TopicExpressions
+  /** Why no group may be created now. */
+  readonly checkLimit: IdLimit
   readonly #groups = new Map<string, Group>()
   /** Classic groups that were read from the log, and are not alive yet. */
   readonly #saved = new Map<string, ClassicGroupRecord>()
 
   constructor(
     context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>,
-    access: Access) {
+    access: Access, checkLimit: IdLimit) {
+    this.checkLimit = checkLimit
     this.#context = context
     const permissions = new RegexPermissions(access, () => context.image())
     this.#needs = { context, settings, permissions, onOnlyClassic: (group) => { this.#downgrade(group) } }
     this.#expressions = new TopicExpressions(context.timers, () => context.image(), compile)
   }
 
+  get size(): number { return this.#groups.size }
   get all(): Iterable<Group> { return this.#groups.values() }
   get(id: string): Group | undefined { return this.#groups.get(id) }
 
@@ -145,6 +150,9 @@ export class Groups {
         + `(group.min.session.timeout.ms) to ${max} (group.max.session.timeout.ms)`))
     }
     const known = this.#groups.get(groupId)
+    const exceeded = checkProtocolCount(request)
+      ?? (known === undefined && memberId === '' ? this.checkLimit() : undefined)
+    if (exceeded !== undefined) return refused(exceeded)
     if (known instanceof ConsumerGroup && known.members.size > 0) {
       return joinConsumerGroup(this.#classicNeeds, known, request, client)
     }
@@ -208,6 +216,8 @@ export class Groups {
       const upgraded = this.#upgrade(known)
       return upgraded.ok ? heartbeat(needs, upgraded.value, request, client) : upgraded
     }
+    const exceeded = known === undefined ? this.checkLimit() : undefined
+    if (exceeded !== undefined) return refuseWith(exceeded)
     const group = new ConsumerGroup(this.#needs, groupId)
     this.#groups.set(groupId, group)
     const answer = heartbeat(needs, group, request, client, known?.tombstones())

@@ -8,6 +8,7 @@ import {
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import { metadataOf, type ClassicMember } from './classic-member.ts'
+import { commonProtocols } from './classic-member.ts'
 import { CONSUMER } from './classic-requests.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { toTopicIds, toTopicNames } from './consumer-view.ts'
@@ -71,8 +72,7 @@ export function classicRecordOf(group: ConsumerGroup, image: MetadataImage, nowM
   const members = [...group.members.values()].map(({ current, id, metadata }) => (
     { id, metadata, classic: metadata.classicMemberMetadata!, current }))
   const [first] = members
-  const protocol = first!.classic.supportedProtocols.find(({ name }) => (
-    members.every(({ classic }) => classic.supportedProtocols.some((one) => one.name === name))))!.name
+  const protocol = commonProtocols(members.map(({ classic }) => ({ protocols: classic.supportedProtocols })))[0]!
   return {
     protocolType: CONSUMER, generation: Math.max(...members.map(({ current }) => current.memberEpoch)), protocol,
     leader: first!.id, currentStateTimestamp: nowMs,

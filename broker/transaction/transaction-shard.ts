@@ -4,6 +4,7 @@
 import { sleep } from '../../src/base/async.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Timer } from '../../src/ports.ts'
+import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import type { TransactionMarkers } from './markers.ts'
 import type { TransactionRecord, TransactionState } from './records.ts'
@@ -22,6 +23,8 @@ export interface TransactionSettings {
 export interface TransactionNeeds {
   readonly settings: TransactionSettings
   readonly markers: TransactionMarkers
+  /** Why no transactional id may be registered now. */
+  readonly checkLimit: IdLimit
   newProducerId(): Promise<Result<number>>
 }
 
@@ -214,6 +217,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const newId = await this.#needs.newProducerId()
     if (!newId.ok) return newId
     if (this.#transactions.has(id)) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
+    const exceeded = this.#needs.checkLimit()
+    if (exceeded !== undefined) return refuseWith(exceeded)
     const value = newState(newId.value, timeoutMs, this.#context.clock.wallMs())
     const written = await this.#context.write([{ transactionalId: id, value }])
     return written.ok ? ok(producerOf(value)) : written
@@ -263,6 +268,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
+
+  get size(): number { return this.#transactions.size }
 
   list(): readonly TransactionListing[] {
     return Array.from(this.#transactions.values(), ({ id, state }) => ({ transactionalId: id, state }))

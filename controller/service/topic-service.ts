@@ -15,6 +15,7 @@ import type { Handler, Random } from '../../src/ports.ts'
 import type {
   AddPartitionsRequest, CreateTopicsRequest, CreateTopicsResponse, TopicDescription
 } from '../../src/rpc/messages.ts'
+import { checkRepeatedTopics } from '../../src/rpc/repeated-names.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { topicMetadata } from '../../src/rpc/topic-metadata.ts'
@@ -89,6 +90,7 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
     forwarder.active(methods.admin.describeTopics, async ({ names }, { principal }) => {
       bounded(names)
       const image = await controller.read()
+      checkRepeatedTopics(image, names)
       return { topics: names.map((name) => describeTopic(access, principal, image, name)) }
     }),
     forwarder.active(methods.admin.listTopics, async (_request, { principal }) => {

@@ -102,8 +102,9 @@ function checkBrokerKey(name: string, value: string | undefined): Fault | undefi
 
 /** To unset an unknown key is an error, since it is probably misspelt. To unset a key that is not set is none. */
 function checkUnset(resource: ConfigAlteration, check: (key: string) => Fault | undefined): Fault | undefined {
+  const setKeys = new Set(resource.set.map(({ key }) => key))
   for (const key of resource.unset) {
-    if (resource.set.some((entry) => entry.key === key)) {
+    if (setKeys.has(key)) {
       return fault('INVALID_REQUEST', `${key} is both set and unset`)
     }
     const bad = check(key)

@@ -3,7 +3,8 @@
 /** The most similar name, if its edit distance is at most `maxDistance`. */
 export function nearest(names: readonly string[], name: string, maxDistance = 3): string | undefined {
   if (name.length > 100) return undefined
-  const ranked = names.map((candidate) => ({ candidate, distance: editDistance(candidate, name) }))
+  const ranked = names.filter((candidate) => Math.abs(candidate.length - name.length) <= maxDistance)
+    .map((candidate) => ({ candidate, distance: editDistance(candidate, name) }))
     .sort((a, b) => a.distance - b.distance || (a.candidate < b.candidate ? -1 : 1))
   const best = ranked[0]
   return best !== undefined && best.distance <= maxDistance ? best.candidate : undefined

@@ -41,7 +41,7 @@ function elected() {
     onInternalError: failOnInternalError,
     newShard: (context) => new TransactionShard(context, {
       settings: { timeoutMaxMs: TIMEOUT_MS, expirationMs: 2 ** 40 }, markers: { write: () => Promise.resolve() },
-      newProducerId: () => Promise.resolve(ok(nextId++)) })
+      checkLimit: () => undefined, newProducerId: () => Promise.resolve(ok(nextId++)) })
   })
   const openLog = () => {
     runtime.lead({

@@ -13,6 +13,7 @@ import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { LedPartition } from '../../broker/coordinator/shard.ts'
+import { idLimit } from '../../broker/coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
 import { GroupCoordinator, type CommitTransaction, type GroupAdmission } from '../../broker/group/group-coordinator.ts'
 import { GroupShard } from '../../broker/group/group-shard.ts'
@@ -78,6 +79,7 @@ export class CoordinatorBench {
   isStillLeader = true
   /** Set to refuse what is written. */
   refusesWrites = false
+  groupsMax = Infinity
   /** Needed for commits in a transaction. */
   admission: GroupAdmission | undefined
   /** While false, nothing that is written becomes replicated. */
@@ -119,11 +121,14 @@ export class CoordinatorBench {
   close(): void { this.#runtime.close() }
 
   #newRuntime(): CoordinatorRuntime<GroupRecord, GroupShard> {
+    const limit = () => idLimit({
+      noun: 'groups', setting: 'max.groups', max: this.groupsMax, error: 'GROUP_MAX_SIZE_REACHED',
+      count: () => this.#runtime.sum(({ groups }) => groups.size) }, { clock: this.time, logger: this.logger })()
     return new CoordinatorRuntime({
       topic: OFFSETS_TOPIC, brokerId: BROKER, codec: recordCodec, clock: this.time, timers: this.time,
       random: seededRandom(this.batches.length + 1), logger: this.logger, metrics: noMetrics, writeTimeoutMs: 5_000,
       image: () => this.#image, onInternalError: failOnInternalError,
-      newShard: (context) => new GroupShard(context, this.#settings, compileTopicPattern, this.#access)
+      newShard: (context) => new GroupShard(context, this.#settings, compileTopicPattern, this.#access, limit)
     })
   }
 

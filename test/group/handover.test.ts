@@ -26,7 +26,8 @@ describe('GroupHandover', () => {
     expect(handover.owned, 'an older number').to.deep.equal(of(0, 1))
     handover.confirm(step.number)
     expect(handover.owned).to.deep.equal(of(0))
-    expect([0, 1].map((partition) => handover.ownedTopicId({ topic: 't', partition }))).to.deep.equal(['id', undefined])
+    expect(handover.ownedTopicIds([0, 1].map((partition) => ({ topic: 't', partition }))))
+      .to.deep.equal(['id', undefined])
   })
 
   it('assigns a partition anew that it gets back while the client gives it up', () => {
@@ -52,7 +53,8 @@ describe('GroupHandover', () => {
     lost.assign(of(0), IMAGE)
     const step = lost.next()!
     expect(step).to.deep.include({ revoked: [{ topic: 't', topicId: 'id', partition: 0 }], assigned: [] })
-    expect(lost.ownedTopicId({ topic: 't', partition: 0 }), 'others may have committed more').to.equal(undefined)
+    expect(lost.ownedTopicIds([{ topic: 't', partition: 0 }])[0], 'others may have committed more')
+      .to.equal(undefined)
     expect(lost.next(), 'the client still gives it up').to.equal(undefined)
     lost.confirm(step.number)
     expect(lost.next()).to.deep.include({ revoked: [], assigned: [{ topic: 't', topicId: 'id', partition: 0 }] })

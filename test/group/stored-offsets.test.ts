@@ -49,7 +49,7 @@ class Coordinator {
         for (const record of records) this.append(record, producer?.producerId)
         return Promise.resolve(ok(undefined))
       }
-    }, SETTINGS, compileTopicPattern, OPEN_ACCESS)
+    }, SETTINGS, compileTopicPattern, OPEN_ACCESS, () => undefined)
     for (const replay of this.#log) replay()
     this.shard.start()
   }

@@ -86,12 +86,17 @@ export class GroupHandover {
   }
 
   /**
-   * The id of the topic in which the client owns this partition; undefined when it does not own it. During the handover
-   * from a deleted topic to a new one of the same name, the name alone refers to the deleted one.
+   * For each partition, the id of the topic in which the client owns it; undefined when it does not own it. During the
+   * handover from a deleted topic to a new one of the same name, the name alone refers to the deleted one.
    */
-  ownedTopicId({ partition, topic, topicId = '' }: GroupPartition): string | undefined {
-    if (topicId !== '') return this.#owned.has(keyOf(topicId, partition)) ? topicId : undefined
-    return [...this.#owned.values()].find((one) => one.topic === topic && one.partition === partition)?.topicId
+  ownedTopicIds(partitions: readonly GroupPartition[]): readonly (string | undefined)[] {
+    let byName: ReadonlyMap<string, string> | undefined
+    return partitions.map(({ partition, topic, topicId = '' }) => {
+      if (topicId !== '') return this.#owned.has(keyOf(topicId, partition)) ? topicId : undefined
+      byName ??= new Map([...this.#owned.values()].toReversed()
+        .map((one) => [keyOf(one.topic, one.partition), one.topicId]))
+      return byName.get(keyOf(topic, partition))
+    })
   }
 
   get owned(): readonly TopicPartitions[] {

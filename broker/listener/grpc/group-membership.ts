@@ -192,7 +192,7 @@ export class GroupMembership {
     if (who.name === this.#client.principal.name) this.#commitSequence = sequence ?? this.#commitSequence
     if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
     const { join: { group: groupId, instanceId }, memberId } = this.#options
-    const topicIds = offsets.map((one) => this.#handover.ownedTopicId(one))
+    const topicIds = this.#handover.ownedTopicIds(offsets)
     const committed = await this.#needs.groups.commit({
       groupId, memberId, groupInstanceId: orNull(instanceId), generationIdOrMemberEpoch: this.#memberEpoch,
       retentionTimeMs: -1, offsets: offsets.map((one, index) => ({ ...one, topicId: topicIds[index] }))

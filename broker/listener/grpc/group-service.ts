@@ -9,6 +9,7 @@ import type {
   ListGroupsResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
+import { checkRepeatedIds } from '../../../src/rpc/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import {
   describeGroup, NO_DESCRIPTION, NOT_A_MEMBER, wireListing, type GroupDescriptionNeeds
@@ -79,6 +80,7 @@ function checkCount(what: string, items: readonly unknown[], max: number): void 
 function forEach<T>(groups: readonly string[], { forwarded }: Caller, ask: (group: string) => Promise<T>,
   refusal: (refused: Fault, group: string) => T): Promise<readonly T[]> {
   checkCount('groups', groups, GROUPS_MAX)
+  checkRepeatedIds(groups)
   return Promise.all(groups.map(async (group) => {
     try {
       return await ask(group)

@@ -7,6 +7,7 @@ import type { Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { GetMetadataResponse, TopicMetadata } from '../../../src/rpc/messages.ts'
+import { checkRepeatedTopics } from '../../../src/rpc/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import { topicMetadata } from '../../../src/rpc/topic-metadata.ts'
 
@@ -20,6 +21,7 @@ export interface WantedMetadata {
 }
 
 export function describeMetadata({ access, controllerId, image, names, who }: WantedMetadata): GetMetadataResponse {
+  checkRepeatedTopics(image, names)
   const topics = names.length === 0 ? visibleTopics(access, who, image).map(describe) : names.map((name) => {
     const topic = findTopic(access, who, image, name)
     return topic.ok ? describe(topic.value) : withoutTopic(name, topic.fault)

@@ -9,6 +9,7 @@ import type {
   InitProducerIdRequest, ListTransactionsResponse, TransactionDescription, TransactionListing
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
+import { checkRepeatedIds } from '../../../src/rpc/repeated-names.ts'
 import { errorOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { MarkerNeeds } from '../../replica/write-marker.ts'
@@ -54,6 +55,7 @@ export function transactionService(needs: TransactionServiceNeeds): readonly Han
       if (transactionalIds.length > IDS_MAX) {
         throw weirError('INVALID_REQUEST', `${transactionalIds.length} ids: expected at most ${IDS_MAX}`)
       }
+      checkRepeatedIds(transactionalIds)
       return { transactions: await Promise.all(transactionalIds.map((id) => describe(needs, routing, id, caller))) }
     }),
     unary(methods.transactions.abortTransaction, ({ transactionalId }, caller) => {

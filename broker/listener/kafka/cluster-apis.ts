@@ -13,6 +13,7 @@ import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-nam
 import { errorFields } from './admin-requests.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { limitRepeats } from './distinct.ts'
 import { brokerEndpoints } from './endpoints.ts'
 
 type MetadataRequest = Received<typeof metadata.request>
@@ -74,7 +75,8 @@ function endpointTypeFault(endpointType: number): Fault | undefined {
 async function topicsOf(
   needs: ClusterNeeds, request: MetadataRequest, version: number, principal: Principal): Promise<TopicMetadata[]> {
   const { access, autoCreation } = needs
-  const wanted = request.topics?.map((one) => toLookup(one, version)) ?? null
+  const wanted = request.topics === null ? null : limitRepeats(
+    request.topics.map((one) => toLookup(one, version)), ({ name, topicId }) => `${topicId}${name ?? ''}`)
   const operationsOn = (name: string) => (
     request.includeTopicAuthorizedOperations ? access.operations(principal, 'TOPIC', name) : NOT_ASKED)
   if (wanted === null || (version === 0 && wanted.length === 0)) {

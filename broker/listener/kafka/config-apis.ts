@@ -61,9 +61,10 @@ async function forEachResource<R extends Resource, A, Out>(
   check: (resource: R) => Fault | undefined = resourceFault): Promise<Out[]> {
   const known = resources.filter((resource) => check(resource) === undefined)
   const asked = await resultOf(ask(known))
+  const indexes = new Map(known.map((resource, index) => [resource, index]))
   return resources.map((resource) => {
-    const index = known.indexOf(resource)
-    if (index < 0) return answer(resource, undefined, check(resource))
+    const index = indexes.get(resource)
+    if (index === undefined) return answer(resource, undefined, check(resource))
     return asked.ok ? answer(resource, asked.value[index], undefined) : answer(resource, undefined, asked.fault)
   })
 }

@@ -38,7 +38,7 @@ export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handl
         assignment: assignment === null ? null : { topicPartitions: assignment } }
     }),
     handler(consumerGroupDescribe, ({ groupIds, includeAuthorizedOperations }, { client: { principal } }) => ({
-      groups: groupIds.map((groupId) => ({
+      groups: [...new Set(groupIds)].map((groupId) => ({
         groupId, ...describe(groups.describe(groupId, principal), groupId, needs.image()),
         authorizedOperations: includeAuthorizedOperations ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
       }))

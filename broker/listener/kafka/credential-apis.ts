@@ -1,7 +1,7 @@
 // DescribeUserScramCredentials and AlterUserScramCredentials: the passwords of users, forwarded to the active
 // controller.
 
-import { fault } from '../../../src/base/error-code.ts'
+import { fault, weirError } from '../../../src/base/error-code.ts'
 import {
   alterUserScramCredentials, describeUserScramCredentials
 } from '../../../src/kafka/messages/access-messages.ts'
@@ -13,6 +13,8 @@ import { handler, type Handler } from './dispatch.ts'
 type UserAlteration = Parameters<AdminCalls['alterUsers']>[0]['users'][number]
 
 const TIMEOUT_MS = 10_000
+/** Both mechanisms for as many users as the controller accepts. Each is hashed here, before authorization. */
+const UPSERTIONS_MAX = 2_000
 /** By Kafka's number. */
 const MECHANISMS = ['UNKNOWN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 
@@ -23,10 +25,12 @@ export function credentialHandlers({ calls, random }: AdminNeeds): readonly Hand
       if (!listed.ok) return { ...errorFields(listed.fault), results: [] }
       const known = new Map(listed.value.users.map(({ mechanisms, name }) => [name, mechanisms]))
       const wanted = users === null || users.length === 0 ? [...known.keys()] : users.map(({ name }) => name)
+      const isRepeated = new Map<string, boolean>()
+      for (const user of wanted) isRepeated.set(user, isRepeated.has(user))
       return {
         errorCode: 0, errorMessage: null,
-        results: [...new Set(wanted)].map((user) => {
-          const wrong = wanted.indexOf(user) !== wanted.lastIndexOf(user)
+        results: [...isRepeated].map(([user, repeated]) => {
+          const wrong = repeated
             ? fault('DUPLICATE_RESOURCE', `user ${user} is named twice`)
             : known.has(user) ? undefined : fault('RESOURCE_NOT_FOUND', `there is no user ${user} with a password`)
           return {
@@ -37,6 +41,9 @@ export function credentialHandlers({ calls, random }: AdminNeeds): readonly Hand
       }
     }),
     handler(alterUserScramCredentials, async ({ deletions, upsertions }, { client }) => {
+      if (upsertions.length > UPSERTIONS_MAX) {
+        throw weirError('INVALID_REQUEST', `${upsertions.length} credentials: at most ${UPSERTIONS_MAX}`, 'split it')
+      }
       const users = new Map<string, { readonly set: UserAlteration['set'][number][]; readonly remove: string[] }>()
       const of = (name: string) => {
         if (!users.has(name)) users.set(name, { set: [], remove: [] })

@@ -15,7 +15,7 @@ import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { GroupClient, GroupDescription } from '../../group/requests.ts'
 import { errorFields } from './admin-requests.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
-import { brokerEndpoints, type ClientPlace } from './endpoints.ts'
+import { brokerEndpoints, type Endpoint } from './endpoints.ts'
 import { offsetHandlers } from './offset-apis.ts'
 
 export interface GroupNeeds {
@@ -53,9 +53,11 @@ function findCoordinatorHandler(needs: GroupNeeds): Handler {
   return handler(findCoordinator, async ({ coordinatorKeys, key, keyType }, { client, version }) => {
     const kind = KINDS.get(keyType)
     if (kind !== undefined) await needs.internalTopics.ensure(kind.topic)
+    const endpoints = new Map(brokerEndpoints(needs.image(), client).map((one) => [one.nodeId, one]))
     const find = (id: string) => {
       const found = kind === undefined ? fault('INVALID_REQUEST', `key type ${keyType}: groups are 0, transactions 1`)
-        : needs.access.fault(client.principal, kind.action, id) ?? coordinatorOf(needs.image(), id, kind.topic, client)
+        : needs.access.fault(client.principal, kind.action, id)
+          ?? coordinatorOf(needs.image(), id, kind.topic, endpoints)
       return 'nodeId' in found ? { key: id, ...found, errorCode: 0, errorMessage: null }
         : { key: id, nodeId: -1, host: '', port: -1, ...errorFields(found) }
     }
@@ -65,10 +67,10 @@ function findCoordinatorHandler(needs: GroupNeeds): Handler {
   })
 }
 
-function coordinatorOf(image: MetadataImage, id: string, topic: string, client: ClientPlace):
+function coordinatorOf(image: MetadataImage, id: string, topic: string, endpoints: ReadonlyMap<number, Endpoint>):
   Fault | { readonly nodeId: number; readonly host: string; readonly port: number } {
   const place = coordinatorPartition(image, topic, id)
-  const endpoint = brokerEndpoints(image, client).find(({ nodeId }) => nodeId === place?.leader)
+  const endpoint = endpoints.get(place?.leader ?? -1)
   return endpoint ?? fault('COORDINATOR_NOT_AVAILABLE', `${topic} has no leader for ${id} now`, 'retry')
 }
 
@@ -124,16 +126,14 @@ function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
     handler(listGroups, ({ statesFilter, typesFilter }, { client }) => {
       const found = groups.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, groups: [] }
-      const isIn = (filter: readonly string[], value: string) => (
-        filter.length === 0 || filter.some((one) => one.toLowerCase() === value.toLowerCase()))
+      const [hasState, hasType] = [matcherOf(statesFilter), matcherOf(typesFilter)]
       return {
         errorCode: 0,
-        groups: found.value.filter(({ groupState, groupType }) => (
-          isIn(statesFilter, groupState) && isIn(typesFilter, groupType)))
+        groups: found.value.filter(({ groupState, groupType }) => hasState(groupState) && hasType(groupType))
       }
     }),
     handler(describeGroups, ({ groups: ids, includeAuthorizedOperations }, { client: { principal }, version }) => ({
-      groups: ids.map((groupId) => ({
+      groups: [...new Set(ids)].map((groupId) => ({
         groupId, ...describeGroup(groups.describe(groupId, principal), version),
         authorizedOperations: includeAuthorizedOperations ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
       }))
@@ -143,6 +143,12 @@ function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
         { groupId, errorCode: (await groups.delete(groupId, client.principal))?.code ?? 0 })))
     }))
   ]
+}
+
+/** Ignores case. An empty filter matches everything. */
+function matcherOf(filter: readonly string[]): (value: string) => boolean {
+  const wanted = new Set(filter.map((one) => one.toLowerCase()))
+  return (value) => wanted.size === 0 || wanted.has(value.toLowerCase())
 }
 
 /** First version of DescribeGroups that says when a group does not exist; before, it is called dead. */

@@ -16,9 +16,9 @@ const FIRST_VERSION_OF = new Map([
 
 export function listOffsetsHandler(needs: LookupNeeds): Handler {
   return handler(listOffsets, async ({ isolationLevel, topics }, { client, version }) => ({
-    topics: await Promise.all(topics.map(async ({ name, partitions }) => ({
+    topics: await Promise.all([...merged(topics)].map(async ([name, partitions]) => ({
       name,
-      partitions: await Promise.all([...each(partitions)].map(async ([partitionIndex, wanted]) => {
+      partitions: await Promise.all([...partitions].map(async ([partitionIndex, wanted]) => {
         const found = wanted === undefined ? refuse('INVALID_REQUEST', `${name}-${partitionIndex} is named twice`)
           : await find(needs, client.principal, version, { ...wanted, isolationLevel }, {
             topic: name, partition: partitionIndex, leaderEpoch: wanted.currentLeaderEpoch })
@@ -29,11 +29,17 @@ export function listOffsetsHandler(needs: LookupNeeds): Handler {
   }))
 }
 
-/** The partitions by index; undefined for one that is named more than once. */
-function each<T extends { readonly partitionIndex: number }>(partitions: readonly T[]): Map<number, T | undefined> {
-  const found = new Map<number, T | undefined>()
-  for (const one of partitions) found.set(one.partitionIndex, found.has(one.partitionIndex) ? undefined : one)
-  return found
+/** The partitions by topic and index; undefined for one that is named more than once. */
+function merged<T extends { readonly partitionIndex: number }>(
+  topics: readonly { readonly name: string; readonly partitions: readonly T[] }[]
+): Map<string, Map<number, T | undefined>> {
+  const byTopic = new Map<string, Map<number, T | undefined>>()
+  for (const { name, partitions } of topics) {
+    const found = byTopic.get(name) ?? new Map<number, T | undefined>()
+    for (const one of partitions) found.set(one.partitionIndex, found.has(one.partitionIndex) ? undefined : one)
+    byTopic.set(name, found)
+  }
+  return byTopic
 }
 
 /** Undefined when no offset fits. */

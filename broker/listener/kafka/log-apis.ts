@@ -7,14 +7,15 @@ import { describeLogDir, type LogDirNeeds } from '../../replica/log-dir.ts'
 import { findReplica, type LookupNeeds } from '../../replica/lookup.ts'
 import { byTopic, errorFields } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { partitionsByTopic } from './distinct.ts'
 
 export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[] {
   return [
     handler(describeLogDirs, async ({ topics }, { client }) => {
-      const wanted = topics === null ? undefined : new Map(topics.map(({ topic, partitions }) => [topic, partitions]))
+      const wanted = topics === null ? undefined : partitionsByTopic(topics, (one) => [one.topic, one.partitions])
       const { path, totalBytes, usableBytes, replicas } = await describeLogDir(needs, client.principal)
       const shown = replicas.filter(({ topic, partition }) => (
-        wanted === undefined || wanted.get(topic)?.includes(partition) === true))
+        wanted === undefined || wanted.get(topic)?.has(partition) === true))
       return {
         errorCode: 0,
         results: [{
@@ -26,9 +27,9 @@ export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[
       }
     }),
     handler(describeProducers, ({ topics }, { client }) => ({
-      topics: topics.map(({ name, partitionIndexes }) => ({
+      topics: [...partitionsByTopic(topics, (one) => [one.name, one.partitionIndexes])].map(([name, indexes]) => ({
         name,
-        partitions: partitionIndexes.map((partitionIndex) => {
+        partitions: [...indexes].map((partitionIndex) => {
           const found = findReplica(
             needs, client.principal, 'describeProducers', { topic: name, partition: partitionIndex })
           // Java retries an unknown topic for ever, but not an invalid name.

@@ -8,6 +8,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset } from '../../group/requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { limitRepeats } from './distinct.ts'
 import { OffsetResets } from './offset-resets.ts'
 
 export interface OffsetNeeds {
@@ -21,6 +22,8 @@ const TOPIC_IDS_FROM = 10
 const MANY_GROUPS_FROM = 8
 /** First version of OffsetFetch whose response has an error code for the whole group. */
 const GROUP_ERROR_FROM = 2
+/** Kafka answers as often as OffsetFetch names a partition, each time with up to 4 KiB of metadata. */
+const PARTITION_REPEATS_MAX = 2
 
 export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
   const { groups } = needs
@@ -48,8 +51,8 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
     }),
     handler(offsetFetch, async (request, { client: { principal }, version }) => {
       if (version >= MANY_GROUPS_FROM) {
-        return { groups: await Promise.all(
-          request.groups.map((group) => fetchOffsets(needs, principal, group, version, request.requireStable))) }
+        return { groups: await Promise.all(limitRepeats(request.groups, ({ groupId }) => groupId)
+          .map((group) => fetchOffsets(needs, principal, group, version, request.requireStable))) }
       }
       const { groupId, topics } = request
       const group = {
@@ -84,9 +87,14 @@ async function fetchOffsets(
   needs: OffsetNeeds, who: Principal, { topics, ...group }: RequestedGroup, version: number, requireStable: boolean) {
   const { groupId } = group
   const requested = topics === null ? null : withNames(needs.image(), topics, version)
-  const found = await needs.groups.fetchOffsets({
-    ...group, requireStable, partitions: requested?.flatMap(({ known, partitionIndexes }) => (
-      known === undefined ? [] : partitionIndexes.map((partition) => ({ topic: known, partition })))) ?? null }, who)
+  const named = requested?.flatMap(({ known, partitionIndexes }) => (
+    known === undefined ? [] : partitionIndexes.map((partition) => ({ topic: known, partition }))))
+  // Topic ids keep the keys short, however long the names in the request are.
+  const partitions = named === undefined ? null : limitRepeats(named, ({ partition, topic }, index) => {
+    const topicId = needs.image().topicIdByName.get(topic)
+    return topicId === undefined ? String(index) : `${topicId}-${partition}`
+  }, PARTITION_REPEATS_MAX)
+  const found = await needs.groups.fetchOffsets({ ...group, requireStable, partitions }, who)
   if (!found.ok) {
     const errorCode = found.fault.code
     // Without an error on each partition, a client of version 1 would conclude that nothing is committed.

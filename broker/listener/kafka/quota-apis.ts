@@ -23,6 +23,9 @@ export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[]
         throw weirError('INVALID_REQUEST',
           `match type: there are ${EXACT} (exact), ${DEFAULT} (default) and ${ANY} (any)`)
       }
+      if (new Set(filter.components.map(({ entityType }) => entityType)).size < filter.components.length) {
+        throw weirError('INVALID_REQUEST', 'the filter names an entity type twice')
+      }
       const found = await resultOf(calls.describeQuotas({}, adminCaller(client, TIMEOUT_MS)))
       if (!found.ok) return { ...errorFields(found.fault), entries: null }
       return {

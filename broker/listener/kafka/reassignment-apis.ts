@@ -3,6 +3,7 @@
 import { alterPartitionReassignments, listPartitionReassignments } from '../../../src/kafka/messages/topic-messages.ts'
 import { adminCaller, byTopic, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { partitionsByTopic } from './distinct.ts'
 
 /** No broker has this id, so the controller refuses the assignment. */
 const NOBODY = -1
@@ -22,12 +23,12 @@ export function reassignmentHandlers({ calls, random, image }: AdminNeeds): read
         errorCode: 0, errorMessage: null, responses: responses.map(([name, partitions]) => ({ name, partitions })) }
     }),
     handler(listPartitionReassignments, async ({ topics, timeoutMs }, { client }) => {
+      const wanted = partitionsByTopic(topics ?? [], (one) => [one.name, one.partitionIndexes])
       // The controller would refuse topics that do not exist. They have no reassignments.
-      const names = (topics ?? []).flatMap(({ name }) => (image().topicIdByName.has(name) ? [name] : []))
+      const names = [...wanted.keys()].filter((name) => image().topicIdByName.has(name))
       const listed = await resultOf(calls.listMoves({ topics: names }, adminCaller(client, timeoutMs)))
       if (!listed.ok) return { ...errorFields(listed.fault), topics: [] }
-      const asked = (topic: string, partition: number) => topics === null
-        || topics.some(({ name, partitionIndexes }) => name === topic && partitionIndexes.includes(partition))
+      const asked = (topic: string, partition: number) => topics === null || wanted.get(topic)?.has(partition) === true
       const moves = byTopic(listed.value.moves.filter(({ topic, partition }) => asked(topic, partition)),
         ({ partition, replicas, adding, removing }) => (
           { partitionIndex: partition, replicas, addingReplicas: adding, removingReplicas: removing }))

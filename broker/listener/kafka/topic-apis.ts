@@ -63,10 +63,11 @@ async function create(
   const sound = [...byName.values()].flatMap((topic) => (topic.ok ? topic.value : []))
   const made = await resultOf(needs.calls.createTopics(
     { topics: sound, validateOnly, requestId: needs.random.id() }, caller))
+  const indexes = new Map(sound.map(({ name }, index) => [name, index]))
   return [...byName].map(([name, topic]) => {
     if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
     const showsConfigs = needs.access.may(caller.principal, 'describeTopicConfigs', name)
-    return { name, configs: [], ...createdAs(made, sound.indexOf(topic.value), topic.value, showsConfigs) }
+    return { name, configs: [], ...createdAs(made, indexes.get(name)!, topic.value, showsConfigs) }
   })
 }
 
@@ -143,9 +144,10 @@ async function remove(
   }
   const names = [...toDelete].flatMap(([key, { topicId }]) => (topicId === NO_UUID || topics.has(topicId) ? key : []))
   const deleted = await resultOf(calls.deleteTopics({ names, requestId: random.id() }, caller))
+  const indexes = new Map(names.map((name, index) => [name, index]))
   return [...refused, ...[...toDelete].map(([key, { topicId }]) => {
-    const index = names.indexOf(key)
-    if (index < 0) return { name: null, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
+    const index = indexes.get(key)
+    if (index === undefined) return { name: null, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
     return { name: key, topicId, ...errorFields(deleted.ok ? deleted.value.topics[index]?.status : deleted.fault) }
   })]
 }

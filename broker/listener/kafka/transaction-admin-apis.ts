@@ -35,7 +35,7 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
       }))
     })),
     handler(describeTransactions, async ({ transactionalIds }, { client }) => ({
-      transactionStates: await Promise.all(transactionalIds.map(async (transactionalId) => {
+      transactionStates: await Promise.all([...new Set(transactionalIds)].map(async (transactionalId) => {
         const found = await transactions.describe(transactionalId, client.principal)
         if (!found.ok) return { ...UNKNOWN, transactionalId, errorCode: found.fault.code }
         const { partitions, producerEpoch, producerId, startMs, status, timeoutMs } = found.value
@@ -49,10 +49,11 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
       const unknownStateFilters = stateFilters.filter((state) => !(STATUSES as readonly string[]).includes(state))
       const found = transactions.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, unknownStateFilters, transactionStates: [] }
+      const [states, producerIds] = [new Set(stateFilters), new Set(producerIdFilters)]
       const nowMs = needs.clock.wallMs()
       return { errorCode: 0, unknownStateFilters, transactionStates: found.value
-        .filter(({ state }) => (stateFilters.length === 0 || stateFilters.includes(state.status))
-          && (producerIdFilters.length === 0 || producerIdFilters.includes(state.producerId))
+        .filter(({ state }) => (states.size === 0 || states.has(state.status))
+          && (producerIds.size === 0 || producerIds.has(state.producerId))
           && (durationFilter < 0 || (state.startMs >= 0 && nowMs - state.startMs > durationFilter)))
         .map(({ state: { producerId, status }, transactionalId }) => (
           { transactionalId, producerId, transactionState: status })) }

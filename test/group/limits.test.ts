@@ -1,0 +1,75 @@
+// Bounds that the group coordinator checks before it does the work.
+
+import { expect } from 'chai'
+
+import { ErrorCode } from '../../src/base/error-code.ts'
+import { compileTopicPattern } from '../../broker/topic-pattern.ts'
+import { ClassicTestMember, gather } from './classic-bench.ts'
+import { TestMember } from './consumer-bench.ts'
+import { CoordinatorBench } from './coordinator-bench.ts'
+
+describe('max.groups', () => {
+  let bench: CoordinatorBench
+  beforeEach(async () => {
+    bench = await new CoordinatorBench().start()
+    bench.setTopic('t', 1)
+  })
+  afterEach(() => {
+    bench.expectNoErrors()
+    bench.close()
+  })
+
+  const commit = async (groupId: string) => {
+    const committed = await bench.groups.commit({
+      groupId, memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
+      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }] })
+    return committed.ok ? 'committed' : committed.fault.message
+  }
+
+  it('rejects the first member of a new group in both protocols, until a group is deleted', async () => {
+    bench.groupsMax = 1
+    await commit('other')
+    expect((await new ClassicTestMember(bench, 'a').send()).fault?.code).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED)
+    expect(await new TestMember(bench, 'b').join())
+      .to.have.nested.property('fault.code', ErrorCode.GROUP_MAX_SIZE_REACHED)
+    await bench.groups.delete('other')
+    await gather(bench, [new ClassicTestMember(bench, 'a'), new ClassicTestMember(bench, 'b')])
+    expect(bench.groups.describe('g')).to.have.nested.property('value.members.length', 2)
+  })
+
+  it('loads and serves stored groups beyond the limit', async () => {
+    for (const id of ['a', 'b', 'c']) await commit(id)
+    bench.groupsMax = 1
+    await bench.failOver()
+    expect(bench.groups.list()).to.have.nested.property('value.length', 3)
+    expect(await commit('c')).to.equal('committed')
+    expect(await commit('d')).to.equal('this broker coordinates 3 groups: at most max.groups=1')
+  })
+})
+
+describe('the cost of a regular expression', () => {
+  const reasonFor = (text: string) => {
+    const compiled = compileTopicPattern(text)
+    return compiled.ok ? 'accepted' : compiled.fault.message
+  }
+
+  it('is estimated before the expression is compiled', () => {
+    for (const text of [
+      '.{0,999}'.repeat(100), `(${'a'.repeat(900)}){1000}`, `(?:[)]${'a'.repeat(900)}\\)){1000,}`,
+      `(\\Q)\\E${'a'.repeat(900)}){1000}`, `([[:alpha:])][])]${'a'.repeat(900)}){1000}`,
+      `(${'a'.repeat(900)})(?i){1000}`, `(${'a'.repeat(900)})\\Q\\E{1000}`
+    ]) expect(reasonFor(text), text).to.match(/expand to \d+ characters: at most 20000/)
+    for (const text of [
+      `(?i)${'[B-\u{1e942}]'.repeat(100)}`, `(?i)${'[B-\\x{1e942}]'.repeat(50)}`, '\\PL|'.repeat(200)
+    ]) {
+      expect(reasonFor(text)).to.match(/Unicode classes and ranges: at most 16/)
+    }
+  }).timeout(30_000)
+
+  it('does not reject ordinary expressions', () => {
+    for (const text of [
+      '^orders\\.[a-z0-9_-]{1,249}$', '(?i)(eu|us)-\\d{4}(\\.\\pL+)*', 'a{990}', '\\x{1000}\\x{1000}{900}',
+      `[${'a{1000}'.repeat(50)}]`, `\\Q${'a{1000}'.repeat(50)}\\E`
+    ]) expect(reasonFor(text), text).to.equal('accepted')
+  })
+})

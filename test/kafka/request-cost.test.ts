@@ -1,0 +1,137 @@
+// Requests whose response or work would grow faster than their size.
+
+import { expect } from 'chai'
+
+import { ByteReader, ByteWriter } from '../../src/base/bytes.ts'
+import { ErrorCode } from '../../src/base/error-code.ts'
+import { readRequest } from '../../src/kafka/api.ts'
+import { alterUserScramCredentials, describeClientQuotas } from '../../src/kafka/messages/access-messages.ts'
+import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
+import {
+  consumerGroupDescribe, describeGroups, findCoordinator, joinGroup, offsetCommit, offsetFetch
+} from '../../src/kafka/messages/group-messages.ts'
+import { describeProducers, initProducerId, listOffsets } from '../../src/kafka/messages/record-messages.ts'
+import { describeTransactions } from '../../src/kafka/messages/transaction-messages.ts'
+import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { Peer } from '../../src/ports.ts'
+import { startCluster } from '../../src/testing/cluster.ts'
+import { KafkaClient } from '../support/kafka-client.ts'
+import { until } from '../support/ledger.ts'
+
+const CALL_MS = 20_000
+const LIMITS = { 'max.groups': '2', 'max.transactional.ids': '2' }
+
+function times<T>(count: number, item: T): T[] { return Array.from({ length: count }, () => item) }
+
+describe('the cost of a request', function () {
+  this.timeout(60_000)
+  let cluster: Awaited<ReturnType<typeof startCluster>>
+  let client: KafkaClient
+  let peer: Peer
+
+  before(async () => {
+    cluster = await startCluster({
+      brokers: 1, topics: [{ name: 't', partitions: 200 }], brokerConfig: LIMITS })
+    client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
+    peer = grpcNetwork().dial(cluster.bootstrap[0]!)
+    for (const keyType of [0, 1]) await client.send(findCoordinator, 3, { key: 'x', keyType })
+  })
+  after(async () => {
+    client.close()
+    peer.close()
+    await cluster.close()
+  })
+
+  const failureOf = (call: Promise<unknown>) => call.then(() => 'none', (error: Error) => error.message)
+
+  /** Repeats a request while its coordinator loads. */
+  async function codeOf(send: () => Promise<number>): Promise<number> {
+    let code = 0
+    await until(async () => ([14, 15, 16].includes(code = await send()) ? `error ${code}` : undefined))
+    return code
+  }
+
+  it('does not repeat its answer for what a Kafka request names many times', async () => {
+    const ids = times(5, 'x')
+    const counts = [
+      (await client.send(metadata, 9, { topics: times(5, { name: 't' }) })).topics,
+      (await client.send(describeGroups, 5, { groups: ids })).groups,
+      (await client.send(consumerGroupDescribe, 0, { groupIds: ids, includeAuthorizedOperations: false })).groups,
+      (await client.send(describeTransactions, 0, { transactionalIds: ids })).transactionStates,
+      (await client.send(offsetFetch, 8, { groups: times(5, { groupId: 'x', topics: null }) })).groups,
+      (await client.send(offsetFetch, 1, { groupId: 'x', topics: times(5, { name: 't', partitionIndexes: [0, 0] }) }))
+        .topics.flatMap(({ partitions }) => partitions),
+      (await client.send(describeProducers, 0, { topics: times(5, { name: 't', partitionIndexes: [0, 0] }) }))
+        .topics.flatMap(({ partitions }) => partitions)
+    ].map(({ length }) => length)
+    expect(counts).to.deep.equal([1, 1, 1, 1, 1, 2, 1])
+  })
+
+  it('searches no partition that ListOffsets names in two entries of its topic', async () => {
+    const { topics } = await client.send(listOffsets, 5, {
+      replicaId: -1, topics: times(2, { name: 't', partitions: [{ partitionIndex: 0, timestamp: 1 }] }) })
+    expect(topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode)))
+      .to.deep.equal([ErrorCode.INVALID_REQUEST])
+  })
+
+  it('rejects a quota filter that repeats an entity type, and too many credentials before it hashes them', async () => {
+    const filtered = await client.send(describeClientQuotas, 1, {
+      components: times(2, { entityType: 'user', matchType: 2, match: null }), strict: false })
+    expect(filtered.errorCode).to.equal(ErrorCode.INVALID_REQUEST)
+    const key = new Uint8Array(32)
+    const altered = await client.send(alterUserScramCredentials, 0, {
+      deletions: [],
+      upsertions: times(2_001, { name: 'u', mechanism: 1, iterations: 4096, salt: key, saltedPassword: key }) })
+    expect(altered.results[0]).to.include({ errorCode: ErrorCode.INVALID_REQUEST })
+  })
+
+  it('counts unknown tagged fields as elements of a request', () => {
+    const element = Buffer.concat([Buffer.from([1, 64]), Buffer.alloc(128, Buffer.from([9, 0]))])
+    const faultOf = (count: number) => {
+      const writer = new ByteWriter()
+      writer.uvarint(0)
+      writer.uvarint(count + 1)
+      writer.bytes(Buffer.concat([...times(count, element), Buffer.alloc(4)]))
+      const reader = new ByteReader(writer.finish())
+      readRequest(metadata, 9, reader)
+      return reader.fault
+    }
+    expect(faultOf(3_000)).to.equal(undefined)
+    expect(faultOf(4_000)).to.include('more than 200000 elements')
+  })
+
+  it('limits what a gRPC request may name repeatedly', async () => {
+    expect((await peer.call(methods.data.getMetadata, { topics: times(20, 't') }, CALL_MS)).topics).to.have.length(20)
+    for (const call of [
+      () => peer.call(methods.data.getMetadata, { topics: times(502, 't') }, CALL_MS),
+      () => peer.call(methods.admin.describeTopics, { names: times(502, 't') }, CALL_MS),
+      () => peer.call(methods.groups.describeGroups, { groups: times(12, 'x') }, CALL_MS),
+      () => peer.call(methods.transactions.describeTransactions, { transactionalIds: times(12, 'x') }, CALL_MS)
+    ]) expect(await failureOf(call())).to.match(/repeat.* at most/)
+  })
+
+  it('rejects a JoinGroup with more than 32 protocols, and creates no group for it', async () => {
+    const protocols = Array.from({ length: 33 }, (_, index) => ({ name: `p${index}`, metadata: new Uint8Array(0) }))
+    const code = await codeOf(async () => (await client.send(joinGroup, 5, {
+      groupId: 'many', sessionTimeoutMs: 10_000, memberId: '', protocolType: 'consumer', protocols })).errorCode)
+    expect(code).to.equal(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    expect((await client.send(describeGroups, 5, { groups: ['many'] })).groups[0]!.groupState).to.equal('Dead')
+  })
+
+  it('creates no more than max.groups groups, and serves those that exist', async () => {
+    const commit = (groupId: string) => codeOf(async () => (await client.send(offsetCommit, 5, {
+      groupId, generationIdOrMemberEpoch: -1, memberId: '',
+      topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
+    })).topics[0]!.partitions[0]!.errorCode)
+    expect([await commit('a'), await commit('b'), await commit('c'), await commit('a')])
+      .to.deep.equal([0, 0, ErrorCode.GROUP_MAX_SIZE_REACHED, 0])
+  })
+
+  it('registers no more than max.transactional.ids ids, and serves those that exist', async () => {
+    const init = (transactionalId: string) => codeOf(async () => (
+      await client.send(initProducerId, 4, { transactionalId, transactionTimeoutMs: 1_000 })).errorCode)
+    expect([await init('a'), await init('b'), await init('c'), await init('a')])
+      .to.deep.equal([0, 0, ErrorCode.POLICY_VIOLATION, 0])
+  })
+})
