@@ -64,6 +64,7 @@ const GROUP_STEPS: readonly Step[] = [
   ['Groups/ResetOffsets', { ...reset, execute: true }, 'changed ResetOffsets GROUP:g'],
   ['Groups/ResetOffsets', { ...reset, group: 'busy', execute: true }, 'failed ResetOffsets GROUP:busy NON_EMPTY_GROUP'],
   ['OffsetCommit', commit('h', 3), 'changed ResetOffsets GROUP:h'],
+  ['Groups/CommitOffsets', { group: 'h', memberId: '', partitions: [{ ...partition, offset: 4, metadata: '' }] }],
   ['OffsetDelete', { groupId: 'g', topics: [{ name: 't', partitions: [{ partitionIndex: 0 }] }] },
     'changed DeleteOffsets GROUP:g'],
   ['Groups/DeleteGroups', { groups: ['g', 'busy'] },
@@ -187,7 +188,7 @@ describe('the audit log of a cluster', function () {
   })
 
   for (const [request, message, ...lines] of STEPS) {
-    it(`${request}: ${lines.join(', ') || 'no line when nothing changes'}`, async () => {
+    it(`${request}: ${lines.join(', ') || 'no line'}`, async () => {
       expect(await linesDuring(() => send(request, message))).to.have.members(lines)
     })
   }
