@@ -89,7 +89,7 @@ export function grpcContents(topicId: string): Readonly<Record<string, Contents>
       'Admin/CreateAcls', 'Admin/DeleteAcls', 'Admin/ExplainAccess', 'Admin/AlterQuotas', 'BrokerLink/Register',
       'BrokerLink/Watch', 'BrokerLink/AlterPartitions', 'BrokerLink/AllocateProducerIds', 'BrokerLink/ReportLogEnds',
       'BrokerLink/FailReplicas', 'Replica/FetchStream', 'Replica/ReadCopy', 'Replica/KnownEpoch', 'Replica/Ping',
-      'Replica/WriteMarkers', 'Replica/JoinTransaction', 'Raft/Exchange'),
+      'Replica/WriteMarkers', 'Replica/JoinTransaction', 'Raft/Exchange', 'Node/DescribeNode'),
     'Data/Fetch': { probes: [of({ maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, partitions: [byId] })] },
     'Data/FetchStream': { probes: [{ messages: [
       { open: { form: 0, creditBytes: 100_000 } }, { subscribe: { subscription: 1, partition: byId } }] }] },
