@@ -1,6 +1,10 @@
 // The command line during outages of a real cluster: `weir cluster health`, and commands that must not wait silently.
 
 import { expect } from 'chai'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 
 import { allCommands } from '../../src/cli/command-list.ts'
 import { connect } from '../../src/client/index.ts'
@@ -128,6 +132,24 @@ describe('the command line during an outage', function () {
     expect((await health()).healthy).to.equal(true)
   })
 
+  it('waits until a controller with an empty directory can replace another one', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'weir-health-'))
+    try {
+      await start({ brokers: 1, directory })
+      const node = cluster.controller(2)
+      await node.stop()
+      rmSync(node.directory, { recursive: true })
+      await node.start()
+      expect((await weir('cluster', 'health', '--wait', '30s')).code).to.equal(0)
+      // The quorum now depends on its vote.
+      await cluster.controller(1).kill()
+      expect((await weir('topic', 'create', 'later', '--timeout', '20s')).code).to.equal(0)
+    } finally {
+      await cluster.close()
+      rmSync(directory, { recursive: true })
+    }
+  })
+
   it('lists the range of replica counts of a topic whose partitions differ', async () => {
     await start({ controllers: 1, topics: [{ name: 't', partitions: 2, replicationFactor: 3 }] })
     expect((await weir('partition', 'move', 't:1', '--to', '2', '--timeout', '30s')).code).to.equal(0)
@@ -156,6 +178,18 @@ describe('the command line during an outage', function () {
       const ran = await Promise.race([weir('consume', 't', '--group', 'g', '--timeout', '2s'), pause(12_000)])
       expect(ran?.code).to.equal(3)
       expect(ran?.err).to.contain('no coordinator of group g').and.to.contain('2000 ms')
+    })
+
+    it('a member of the SDK emits a warning, and joins when the coordinator is back', async () => {
+      const { coordinator, client } = await startWithCoordinator()
+      await client.producer().send({ topic: 't', value: 'v' })
+      await coordinator.kill()
+      await using impatient = await connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000 })
+      const warned = once(process, 'warning')
+      const consumer = impatient.consumer({ group: 'g', topics: ['t'] })
+      expect((await warned)[0]).to.include({ code: 'WEIR_COORDINATOR_TIMEOUT' })
+      await coordinator.start()
+      expect(await consumer.poll(30_000)).to.have.length(1)
     })
 
     it('`weir consume --group` warns and continues when it had joined before', async () => {

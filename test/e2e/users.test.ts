@@ -159,6 +159,21 @@ describe('users with passwords', function () {
     while (await status('/metrics', alice) !== 200) await wait(5)
   })
 
+  it('get a health report only with their password and the permission to describe the cluster', async () => {
+    await admin.admin.setUser('monitor', PASSWORD)
+    const health = async (password: string) => {
+      await using weir = await connect({
+        bootstrap: cluster.bootstrap, lazy: true, tls: { ca }, user: 'monitor', password })
+      return await refusal(weir.admin.describeHealth())
+    }
+    expect(await health('wrong')).to.equal('SASL_AUTHENTICATION_FAILED')
+    expect(await health(PASSWORD)).to.equal('CLUSTER_AUTHORIZATION_FAILED')
+    await admin.admin.addAcls([{
+      principal: 'User:monitor', operation: 'DESCRIBE', resourceType: 'CLUSTER', resourceName: 'kafka-cluster' }])
+    expect(await health(PASSWORD)).to.equal('accepted')
+    await admin.admin.removeUser('monitor')
+  })
+
   it('are out within two seconds once they are removed', async () => {
     await admin.admin.setUser('bob', PASSWORD)
     expect(await admin.admin.listUsers()).to.deep.equal(['alice', 'bob'].map((name) => (
