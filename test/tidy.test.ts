@@ -33,6 +33,18 @@ const IN_PRODUCTION: readonly (readonly [string, RegExp])[] = [
   ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/]
 ]
 
+/** Code of a node that may start a promise outside an error boundary, so that its failure ends the process. */
+const OUTSIDE_BOUNDARIES = [
+  // The log and its directory.
+  /^broker\/log\//, /^(broker|controller)\/server\.ts$/, /^src\/observe\/data-directory\.ts$/,
+  // Replication.
+  /^broker\/replica\/(partition|partition-leader|isr-updates|repairs|failed-replicas|replica-(manager|follower))\.ts$/,
+  // Raft, and how a broker follows its log.
+  /^controller\/raft-driver\.ts$/, /^broker\/cluster\/(broker-lifecycle|metadata-loader|log-end-reports)\.ts$/,
+  // Its promise never rejects.
+  /^broker\/transaction\/marker-queue\.ts$/
+]
+
 const files = sourceFiles()
 /** Two tests quote what is forbidden. */
 const unquoted = files.filter((file) => !['test/tidy.test.ts', 'test/lint.test.ts'].includes(file))
@@ -100,6 +112,12 @@ describe('tidy', () => {
       expect(offences(production, what, pattern)).to.deep.equal([])
     })
   }
+
+  it('has no promise in a node that neither a caller nor an error boundary takes', () => {
+    const guarded = production.filter((file) => /^(broker|controller|src\/(access|login|observe|rpc))\//.test(file)
+      && !OUTSIDE_BOUNDARIES.some((pattern) => pattern.test(file)))
+    expect(offences(guarded, 'void', /\bvoid [\w(]/)).to.deep.equal([])
+  })
 
   it('gives no file a name that could mean anything', () => {
     const drawer = /\/(utils?|helpers?|common|misc|shared|index)((\.test)?\.ts$|\/)/

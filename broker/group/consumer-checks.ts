@@ -13,15 +13,18 @@ export const LEAVE_EPOCH = -1
 export const STATIC_LEAVE_EPOCH = -2
 
 /** The longest string that the records can hold. */
-const STRING_BYTES_MAX = 32_767
+export const STRING_BYTES_MAX = 32_767
 
 /** What is wrong with the request by itself. */
-export function checkHeartbeat(request: ConsumerHeartbeat): Fault | undefined {
+export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fault | undefined {
   const { instanceId, memberEpoch, memberId, rackId, serverAssignor, subscribedTopicNames } = request
   const invalid = (message: string) => fault('INVALID_REQUEST', message)
-  for (const text of [memberId, instanceId ?? '', rackId ?? '', ...subscribedTopicNames ?? []]) {
-    const bytes = Buffer.byteLength(text)
-    if (bytes > STRING_BYTES_MAX) return invalid(`a name of ${bytes} bytes: at most ${STRING_BYTES_MAX}`)
+  const stored = {
+    'client id': [clientId], 'member id': [memberId], 'instance id': [instanceId], 'rack': [rackId],
+    'topic name': subscribedTopicNames ?? [], 'regular expression': [request.subscribedTopicRegex] }
+  for (const [what, texts] of Object.entries(stored)) {
+    const bytes = texts.map((text) => Buffer.byteLength(text ?? '')).find((length) => length > STRING_BYTES_MAX)
+    if (bytes !== undefined) return invalid(`the ${what} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
   }
   if (instanceId === '') return invalid('an empty instanceId: leave it out')
   if (memberEpoch < STATIC_LEAVE_EPOCH) return invalid(`member epoch ${memberEpoch}: at least ${STATIC_LEAVE_EPOCH}`)

@@ -8,6 +8,7 @@ import type { IdLimit } from '../coordinator/id-limit.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { Shard, ShardContext, TransactionalProducer } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic-group.ts'
+import { STRING_BYTES_MAX } from './consumer-checks.ts'
 import { expiredOffsets } from './expiry.ts'
 import { Groups } from './groups.ts'
 import { Offsets, offsetTombstone, type StoredOffset } from './offsets.ts'
@@ -188,7 +189,13 @@ export class GroupShard implements Shard<GroupRecord> {
     }
     const unknown = checkPartitionExists(image, { topic, partition })
     const { metadataBytesMax } = this.#settings
-    if (unknown !== undefined || metadata.length <= metadataBytesMax) return unknown
+    if (unknown !== undefined) return unknown
+    const bytes = Buffer.byteLength(metadata)
+    if (bytes > STRING_BYTES_MAX) {
+      return fault('OFFSET_METADATA_TOO_LARGE', `the metadata has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
+    }
+    // Like Kafka, this counts characters.
+    if (metadata.length <= metadataBytesMax) return undefined
     return fault('OFFSET_METADATA_TOO_LARGE',
       `metadata of ${metadata.length} characters: at most offset.metadata.max.bytes=${metadataBytesMax}`)
   }

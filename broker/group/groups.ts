@@ -198,7 +198,7 @@ export class Groups {
 
   async consumerHeartbeat(
     request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
-    const wrong = checkHeartbeat(request)
+    const wrong = checkHeartbeat(request, client.clientId)
     if (wrong !== undefined) return refuseWith(wrong)
     const { groupId, subscribedTopicRegex: expression } = request
     const expressions = new Map<string, readonly string[]>()

@@ -175,7 +175,11 @@ export function refuseWith(reason: Fault): Refused {
   return { ok: false, fault: reason }
 }
 
-export function fault(name: ErrorName, message: string, hint?: string): Fault {
+/** Messages quote names from requests, and must fit in a string of Kafka's protocol: 32,767 bytes. */
+const MESSAGE_CHARACTERS_MAX = 8_000
+
+export function fault(name: ErrorName, text: string, hint?: string): Fault {
+  const message = text.length <= MESSAGE_CHARACTERS_MAX ? text : `${text.slice(0, MESSAGE_CHARACTERS_MAX)}…`
   return hint === undefined ? { code: ErrorCode[name], message } : { code: ErrorCode[name], message, hint }
 }
 

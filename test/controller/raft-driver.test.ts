@@ -2,9 +2,11 @@
 
 import { expect } from 'chai'
 
+import { RaftNode } from '../../controller/raft/node.ts'
 import { plainMessage } from '../../controller/raft/types.ts'
 import { bytes } from '../support/bytes.ts'
 import { failureOf } from '../support/failures.ts'
+import { injectBug, restoreMethods } from '../support/injected-bugs.ts'
 import { RaftBench, type DriverOptions } from './raft-bench.ts'
 
 describe('raft driver', () => {
@@ -95,6 +97,14 @@ describe('raft driver', () => {
     for (const node of bench.nodes) expect(node.saves).to.deep.equal([])
     // One to each follower every 45 ms.
     expect(leader.sent.map(({ kind }) => kind)).to.deep.equal(Array.from({ length: 200 }, () => 'heartbeat'))
+  })
+
+  it('ends the node when a call from a stream breaks an invariant, although the stream contains errors', async () => {
+    const leader = await begin(1)
+    injectBug(RaftNode.prototype, 'leaderLost')
+    expect(() => { leader.driver.connectionLost(2) }).to.throw('injected')
+    restoreMethods()
+    expect(leader.ports.deaths).to.have.length(1)
   })
 
   it('refuses proposals and transfers on a follower', async () => {

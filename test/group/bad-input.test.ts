@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ErrorCode } from '../../src/base/error-code.ts'
+import { ErrorCode, valueOf } from '../../src/base/error-code.ts'
 import { ClassicTestMember, gather } from './classic-bench.ts'
 import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
 
@@ -39,6 +39,21 @@ describe('bad input for a group coordinator', function () {
     await bench.time.advance(500)
     expect((await again).members.length).to.equal(2)
     expect((await joining).fault).to.equal(undefined)
+  })
+
+  it('refuses offset metadata that is within the limit of characters, but that no record can hold', async () => {
+    const lenient = await new CoordinatorBench({ metadataBytesMax: LONG }).start()
+    lenient.setTopic('t', 1)
+    const committed = await lenient.groups.commit({
+      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
+      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '€'.repeat(LONG) }] })
+    lenient.close()
+    expect(valueOf(committed)[0]!.fault?.code).to.equal(ErrorCode.OFFSET_METADATA_TOO_LARGE)
+  })
+
+  it('quotes the longest group id in an error message that a Kafka response can hold', () => {
+    const described = bench.groups.describe('€'.repeat(LONG / 3))
+    expect(described.ok || Buffer.byteLength(described.fault.message)).to.be.within(1, LONG)
   })
 
   it('limits the metadata of all members together', async () => {
