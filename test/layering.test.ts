@@ -26,6 +26,7 @@ const rules = createRequire(import.meta.url)(configFile) as Rules
 const PLANTED: readonly (readonly [string, string, string])[] = [
   ['src/base/p01.ts', 'src/records/batch.ts', 'src/base/ imports only its floor'],
   ['src/ports.ts', 'src/metadata/image.ts', 'src/ports[.]ts imports only its floor'],
+  ['src/error-boundary.ts', 'src/metadata/image.ts', 'src/error-boundary[.]ts imports only its floor'],
   ['src/os/p02.ts', 'src/records/batch.ts', 'src/os/ imports only its floor'],
   ['src/observe/p03.ts', 'src/os/system.ts', 'src/observe/ imports only its floor'],
   ['src/config/p04.ts', 'src/ports.ts', 'src/config/ imports only its floor'],

@@ -248,7 +248,9 @@ describe('coordinator runtime', () => {
 
   describe('after an internal error', () => {
     const failures: Readonly<Record<string, (shard: Remembering) => unknown>> = {
-      'a request': () => { expect(callShard(runtime.find('any'), (): string => bug(), nameOf)).to.equal('UNKNOWN_SERVER_ERROR') },
+      'a request': () => {
+        expect(callShard(runtime.find('any'), (): string => bug(), nameOf)).to.equal('UNKNOWN_SERVER_ERROR')
+      },
       'the awaited part of a request': async () => {
         const answer = callShardAsync<Remembering, string>(
           runtime.find('any'), () => Promise.resolve().then(bug), nameOf)

@@ -7,7 +7,7 @@ import { expect } from 'chai'
 
 /** Resolves with the exit code and stderr of the child. */
 function run(): Promise<{ readonly code: number | null; readonly text: string }> {
-  const script = fileURLToPath(new URL('process-child.js', import.meta.url))
+  const script = fileURLToPath(new URL('process-child/main.js', import.meta.url))
   const child = spawn(process.execPath, [script], { stdio: ['ignore', 'ignore', 'pipe'], timeout: 20_000 })
   let text = ''
   child.stderr.setEncoding('utf8').on('data', (piece: string) => { text += piece })

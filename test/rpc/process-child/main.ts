@@ -1,9 +1,9 @@
 // What process.test.ts runs in a process of its own. Says nothing when all is well.
 
-import { assert } from '../../src/base/assert.ts'
-import { NetworkError, stream, unary } from '../../src/ports.ts'
-import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
-import { methods } from '../../src/rpc/protos.ts'
+import { assert } from '../../../src/base/assert.ts'
+import { NetworkError, stream, unary } from '../../../src/ports.ts'
+import { grpcNetwork } from '../../../src/rpc/grpc-network.ts'
+import { methods } from '../../../src/rpc/protos.ts'
 
 const network = grpcNetwork()
 const METHOD = methods.data.listOffsets
