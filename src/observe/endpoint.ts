@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type Server, type ServerOptions, ty
 import { createServer as createSecureServer } from 'node:https'
 
 import { WeirError } from '../base/error-code.ts'
+import { INTERNAL_ERROR } from '../error-boundary.ts'
 import { contextOptions } from '../os/certificates.ts'
 import { bind } from '../os/sockets.ts'
 import { verifiedName, type TlsAcceptance } from '../os/tls-server.ts'
@@ -54,7 +55,7 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
     connectionsCheckingInterval: CHECK_INTERVAL_MS,
     keepAliveTimeout: KEEP_ALIVE_MS
   }
-  const serve = (request: IncomingMessage, response: ServerResponse) => { void answer(options, request, response) }
+  const serve = (request: IncomingMessage, response: ServerResponse) => { answer(options, request, response) }
   const { tls } = options
   const server = tls === undefined || tls.allowsPlain ? createServer(limits, serve) : secureServer(tls, limits, serve)
   server.maxConnections = MAX_CONNECTIONS
@@ -85,19 +86,17 @@ function secureServer(
   return server
 }
 
-async function answer(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
+function answer(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): void {
   // Request bodies are not read, so the connection cannot be used again after one.
   if (request.headers['content-length'] !== undefined || request.headers['transfer-encoding'] !== undefined) {
     response.setHeader('connection', 'close')
   }
-  try {
-    await route(options, request, response)
-  } catch (error) {
-    options.onInternalError(error, { url: request.url })
-    const reason = error instanceof Error ? error.message : String(error)
+  route(options, request, response).catch((error: unknown) => {
+    const isTemporary = error instanceof WeirError && error.retriable
+    if (!isTemporary) options.onInternalError(error, { url: request.url })
     if (response.headersSent) response.destroy()
-    else sendJson(response, error instanceof WeirError && error.retriable ? 503 : 500, { error: reason })
-  }
+    else sendJson(response, isTemporary ? 503 : 500, { error: (isTemporary ? error : INTERNAL_ERROR).message })
+  })
 }
 
 async function route(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {

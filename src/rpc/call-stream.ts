@@ -121,8 +121,8 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     try {
       message = this.#codec.decode(bytes)
     } catch (error) {
-      if (!(error instanceof RangeError)) throw error
-      this.#fail(status.INVALID_ARGUMENT, 'CANCELLED', error.message)
+      if (error instanceof RangeError) this.#fail(status.INVALID_ARGUMENT, 'CANCELLED', error.message)
+      else this.#transport.handlerFailed(error)
       return
     }
     this.#call((handlers) => { handlers.message(message) })
@@ -153,7 +153,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
       const { parts, size, whenSent } = this.#queue.shift()!
       this.#inflightBytes += size
       this.#transport.write(parts, () => {
-        whenSent?.()
+        if (whenSent !== undefined) this.#call(whenSent)
         this.#written(size)
       })
     }

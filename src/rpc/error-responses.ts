@@ -3,9 +3,10 @@
 import type { StatusObject } from '@grpc/grpc-js'
 
 import { fault, WeirError } from '../base/error-code.ts'
-import { INTERNAL_ERROR } from '../error-boundary.ts'
+import { ErrorBoundary, INTERNAL_ERROR } from '../error-boundary.ts'
 import type { Ports } from '../ports.ts'
 import { statusOfFault } from './grpc-status.ts'
+import { TIMERS } from './time.ts'
 
 export class ErrorResponses {
   readonly #onInternalError: Ports['onInternalError']
@@ -18,7 +19,14 @@ export class ErrorResponses {
   of(error: unknown, path: string): StatusObject {
     if (error instanceof WeirError) return statusOfFault(error.fault())
     this.#onInternalError(error, { method: path })
-    return statusOfFault({ ...INTERNAL_ERROR, message: `${path} failed: ${INTERNAL_ERROR.message}` })
+    return internalErrorStatus(path)
+  }
+
+  /** The error boundary of one call. `refuse` ends the call. */
+  boundary(path: string, refuse: (how: StatusObject) => void): ErrorBoundary {
+    return new ErrorBoundary({ timers: TIMERS, onInternalError: this.#onInternalError }, { method: path }, () => {
+      refuse(internalErrorStatus(path))
+    })
   }
 
   ofDecoding(error: unknown, path: string): StatusObject {
@@ -34,4 +42,8 @@ export class ErrorResponses {
       `${path} took longer than ${timeoutMs} ms, the limit of calls without a deadline`,
       'set a deadline (the grpc-timeout header) that allows more'))
   }
+}
+
+function internalErrorStatus(path: string): StatusObject {
+  return statusOfFault({ ...INTERNAL_ERROR, message: `${path} failed: ${INTERNAL_ERROR.message}` })
 }

@@ -8,9 +8,11 @@ import { assert } from '../base/assert.ts'
 import { noop } from '../base/async.ts'
 import { certificateUser } from '../os/certificate-identity.ts'
 import { listenForSockets, type SocketListener } from '../os/sockets.ts'
-import type { Handler, Listener, Method, Ports } from '../ports.ts'
+import type { ErrorBoundary } from '../error-boundary.ts'
+import type { Handler, Listener, Method, Ports, Timer } from '../ports.ts'
 import { asBuffer } from './call-stream.ts'
 import { ConnectionLimits, type LimitedConnection, type ListenerLimits } from './connection-limits.ts'
+import { statusDetails } from './grpc-status.ts'
 import { addHealth, HEALTH_SERVICE } from './health.ts'
 import { defaultDeadlineMs, IncomingCall, type Identity } from './incoming-call.ts'
 import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
@@ -20,7 +22,6 @@ import type { DirectMethods } from './direct-methods.ts'
 import { addReflection } from './reflection.ts'
 import { ErrorResponses } from './error-responses.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
-import { after, soon } from './time.ts'
 
 const KEEPALIVE_MS = 10_000
 /** Most bytes of a stream in flight: enough to fill packets, and little memory when the client is slow. */
@@ -60,7 +61,7 @@ export async function listenGrpc(
   }
   const services = [...new Set(handlers.map(({ method }) => serviceOf(method.path)))]
   const setServing = addHealth(server, services)
-  addReflection(server, [...services, HEALTH_SERVICE])
+  addReflection(server, [...services, HEALTH_SERVICE], errors)
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure())
   const { maxMessageBytes, maxRequestBytes, direct } = options
   const sockets = await listenForSockets(address, sharedPort({
@@ -88,6 +89,7 @@ async function close(server: Server, sockets: SocketListener, graceMs: number): 
 type ServerCall = Parameters<ServerInterceptor>[1]
 
 interface CallContext {
+  readonly boundary: ErrorBoundary
   readonly connection: LimitedConnection | undefined
   readonly options: ListenerOptions
   readonly errors: ErrorResponses
@@ -104,10 +106,11 @@ function interceptor(
     const handler = handlers.get(method.path)
     const connection = connections.find(call.getPeer())
     if (handler === undefined) return limitPublicCall(call, connection)
-    return new TakenOver(call, () => {
-      if (handler.kind === 'unary') runUnary(handler, call, { connection, options, errors })
-      else runStream(handler, call, { connection, options, errors })
-    })
+    const boundary = errors.boundary(method.path, (how) => { call.sendStatus(how) })
+    return new TakenOver(call, boundary.guard(() => {
+      if (handler.kind === 'unary') runUnary(handler, call, { boundary, connection, options, errors })
+      else runStream(handler, call, { boundary, connection, options, errors })
+    }))
   }
 }
 
@@ -122,6 +125,15 @@ class TakenOver extends ServerInterceptingCall {
   override start(): void {
     this.#run()
   }
+}
+
+function startCall(call: ServerCall, boundary: ErrorBoundary, listener: Parameters<ServerCall['start']>[0]): void {
+  call.start({
+    onReceiveMetadata: boundary.guard((metadata) => { listener.onReceiveMetadata(metadata) }),
+    onReceiveMessage: boundary.guard((message: Buffer) => { listener.onReceiveMessage(message) }),
+    onReceiveHalfClose: boundary.guard(() => { listener.onReceiveHalfClose() }),
+    onCancel: boundary.guard(() => { listener.onCancel() })
+  })
 }
 
 // ---- unary ------------------------------------------------------------------------------------------------
@@ -139,38 +151,41 @@ function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | u
 
 /** Reads the request only once the caller has authenticated. */
 function runUnary(
-  handler: Handler & { readonly kind: 'unary' }, call: ServerCall, { connection, errors, options }: CallContext): void {
+  handler: Handler & { readonly kind: 'unary' }, call: ServerCall,
+  { boundary, connection, errors, options }: CallContext): void {
   const { path } = handler.method
-  let caller: IncomingCall
+  let caller: IncomingCall | undefined
   let request: Buffer | undefined
-  let stopAlarm = noop
+  let deadline: Timer | undefined
+  const stopAlarm = () => { if (deadline !== undefined) boundary.cancel(deadline) }
   let open = true
   const reply = ({ response, refused }: Answer) => {
     if (!open) return
     open = false
     stopAlarm()
-    caller.answered()
+    caller?.answered()
     if (refused === null) call.sendMessage(response, () => { call.sendStatus({ code: status.OK, details: 'OK' }) })
     else call.sendStatus(refused)
   }
   const rejectMessageCount = () => {
     reply({ refused: { code: status.UNIMPLEMENTED, details: `${path} takes one request`, metadata: new Metadata() } })
   }
-  call.start({
+  startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
       caller = new IncomingCall(call, identityOf(call, options.tls), defaultDeadlineMs(path), metadata)
       // gRPC itself enforces the deadlines that clients set.
       if (call.getDeadline() === Infinity) {
-        stopAlarm = after(caller.timeoutMs, () => {
-          caller.gone()
-          reply({ refused: errors.timedOut(path, caller.timeoutMs) })
+        const { timeoutMs } = caller
+        deadline = boundary.after(timeoutMs, () => {
+          caller?.gone()
+          reply({ refused: errors.timedOut(path, timeoutMs) })
         })
       }
       if (caller.node === undefined || handler.authenticate === undefined) return call.startRead()
-      handler.authenticate(caller).then(() => {
+      boundary.spawn(handler.authenticate(caller).then(() => {
         connection?.authenticated()
         call.startRead()
-      }, (error: unknown) => { reply({ refused: errors.of(error, path) }) })
+      }, (error: unknown) => { reply({ refused: errors.of(error, path) }) }))
     },
     onReceiveMessage: (message: Buffer) => {
       if (request !== undefined) return rejectMessageCount()
@@ -179,11 +194,11 @@ function runUnary(
     },
     onReceiveHalfClose: () => {
       if (request === undefined) rejectMessageCount()
-      else if (open) void answer(handler, request, caller, errors).then(reply)
+      else if (open && caller !== undefined) boundary.spawn(answer(handler, request, caller, errors).then(reply))
     },
     onCancel: () => {
       stopAlarm()
-      caller.gone()
+      caller?.gone()
     }
   })
 }
@@ -211,8 +226,8 @@ async function answer(
 // ---- streams ----------------------------------------------------------------------------------------------
 
 function runStream(
-  handler: StreamHandler, call: ServerCall, { connection, errors, options: { maxMessageBytes, tls } }: CallContext
-): void {
+  handler: StreamHandler, call: ServerCall, { boundary, connection, errors, options }: CallContext): void {
+  const { maxMessageBytes, tls } = options
   const { path } = handler.method
   const caller = new IncomingCall(call, identityOf(call, tls))
   const stream = new IncomingStream(handler, caller, errors, {
@@ -223,11 +238,12 @@ function runStream(
     // A gRPC server cannot half-close, so this ends the call for both sides.
     finish: () => { call.sendStatus({ code: status.OK, details: 'OK' }) },
     abort: (code, reason) => {
-      call.sendStatus(code === status.INVALID_ARGUMENT ? errors.malformed(reason, path) : { code, details: reason })
+      call.sendStatus(code === status.INVALID_ARGUMENT ? errors.malformed(reason, path)
+        : { code, details: statusDetails(reason) })
     },
     refuse: (how) => { call.sendStatus(how) }
   })
-  call.start({
+  startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
       caller.takeAuthorization(metadata)
       // Send the metadata at once, so that the client knows that the stream was accepted.
@@ -237,7 +253,7 @@ function runStream(
     onReceiveMessage: (message: Buffer) => { stream.received(message) },
     onReceiveHalfClose: () => {
       // When a Node.js client cancels, an end arrives right before the reset. Delay the end, so that the reset wins.
-      soon(() => { stream.peerEnded() })
+      boundary.soon(() => { stream.peerEnded() })
     },
     onCancel: () => { stream.gone(`${caller.peer} cancelled the stream, or its connection broke`) }
   })

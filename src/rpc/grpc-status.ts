@@ -122,7 +122,7 @@ export type PartialStatus = Pick<StatusObject, 'code' | 'details'> & Partial<Sta
 
 /** Encodes a status as text, for direct connections, which have no headers. */
 export function statusToText({ code, details, metadata }: PartialStatus): string {
-  return JSON.stringify({ code, details: cut(details), trailer: metadata?.get(TRAILER)[0] })
+  return JSON.stringify({ code, details: statusDetails(details), trailer: metadata?.get(TRAILER)[0] })
 }
 
 /** Decodes what `statusToText` wrote; any other text becomes the details of an UNKNOWN status. */
@@ -138,8 +138,8 @@ export function statusFromText(text: string): StatusObject {
 export function statusOfFault(fault: Fault): StatusObject {
   const { hint, leader } = fault
   const sent: Fault = {
-    code: fault.code, message: cut(fault.message),
-    ...(hint === undefined ? {} : { hint: cut(hint) }), ...(leader === undefined ? {} : { leader })
+    code: fault.code, message: statusDetails(fault.message),
+    ...(hint === undefined ? {} : { hint: statusDetails(hint) }), ...(leader === undefined ? {} : { leader })
   }
   const metadata = new Metadata()
   metadata.set(TRAILER, ascii(JSON.stringify(sent)))
@@ -170,7 +170,8 @@ export function streamErrorOfStatus(from: StatusObject, path: string): NetworkEr
   return new NetworkError('UNAVAILABLE', `${path} was refused: ${error.name}: ${error.message}`, error)
 }
 
-function cut(text: string): string {
+/** Text that grpc-js can send as the details of a status. It throws on others, where no handler can catch it. */
+export function statusDetails(text: string): string {
   const shorter = text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX)}…`
   // The cut may leave half of a surrogate pair, which UTF-8 cannot represent: this replaces it by U+FFFD.
   return Buffer.from(shorter).toString()

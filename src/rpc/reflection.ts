@@ -5,6 +5,8 @@ import type { Server, ServerDuplexStream, UntypedServiceImplementation, ServiceD
 import type { MessageTypeDefinition, PackageDefinition } from '@grpc/proto-loader'
 
 import { noop } from '../base/async.ts'
+import type { ErrorBoundary } from '../error-boundary.ts'
+import type { ErrorResponses } from './error-responses.ts'
 import { after } from './time.ts'
 
 const PAUSE_MS = 5
@@ -31,7 +33,8 @@ let descriptors: PackageDefinition | undefined
 const byServices = new Map<string, Promise<ReadonlyMap<string, Loaded>>>()
 
 /** Describes `services` (full names) and the types that they use. */
-export function addReflection(server: Pick<Server, 'register'>, services: readonly string[]): void {
+export function addReflection(
+  server: Pick<Server, 'register'>, services: readonly string[], errors: ErrorResponses): void {
   const key = services.join(' ')
   for (const path of METHODS) {
     const take = (stream: Bytes) => {
@@ -39,7 +42,8 @@ export function addReflection(server: Pick<Server, 'register'>, services: readon
       stream.on('error', noop)
       const loading = byServices.get(key) ?? load(services)
       byServices.set(key, loading)
-      void loading.then((loaded) => { answer(loaded.get(path)!, stream) })
+      const boundary = errors.boundary(path, (how) => { stream.emit('error', how) })
+      boundary.spawn(loading.then((loaded) => { answer(loaded.get(path)!, stream, boundary) }))
     }
     server.register(path, take, same, same, 'bidi')
   }
@@ -104,18 +108,20 @@ async function withMapEntries(definitions: PackageDefinition): Promise<PackageDe
 }
 
 /** Runs the library's handler on a stream of encoded messages. */
-function answer({ definition, answer: handle }: Loaded, stream: Bytes): void {
+function answer({ definition, answer: handle }: Loaded, stream: Bytes, boundary: ErrorBoundary): void {
   handle({
     on: (event: string, listener: (value?: unknown) => void) => {
       const decoded = (bytes: Buffer) => {
+        let request: unknown
         try {
-          listener(definition.requestDeserialize(bytes))
+          request = definition.requestDeserialize(bytes)
         } catch (error) {
-          // Callers need no login, so their bytes must not be able to stop the process.
           stream.emit('error', { code: INVALID_ARGUMENT, details: `invalid reflection request: ${String(error)}` })
+          return
         }
+        listener(request)
       }
-      stream.on(event, event === 'data' ? decoded : listener)
+      stream.on(event, boundary.guard(event === 'data' ? decoded : listener))
     },
     write: (message: unknown) => {
       // A response can be thousands of times larger than its request, so only one is buffered.

@@ -3,6 +3,7 @@
 import { status } from '@grpc/grpc-js'
 
 import { free } from '../base/free.ts'
+import type { ErrorBoundary } from '../error-boundary.ts'
 import type { Socket, SocketListener } from '../os/sockets.ts'
 import { verifiedName, verifiedNames } from '../os/tls-server.ts'
 import type { Handler } from '../ports.ts'
@@ -41,18 +42,19 @@ export function sharedPort(needs: SharedPortNeeds): (socket: Socket, listener: L
     socket.setTimeout(FIRST_BYTE_MS, drop)
     socket.on('error', drop)
     if (!needs.connections.admit(socket)) return
-    socket.once('readable', () => {
+    const boundary = needs.errors.boundary('connection', drop)
+    socket.once('readable', boundary.guard(() => {
       const first = socket.read() as Buffer | null
       if (first === null || !listener.listening) return drop()
       socket.setTimeout(0, drop)
       socket.unshift(first)
-      if (first[0] === frameKind.open) serve(socket, listener, needs)
+      if (first[0] === frameKind.open) serve(socket, listener, needs, boundary)
       else needs.other(socket)
-    })
+    }))
   }
 }
 
-function serve(socket: Socket, listener: Listening, needs: SharedPortNeeds): void {
+function serve(socket: Socket, listener: Listening, needs: SharedPortNeeds, boundary: ErrorBoundary): void {
   let stream: IncomingStream | undefined
   let isOpened = false
   const connection = new DirectConnection(socket, needs.maxRequestBytes, {
@@ -71,12 +73,12 @@ function serve(socket: Socket, listener: Listening, needs: SharedPortNeeds): voi
       connection.end()
     },
     oversize: (why) => { refuse(connection, { code: status.RESOURCE_EXHAUSTED, details: why }) },
-    close: (why) => { stream?.gone(why) }
+    close: boundary.guard((why) => { stream?.gone(why) })
   })
-  socket.on('data', (bytes: Buffer) => {
+  socket.on('data', boundary.guard((bytes: Buffer) => {
     connection.take(bytes)
     free(bytes)
-  })
+  }))
 }
 
 function refuse(connection: DirectConnection, how: PartialStatus): void {

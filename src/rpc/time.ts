@@ -1,5 +1,7 @@
 // The system's clock and timers. This module uses them instead of the ports because gRPC counts its deadlines by them.
 
+import type { Timers } from '../ports.ts'
+
 /** Longest delay that Node's timers support, ms. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
@@ -29,3 +31,7 @@ export function every(periodMs: number, fire: () => void): () => void {
 export function soon(run: () => void): void {
   setImmediate(run)
 }
+
+/** `after` and `soon` in the form of the port. */
+export const TIMERS: Timers = {
+  after: (delayMs, fire) => ({ id: after(delayMs, fire) }), cancel: ({ id }) => { (id as () => void)() }, soon }

@@ -1,6 +1,7 @@
 // An error is injected at each kind of guarded place of a running cluster. It is counted once, fails what it was
 // injected into, and leaves the nodes serving another client.
 
+import type { Metadata } from '@grpc/grpc-js'
 import { expect } from 'chai'
 
 import { GroupShard } from '../../broker/group/group-shard.ts'
@@ -21,7 +22,9 @@ import { describeGroups, joinGroup } from '../../src/kafka/messages/group-messag
 import { FAIL_FAST_VARIABLE } from '../../src/observe/internal-errors.ts'
 import { createMetrics } from '../../src/observe/metrics.ts'
 import type { Method, Metrics, Peer } from '../../src/ports.ts'
+import { DirectConnection } from '../../src/rpc/direct-connection.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
+import { IncomingCall } from '../../src/rpc/incoming-call.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { failureOf } from '../support/failures.ts'
@@ -124,6 +127,18 @@ describe('an internal error', function () {
     expect(errorName(groups[0]!.errorCode)).to.equal('UNKNOWN_SERVER_ERROR')
     expect(await kafka.send(apiVersions, 0, {})).to.include({ errorCode: 0 })
     await expectContained()
+  })
+
+  it('in the transport of a gRPC call or a direct connection ends that call or connection', async () => {
+    const isOurs = (metadata: Metadata) => metadata.get('authorization')[0] === 'injected'
+    injectBug(IncomingCall.prototype, 'takeAuthorization', { when: isOurs })
+    const marked = grpcNetwork({ tls: { dial: undefined, authorization: () => 'injected' } }).dial(peer.address)
+    expect(await failureOf(marked.call(methods.data.getMetadata, { topics: [] }, TIMEOUT_MS)))
+      .to.include({ name: 'UNKNOWN_SERVER_ERROR' })
+    marked.close()
+    injectBug(DirectConnection.prototype, 'hold')
+    expect(await closed(methods.data.produceStream)).to.be.a('string')
+    await expectContained(2)
   })
 
   it('in a Kafka connection closes that connection', async () => {

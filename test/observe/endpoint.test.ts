@@ -63,7 +63,7 @@ describe('startEndpoint', () => {
     health = () => { throw new Error('no health') }
     const failed = await ask('/health')
     expect(failed.status).to.equal(500)
-    expect(await failed.json()).to.deep.equal({ error: 'no health' })
+    expect(await failed.json()).to.deep.equal({ error: 'an internal error occurred' })
     expect(internalErrors.map(String)).to.deep.equal(['Error: no health'])
     const head = await ask('/metrics', { method: 'HEAD' })
     expect([head.status, await head.text()]).to.deep.equal([200, ''])

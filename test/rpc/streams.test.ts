@@ -265,6 +265,20 @@ for (const [how, direct, dropped] of WAYS) describe(`streams over ${how}`, () =>
     expect(await (await server).over).to.be.instanceOf(NetworkError)
   })
 
+  it('can be destroyed with a reason that was cut within a character', async () => {
+    const { client, server } = open()
+    const there = await server
+    there.end.destroy('no such user: 🙂'.slice(0, -1))
+    expect(String(await client.over)).to.include('no such user: \uFFFD')
+  })
+
+  it('fails alone when the callback of a sent message throws', async () => {
+    const { client, server } = open()
+    const there = await server
+    there.end.send(response(0), () => { throw new TypeError('not a function') })
+    expect((await client.over)!.cause).to.be.instanceOf(WeirError).with.property('name', 'UNKNOWN_SERVER_ERROR')
+  })
+
   it('closes with UNAVAILABLE when the server dies', async () => {
     const { client, server } = open()
     const there = await server
