@@ -174,7 +174,7 @@ describe('an internal error', function () {
     expect(await produce('t')).to.equal('NONE')
     injectBug(RecordDecoder.prototype, 'decode')
     expect(await closed(methods.data.fetchStream, { open: { creditBytes: 65_536, form: 0 } } as never, {
-      subscribe: { subscription: 1, partition: { topic: 't', partition: 0, offset: 0, maxBytes: 0 } } } as never))
+      subscribe: { subscription: 1, partition: { topic: 't', partition: 0, offset: 0, maxBytes: 0 } } }))
       .to.include('an internal error occurred')
     await expectContained()
   })
@@ -198,7 +198,7 @@ describe('an internal error', function () {
   it('in the replay of a coordinator is retried, and committed offsets survive', async () => {
     const place = { topic: 't', partition: 0 }
     await peer.call(methods.groups.commitOffsets, {
-      group: 'replayed', memberId: '', partitions: [{ ...place, offset: 1, metadata: '' }] } as never, TIMEOUT_MS)
+      group: 'replayed', memberId: '', partitions: [{ ...place, offset: 1, metadata: '' }] }, TIMEOUT_MS)
     injectBug(GroupShard.prototype, 'fetch')
     injectBug(GroupShard.prototype, 'replay', { times: 2 })
     const fetchOffsets = () => peer.call(methods.groups.fetchOffsets, { group: 'replayed', partitions: [] }, TIMEOUT_MS)

@@ -31,5 +31,5 @@ export function injectBug<T extends object, K extends keyof T>(prototype: T, nam
 }
 
 export function restoreMethods(): void {
-  for (const restore of restores.splice(0).reverse()) restore()
+  for (const restore of restores.splice(0).toReversed()) restore()
 }
