@@ -1,7 +1,7 @@
 // Keys and values of the records of coordinators: a version number, then the fields of that version.
 
 import type { ByteReader } from '../../src/base/bytes.ts'
-import { codecFor, startDecoding } from '../../src/kafka/message-codec.ts'
+import { codecFor } from '../../src/kafka/message-codec.ts'
 import { PartsWriter } from '../../src/kafka/parts-writer.ts'
 import type { Shape } from '../../src/kafka/schema.ts'
 
@@ -26,5 +26,6 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 /** `reader` is behind the version number. */
 export function readFields(
   shape: Shape, version: number, flexible: boolean, reader: ByteReader): Record<string, unknown> {
-  return codecFor(shape, { version, flexible }).read(startDecoding(reader)) as Record<string, unknown>
+  // Whatever was written must load, so only the size of the record limits its elements.
+  return codecFor(shape, { version, flexible }).read({ reader, elementsLeft: Infinity }) as Record<string, unknown>
 }

@@ -47,6 +47,19 @@ describe('max.groups', () => {
   })
 })
 
+describe('a stored subscription', () => {
+  it('is loaded even with more topics than a Kafka request may name', async () => {
+    const bench = await new CoordinatorBench().start()
+    const subscribedTopicNames = Array.from({ length: 200_001 }, (_, index) => index.toString(36))
+    const member = new TestMember(bench, 'a', { subscribedTopicNames })
+    expect((await member.join()).ok).to.equal(true)
+    await bench.failOver()
+    bench.expectNoErrors()
+    expect(bench.groups.describe('g')).to.have.nested.property('value.members[0].subscribedTopicNames.length', 200_001)
+    bench.close()
+  }).timeout(30_000)
+})
+
 describe('the cost of a regular expression', () => {
   const reasonFor = (text: string) => {
     const compiled = compileTopicPattern(text)

@@ -1,0 +1,36 @@
+// Back-pressure in the reflection service, whose responses are far larger than its requests.
+
+import { Duplex } from 'node:stream'
+
+import { expect } from 'chai'
+import protobuf from 'protobufjs'
+
+import { ErrorResponses } from '../../src/rpc/error-responses.ts'
+import { addReflection } from '../../src/rpc/reflection.ts'
+import { failOnInternalError } from '../support/fake-ports.ts'
+import { until } from '../support/ledger.ts'
+
+const SERVICE = 'weir.v1.Admin'
+const FILE_CONTAINING_SYMBOL = 0x22
+
+describe('the reflection service', function () {
+  this.timeout(30_000)
+
+  it('reads the next request only once its last response is sent', async () => {
+    const unsent: (() => void)[] = []
+    const stream = new Duplex({
+      objectMode: true, read: () => { /* the test pushes */ },
+      write: (_bytes, _encoding, sent) => { unsent.push(sent) } })
+    const handlers: ((stream: Duplex) => void)[] = []
+    addReflection({ register: (_path, handler) => handlers.push(handler as never) > 0 }, [SERVICE],
+      new ErrorResponses(failOnInternalError))
+    const request = protobuf.Writer.create().uint32(FILE_CONTAINING_SYMBOL).string(SERVICE).finish()
+    for (let count = 0; count < 100; count++) stream.push(request)
+    handlers[0]!(stream)
+    for (const responses of [1, 2]) {
+      await until(() => Promise.resolve(unsent.length === responses ? undefined : 'no response'))
+      expect([stream.readableLength, stream.writableLength]).to.deep.equal([100 - responses, 1])
+      unsent.at(-1)!()
+    }
+  })
+})
