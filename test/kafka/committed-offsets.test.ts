@@ -100,7 +100,7 @@ describe('an OffsetCommit by topic id', () => {
     const [imageOnArrival, topicId] = [bench.image, bench.topicId(TOPIC)]
     bench.deleteTopic(TOPIC)
     bench.setTopic(TOPIC, 1)
-    const { run } = offsetHandlers({ groups: bench.groups, image: () => imageOnArrival })
+    const { run } = offsetHandlers({ groups: bench.groups, timers: bench.time, image: () => imageOnArrival })
       .find(({ api }) => api.key === offsetCommit.key)!
     const response = await run({
       groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null, retentionTimeMs: -1,

@@ -7,6 +7,7 @@ import { ErrorCode } from '../../src/base/error-code.ts'
 import { readRequest } from '../../src/kafka/api.ts'
 import { alterUserScramCredentials, describeClientQuotas } from '../../src/kafka/messages/access-messages.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
+import { describeConfigs } from '../../src/kafka/messages/config-messages.ts'
 import {
   consumerGroupDescribe, describeGroups, findCoordinator, joinGroup, offsetCommit, offsetFetch
 } from '../../src/kafka/messages/group-messages.ts'
@@ -99,6 +100,19 @@ describe('the cost of a request', function () {
     }
     expect(faultOf(3_000)).to.equal(undefined)
     expect(faultOf(4_000)).to.include('more than 200000 elements')
+  })
+
+  it('rejects an admin request of more than 10,000 items without forwarding it', async () => {
+    const { results } = await client.send(describeConfigs, 4, {
+      resources: times(10_001, { resourceType: 2, resourceName: '/', configurationKeys: null }) })
+    expect(results[0]).to.include({ errorCode: ErrorCode.INVALID_REQUEST })
+  })
+
+  it('answers every item of a request that is spread over several turns, in order', async () => {
+    const partitions = Array.from({ length: 2_500 }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1 }))
+    const { topics } = await client.send(listOffsets, 5, { replicaId: -1, topics: [{ name: 't', partitions }] })
+    expect(topics[0]!.partitions.map(({ errorCode, partitionIndex }) => [partitionIndex, errorCode])).to.deep.equal(
+      partitions.map((_, index) => [index, index < 200 ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]))
   })
 
   it('limits what a gRPC request may name repeatedly', async () => {

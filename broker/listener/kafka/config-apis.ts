@@ -7,7 +7,7 @@ import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../..
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, checkItemCount, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Client, type Handler } from './dispatch.ts'
 
 type Described = Awaited<ReturnType<AdminCalls['describeConfigs']>>['resources'][number]
@@ -59,6 +59,7 @@ async function forEachResource<R extends Resource, A, Out>(
   resources: readonly R[], ask: (known: readonly R[]) => Promise<readonly A[]>,
   answer: (resource: R, found: A | undefined, refused: Fault | undefined) => Out,
   check: (resource: R) => Fault | undefined = resourceFault): Promise<Out[]> {
+  checkItemCount(resources)
   const known = resources.filter((resource) => check(resource) === undefined)
   const asked = await resultOf(ask(known))
   const indexes = new Map(known.map((resource, index) => [resource, index]))

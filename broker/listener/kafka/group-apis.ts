@@ -9,6 +9,7 @@ import {
 } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
+import type { Timers } from '../../../src/ports.ts'
 import type { InternalTopics } from '../../cluster/internal-topics.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
@@ -17,11 +18,13 @@ import { errorFields } from './admin-requests.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
 import { brokerEndpoints, type Endpoint } from './endpoints.ts'
 import { offsetHandlers } from './offset-apis.ts'
+import { pacedHandler } from './pacer.ts'
 
 export interface GroupNeeds {
   readonly groups: GroupCoordinator
   readonly internalTopics: InternalTopics
   readonly access: Access
+  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -121,7 +124,7 @@ const MANY_MEMBERS_FROM = 3
 /** In place of the operations that a client may do, when it did not ask for them. */
 export const NOT_ASKED = -(2 ** 31)
 
-function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
+function adminHandlers({ access, groups, timers }: GroupNeeds): readonly Handler[] {
   return [
     handler(listGroups, ({ statesFilter, typesFilter }, { client }) => {
       const found = groups.list(client.principal)
@@ -138,9 +141,9 @@ function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
         authorizedOperations: includeAuthorizedOperations ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
       }))
     })),
-    handler(deleteGroups, async ({ groupsNames }, { client }) => ({
-      results: await Promise.all(groupsNames.map(async (groupId) => (
-        { groupId, errorCode: (await groups.delete(groupId, client.principal))?.code ?? 0 })))
+    pacedHandler(timers, deleteGroups, async ({ groupsNames }, { client }, mapPaced) => ({
+      results: await mapPaced(groupsNames, async (groupId) => (
+        { groupId, errorCode: (await groups.delete(groupId, client.principal))?.code ?? 0 }))
     }))
   ]
 }

@@ -3,10 +3,12 @@
 import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
+import type { Timers } from '../../../src/ports.ts'
 import { EARLIEST, LATEST, MAX_TIMESTAMP, offsetFor, type OffsetAnswer } from '../../replica/list-offsets.ts'
 import { findLeader, type LookupNeeds, type Wanted } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
-import { handler, type Handler } from './dispatch.ts'
+import type { Handler } from './dispatch.ts'
+import { pacedHandler } from './pacer.ts'
 
 /** Special timestamps, each with the first version that knows it. */
 const EARLIEST_LOCAL = -4
@@ -14,18 +16,18 @@ const LATEST_TIERED = -5
 const FIRST_VERSION_OF = new Map([
   [LATEST, 0], [EARLIEST, 0], [MAX_TIMESTAMP, 7], [EARLIEST_LOCAL, 8], [LATEST_TIERED, 9]])
 
-export function listOffsetsHandler(needs: LookupNeeds): Handler {
-  return handler(listOffsets, async ({ isolationLevel, topics }, { client, version }) => ({
-    topics: await Promise.all([...merged(topics)].map(async ([name, partitions]) => ({
+export function listOffsetsHandler(needs: LookupNeeds & { readonly timers: Timers }): Handler {
+  return pacedHandler(needs.timers, listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => ({
+    topics: await mapPaced(merged(topics), async ([name, partitions]) => ({
       name,
-      partitions: await Promise.all([...partitions].map(async ([partitionIndex, wanted]) => {
+      partitions: await mapPaced(partitions, async ([partitionIndex, wanted]) => {
         const found = wanted === undefined ? refuse('INVALID_REQUEST', `${name}-${partitionIndex} is named twice`)
           : await find(needs, client.principal, version, { ...wanted, isolationLevel }, {
             topic: name, partition: partitionIndex, leaderEpoch: wanted.currentLeaderEpoch })
         return found.ok ? { partitionIndex, errorCode: 0, ...found.value }
           : { partitionIndex, errorCode: found.fault.code }
-      }))
-    })))
+      })
+    }))
   }))
 }
 

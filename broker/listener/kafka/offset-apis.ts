@@ -5,14 +5,17 @@ import type { Principal } from '../../../src/base/principal.ts'
 import { offsetCommit, offsetDelete, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
 import { NO_UUID, type Received } from '../../../src/kafka/schema.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Timers } from '../../../src/ports.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset } from '../../group/requests.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { limitRepeats } from './distinct.ts'
 import { OffsetResets } from './offset-resets.ts'
+import { pacedHandler } from './pacer.ts'
 
 export interface OffsetNeeds {
   readonly groups: GroupCoordinator
+  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -49,10 +52,10 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
             { partitionIndex, errorCode: known === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : nextCode() })) }))
       }
     }),
-    handler(offsetFetch, async (request, { client: { principal }, version }) => {
+    pacedHandler(needs.timers, offsetFetch, async (request, { client: { principal }, version }, mapPaced) => {
       if (version >= MANY_GROUPS_FROM) {
-        return { groups: await Promise.all(limitRepeats(request.groups, ({ groupId }) => groupId)
-          .map((group) => fetchOffsets(needs, principal, group, version, request.requireStable))) }
+        return { groups: await mapPaced(limitRepeats(request.groups, ({ groupId }) => groupId),
+          (group) => fetchOffsets(needs, principal, group, version, request.requireStable)) }
       }
       const { groupId, topics } = request
       const group = {

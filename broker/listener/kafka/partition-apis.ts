@@ -8,6 +8,7 @@ import { findLeader } from '../../replica/lookup.ts'
 import { deleteRecordsBefore, type DeleteRecordsNeeds } from '../../replica/delete-records.ts'
 import { adminCaller, byTopic, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { pacedHandler } from './pacer.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
@@ -31,16 +32,16 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
           .map(([topic, partitionResult]) => ({ topic, partitionResult }))
       }
     }),
-    handler(deleteRecords, async ({ topics, timeoutMs }, { client }) => ({
-      topics: await Promise.all(topics.map(async ({ name, partitions }) => ({
+    pacedHandler(needs.timers, deleteRecords, async ({ topics, timeoutMs }, { client }, mapPaced) => ({
+      topics: await mapPaced(topics, async ({ name, partitions }) => ({
         name,
-        partitions: await Promise.all(partitions.map(async ({ partitionIndex, offset }) => {
+        partitions: await mapPaced(partitions, async ({ partitionIndex, offset }) => {
           const wanted = { topic: name, partition: partitionIndex, leaderEpoch: -1, beforeOffset: offset }
           const deleted = await deleteRecordsBefore(needs, wanted, adminCaller(client, timeoutMs))
           return deleted.ok ? { partitionIndex, lowWatermark: deleted.value.logStartOffset, errorCode: 0 }
             : { partitionIndex, lowWatermark: -1, errorCode: deleted.fault.code }
-        }))
-      })))
+        })
+      }))
     })),
     handler(offsetForLeaderEpoch, ({ topics }, { client }) => ({
       topics: topics.map(({ topic, partitions }) => ({

@@ -7,7 +7,7 @@ import { ADMIN_KEYS, describeValues } from '../../../src/config/admin-keys.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, checkItemCount, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { configEntries } from './config-apis.ts'
 import { handler, type Handler } from './dispatch.ts'
 
@@ -23,15 +23,18 @@ export interface TopicNeeds extends AdminNeeds { readonly access: Access }
 export function topicHandlers(needs: TopicNeeds): readonly Handler[] {
   return [
     handler(createTopics, async ({ topics, timeoutMs, validateOnly }, { client }) => {
+      checkItemCount(topics)
       const created = await create(needs, topics, adminCaller(client, timeoutMs), validateOnly)
       return { topics: created, throttleTimeMs: waitAfter(created) }
     }),
     handler(deleteTopics, async ({ topics, topicNames, timeoutMs }, { client }) => {
       const wanted = [...topicNames.map((name) => ({ name, topicId: NO_UUID })), ...topics]
+      checkItemCount(wanted)
       const responses = await remove(needs, wanted, adminCaller(client, timeoutMs))
       return { responses, throttleTimeMs: waitAfter(responses) }
     }),
     handler(createPartitions, async ({ topics, timeoutMs, validateOnly }, { client }) => {
+      checkItemCount(topics)
       const made = await resultOf(needs.calls.addPartitions({
         validateOnly, requestId: needs.random.id(),
         topics: topics.map(({ name, count, assignments }) => ({

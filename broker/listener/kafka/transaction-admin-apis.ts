@@ -8,6 +8,7 @@ import { STATUSES } from '../../transaction/records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { byTopic } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { pacedHandler } from './pacer.ts'
 
 export interface TransactionAdminNeeds extends MarkerNeeds { readonly transactions: TransactionCoordinator }
 
@@ -20,22 +21,22 @@ const UNKNOWN = {
 export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly Handler[] {
   const { transactions } = needs
   return [
-    handler(writeTxnMarkers, async ({ markers }, { client }) => ({
-      markers: await Promise.all(markers.map(async ({ coordinatorEpoch, topics, transactionResult, ...producer }) => {
+    pacedHandler(needs.timers, writeTxnMarkers, async ({ markers }, { client }, mapPaced) => ({
+      markers: await mapPaced(markers, async ({ coordinatorEpoch, topics, transactionResult, ...producer }) => {
         const places = topics.flatMap(({ name, partitionIndexes }) => (
           partitionIndexes.map((partition) => ({ topic: name, partition }))))
-        const results = await Promise.all(places.map(async (place) => {
+        const results = await mapPaced(places, async (place) => {
           const refused = await writeMarker(needs, {
             ...place, ...producer, coordinatorEpoch, isCommitted: transactionResult, raisesEpoch: false
           }, MARKER_TIMEOUT_MS, client.principal)
           return { ...place, errorCode: refused?.code ?? 0 }
-        }))
+        })
         return { producerId: producer.producerId, topics: byTopic(results, ({ errorCode, partition }) => (
           { partitionIndex: partition, errorCode })).map(([name, partitions]) => ({ name, partitions })) }
-      }))
+      })
     })),
-    handler(describeTransactions, async ({ transactionalIds }, { client }) => ({
-      transactionStates: await Promise.all([...new Set(transactionalIds)].map(async (transactionalId) => {
+    pacedHandler(needs.timers, describeTransactions, async ({ transactionalIds }, { client }, mapPaced) => ({
+      transactionStates: await mapPaced(new Set(transactionalIds), async (transactionalId) => {
         const found = await transactions.describe(transactionalId, client.principal)
         if (!found.ok) return { ...UNKNOWN, transactionalId, errorCode: found.fault.code }
         const { partitions, producerEpoch, producerId, startMs, status, timeoutMs } = found.value
@@ -43,7 +44,7 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
           errorCode: 0, transactionalId, transactionState: status, transactionTimeoutMs: timeoutMs,
           transactionStartTimeMs: startMs, producerId, producerEpoch,
           topics: [...partitions].map(([topic, ids]) => ({ topic, partitions: [...ids] })) }
-      }))
+      })
     })),
     handler(listTransactions, ({ durationFilter, producerIdFilters, stateFilters }, { client }) => {
       const unknownStateFilters = stateFilters.filter((state) => !(STATUSES as readonly string[]).includes(state))

@@ -1,0 +1,25 @@
+// The items of a large Kafka request are spread over turns of the event loop.
+
+import { expect } from 'chai'
+
+import { pacer } from '../../broker/listener/kafka/pacer.ts'
+import { FakeTime } from '../support/fake-time.ts'
+
+describe('the pacer of a request', () => {
+  it('starts 1,000 items at once, and the others in later turns, in order', async () => {
+    const time = new FakeTime()
+    const started: number[] = []
+    const numbers = Array.from({ length: 3_500 }, (_, index) => index)
+    const done = pacer(time)(numbers, (number) => started.push(number))
+    expect(started).to.have.length(1_000)
+    const seenByOthers = new Set<number>()
+    const look = () => {
+      seenByOthers.add(started.length)
+      if (started.length < numbers.length) time.soon(look)
+    }
+    time.soon(look)
+    await time.result(done)
+    expect(started).to.deep.equal(numbers)
+    expect([...seenByOthers]).to.include.members([2_000, 3_000])
+  })
+})
