@@ -1,13 +1,16 @@
-// Fetch sessions in a cluster: one of two topics is deleted, or created again, while a consumer reads both.
+// Fetch sessions: their limits, and a topic that is deleted or re-created while a consumer reads it and another.
 
 import { expect } from 'chai'
 
 import { errorName } from '../../src/base/error-code.ts'
+import { seededRandom } from '../../src/base/seeded-random.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { fetch, produce } from '../../src/kafka/messages/record-messages.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import type { Weir } from '../../src/client/types.ts'
+import { FetchSessions } from '../../broker/listener/kafka/fetch-sessions.ts'
+import { FakeTime } from '../support/fake-time.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
 const LONG_MS = 9_000
@@ -87,5 +90,35 @@ describe('Kafka fetch sessions', function () {
     await weir.admin.createTopic({ name: 'again', partitions: 1, replicationFactor: 1 })
     await write('again')
     expect(await next()).to.deep.equal(['again: UNKNOWN_TOPIC_ID'])
+  })
+})
+
+describe('the partitions in fetch sessions', function () {
+  this.timeout(60_000)
+
+  function open(sessions: FetchSessions, sessionId: number, sessionEpoch: number, topic: string, count: number) {
+    const wanted = Array.from({ length: count }, (_, partition) => (
+      { topic, partition, offset: 0, leaderEpoch: -1, maxBytes: 1 }))
+    const opened = sessions.open({ sessionId, sessionEpoch, byId: false, wanted, forgotten: [] })
+    return opened.ok ? opened.value?.id ?? 'no session' : opened.fault.message
+  }
+
+  it('are limited in a session that keeps growing', () => {
+    const sessions = new FetchSessions(new FakeTime(), seededRandom(1))
+    const id = Number(open(sessions, 0, 0, 'a', 100_000))
+    expect(open(sessions, id, 1, 'a', 10)).to.equal(id)
+    expect(open(sessions, id, 2, 'b', 1)).to.include('at most 100000')
+    expect(sessions.size).to.equal(0)
+    expect(open(sessions, 0, 0, 'a', 100_001)).to.equal('no session')
+    expect(open(sessions, 0, 0, 'a'.repeat(250), 1)).to.equal('no session')
+  })
+
+  it('are limited in all sessions together, where unused sessions give way', async () => {
+    const time = new FakeTime()
+    const sessions = new FetchSessions(time, seededRandom(1))
+    for (let count = 0; count < 10; count++) open(sessions, 0, 0, 'a', 100_000)
+    expect([open(sessions, 0, 0, 'a', 1), sessions.size]).to.deep.equal(['no session', 10])
+    await time.advance(3_600_000)
+    expect(open(sessions, 0, 0, 'a', 1)).to.be.a('number')
   })
 })

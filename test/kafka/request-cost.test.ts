@@ -11,7 +11,7 @@ import { describeConfigs } from '../../src/kafka/messages/config-messages.ts'
 import {
   consumerGroupDescribe, describeGroups, findCoordinator, joinGroup, offsetCommit, offsetFetch
 } from '../../src/kafka/messages/group-messages.ts'
-import { describeProducers, initProducerId, listOffsets } from '../../src/kafka/messages/record-messages.ts'
+import { describeProducers, fetch, initProducerId, listOffsets } from '../../src/kafka/messages/record-messages.ts'
 import { describeTransactions } from '../../src/kafka/messages/transaction-messages.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -113,6 +113,12 @@ describe('the cost of a request', function () {
     const { topics } = await client.send(listOffsets, 5, { replicaId: -1, topics: [{ name: 't', partitions }] })
     expect(topics[0]!.partitions.map(({ errorCode, partitionIndex }) => [partitionIndex, errorCode])).to.deep.equal(
       partitions.map((_, index) => [index, index < 200 ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]))
+  })
+
+  it('reads a partition once that a large Fetch repeats', async () => {
+    const { responses } = await client.send(fetch, 11, { maxWaitMs: 0, minBytes: 0, topics: [
+      { topic: 't', partitions: times(10_001, { partition: 0, fetchOffset: 0, partitionMaxBytes: 100 }) }] })
+    expect(responses.flatMap(({ partitions }) => partitions)).to.have.length(1)
   })
 
   it('limits what a gRPC request may name repeatedly', async () => {

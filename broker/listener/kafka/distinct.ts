@@ -15,7 +15,7 @@ export function limitRepeats<T>(items: readonly T[], keyOf: (item: T, index: num
 /** The partitions that a request names, by topic, however many entries a topic has. */
 export function partitionsByTopic<T>(
   entries: readonly T[], split: (entry: T) => readonly [topic: string, partitions: readonly number[]]
-): ReadonlyMap<string, ReadonlySet<number>> {
+): ReadonlyMap<string, Set<number>> {
   const topics = new Map<string, Set<number>>()
   for (const [topic, partitions] of entries.map(split)) {
     const known = topics.get(topic) ?? new Set()

@@ -9,6 +9,7 @@ import { fetch, release, type FetchNeeds, type FetchPartition } from '../../repl
 import { findReplica, type ReadScope } from '../../replica/lookup.ts'
 import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { partitionsByTopic } from './distinct.ts'
 import { leaderEndpoints } from './endpoints.ts'
 import {
   isFullRequest, NEVER_SENT, type FetchSessions, type SessionPartition, type SessionRequest, type WantedPartition
@@ -26,6 +27,8 @@ const REPLICAS_FROM = 11
 const DEBUG_CONSUMER = -2
 /** As `maxBytes`: read nothing, not even the first batch. */
 const NO_BATCHES = -1
+/** A request with more partitions is searched for repeated ones, which are read once, as in Kafka. */
+const UNCHECKED_PARTITIONS_MAX = 10_000
 
 export interface KafkaFetchNeeds extends FetchNeeds {
   readonly brokerId: number
@@ -113,10 +116,16 @@ function sessionPart(request: FetchRequest, byId: boolean): SessionRequest {
     }
   }
   return {
-    sessionId: request.sessionId, sessionEpoch: request.sessionEpoch, byId, wanted,
+    sessionId: request.sessionId, sessionEpoch: request.sessionEpoch, byId,
+    wanted: wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : withoutRepeats(wanted),
     forgotten: request.forgottenTopicsData.map(({ topic, topicId, partitions }) => (
       { topic: byId ? topicId : topic, partitions }))
   }
+}
+
+function withoutRepeats(wanted: readonly WantedPartition[]): readonly WantedPartition[] {
+  const unseen = partitionsByTopic(wanted, ({ partition, topic }) => [topic, [partition]])
+  return wanted.filter(({ partition, topic }) => unseen.get(topic)!.delete(partition))
 }
 
 function hasChanged(

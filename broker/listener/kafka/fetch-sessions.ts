@@ -33,6 +33,11 @@ export interface SessionRequest {
 
 /** Kafka's defaults. A session that was used within `KEPT_MS` is not evicted for a new one. */
 const SESSIONS_MAX = 1_000
+/** Of one session, and of all together. */
+const PARTITIONS_MAX = 100_000
+const ALL_PARTITIONS_MAX = 1_000_000
+/** A session keeps the names of unknown topics too, but none that is longer than a topic's name can be. */
+const NAME_LENGTH_MAX = 249
 const KEPT_MS = 120_000
 const NONE = 0
 const FIRST_EPOCH = 0
@@ -55,6 +60,7 @@ export class FetchSession {
     this.usedMs = usedMs
   }
 
+  get size(): number { return this.#order.size }
   get partitions(): readonly SessionPartition[] { return [...this.#order] }
 
   update({ wanted, forgotten }: SessionRequest): void {
@@ -126,11 +132,30 @@ export class FetchSessions {
     session.usedMs = this.#clock.monotonicMs()
     this.#sessions.delete(sessionId)
     this.#sessions.set(sessionId, session)
+    const sizeBefore = session.size
     session.update(request)
-    return ok(session)
+    const hasSamePartitions = session.size === sizeBefore && request.forgotten.length === 0
+    if (hasSamePartitions || this.#fits(session, request)) return ok(session)
+    // Clients then send a full request, which needs no session.
+    this.#sessions.delete(sessionId)
+    return refuse('FETCH_SESSION_ID_NOT_FOUND', `fetch session ${sessionId} was closed at ${session.size} partitions: `
+      + `at most ${PARTITIONS_MAX}, and ${ALL_PARTITIONS_MAX} in all sessions`)
   }
 
-  /** Undefined when there are too many sessions. As with Kafka, the consumer goes on without one. */
+  /** Whether `session` may be kept after `request`. Removes unused sessions to make room. */
+  #fits(session: FetchSession, { wanted }: SessionRequest): boolean {
+    if (session.size > PARTITIONS_MAX || wanted.some(({ topic }) => topic.length > NAME_LENGTH_MAX)) return false
+    let total = 0
+    for (const { size } of this.#sessions.values()) total += size
+    for (const oldest of this.#sessions.values()) {
+      if (total <= ALL_PARTITIONS_MAX || session.usedMs - oldest.usedMs < KEPT_MS) break
+      this.#sessions.delete(oldest.id)
+      total -= oldest.size
+    }
+    return total <= ALL_PARTITIONS_MAX
+  }
+
+  /** Undefined when there are too many sessions or partitions. As with Kafka, the consumer continues without one. */
   #create(request: SessionRequest): FetchSession | undefined {
     const nowMs = this.#clock.monotonicMs()
     if (this.#sessions.size >= SESSIONS_MAX) {
@@ -143,6 +168,8 @@ export class FetchSessions {
     const session = new FetchSession(id, request.byId, nowMs)
     session.update(request)
     this.#sessions.set(id, session)
-    return session
+    if (this.#fits(session, request)) return session
+    this.#sessions.delete(id)
+    return undefined
   }
 }
