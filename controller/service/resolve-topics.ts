@@ -5,7 +5,7 @@ import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
 import { valueOf } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
-import { checkRepeatedTopics } from '../../src/rpc/repeated-names.ts'
+import { checkRepeatedTopics } from '../../src/metadata/repeated-names.ts'
 
 /** No names = all that `who` may see. Throws when one of them does not exist, or is not for `who`. */
 export function resolveTopics(

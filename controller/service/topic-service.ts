@@ -15,7 +15,7 @@ import type { Handler, Random } from '../../src/ports.ts'
 import type {
   AddPartitionsRequest, CreateTopicsRequest, CreateTopicsResponse, TopicDescription
 } from '../../src/rpc/messages.ts'
-import { checkRepeatedTopics } from '../../src/rpc/repeated-names.ts'
+import { checkRepeatedTopics } from '../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { topicMetadata } from '../../src/rpc/topic-metadata.ts'

@@ -9,7 +9,7 @@ import type {
   ListGroupsResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { checkRepeatedIds } from '../../../src/rpc/repeated-names.ts'
+import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import {
   describeGroup, NO_DESCRIPTION, NOT_A_MEMBER, wireListing, type GroupDescriptionNeeds

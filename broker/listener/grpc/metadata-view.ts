@@ -7,7 +7,7 @@ import type { Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { GetMetadataResponse, TopicMetadata } from '../../../src/rpc/messages.ts'
-import { checkRepeatedTopics } from '../../../src/rpc/repeated-names.ts'
+import { checkRepeatedTopics } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import { topicMetadata } from '../../../src/rpc/topic-metadata.ts'
 

@@ -9,7 +9,7 @@ import type {
   InitProducerIdRequest, ListTransactionsResponse, TransactionDescription, TransactionListing
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { checkRepeatedIds } from '../../../src/rpc/repeated-names.ts'
+import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
 import { errorOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { MarkerNeeds } from '../../replica/write-marker.ts'

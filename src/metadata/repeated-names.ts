@@ -2,7 +2,7 @@
 // few bytes of repeated names could ask for gigabytes.
 
 import { weirError } from '../base/error-code.ts'
-import { topicByName, type MetadataImage } from '../metadata/image.ts'
+import { topicByName, type MetadataImage } from './image.ts'
 
 const REPEATED_PARTITIONS_MAX = 100_000
 const REPEATED_IDS_MAX = 10
