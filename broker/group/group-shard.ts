@@ -154,7 +154,8 @@ export class GroupShard implements Shard<GroupRecord> {
     const image = this.#context.image()
     const commitTimestamp = this.#context.clock.wallMs()
     const { retentionTimeMs } = request
-    const expireTimestamp = retentionTimeMs >= 0 ? commitTimestamp + retentionTimeMs : -1
+    const expireTimestamp = retentionTimeMs < 0 ? -1
+      : Math.min(commitTimestamp + retentionTimeMs, Number.MAX_SAFE_INTEGER)
     const records: GroupRecord[] = []
     const answers = request.offsets.map((one): CommitAnswer => {
       const { leaderEpoch, metadata, offset, partition, topic } = one

@@ -47,6 +47,20 @@ describe('max.groups', () => {
   })
 })
 
+describe('a committed offset', () => {
+  it('is stored with the longest retention time that a request can have', async () => {
+    const bench = await new CoordinatorBench().start()
+    bench.setTopic('t', 1)
+    await bench.time.advance(1_000)
+    const committed = await bench.groups.commit({
+      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1,
+      retentionTimeMs: Number.MAX_SAFE_INTEGER,
+      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }] })
+    expect(committed.ok).to.equal(true)
+    bench.close()
+  })
+})
+
 describe('a stored subscription', () => {
   it('is loaded even with more topics than a Kafka request may name', async () => {
     const bench = await new CoordinatorBench().start()
