@@ -6,6 +6,9 @@ import { formatDistinguishedName, readSubject } from '../base/distinguished-name
 import type { PrincipalMapping } from '../base/principal-mapping.ts'
 import { hasNodeUri } from './certificates.ts'
 
+/** The attributes whose order shows the direction of a subject. Others, such as an email address, may be anywhere. */
+const HIERARCHY: ReadonlySet<string> = new Set(['DC', 'C', 'ST', 'L', 'O', 'OU', 'CN'])
+
 /**
  * The result of `mapping`, or without one the most specific common name. Undefined when there is no certificate, or it
  * names no user.
@@ -29,7 +32,8 @@ function commonName({ raw, subject }: PeerCertificate): string | undefined {
   // Whatever the types say, an empty subject may be undefined, and several names are an array.
   const names = (subject as { readonly CN?: string | readonly string[] } | undefined)?.CN
   if (typeof names !== 'object') return names
-  const isCommonName = readSubject(raw)?.map((part) => part.some(({ type }) => type === 'CN'))
+  const isCommonName = readSubject(raw)?.filter((part) => part.some(({ type }) => HIERARCHY.has(type)))
+    .map((part) => part.some(({ type }) => type === 'CN'))
   if (isCommonName === undefined) return undefined
   // `openssl req -subj /CN=alice/CN=Users/DC=example` encodes the most specific name first instead of last.
   return isCommonName[0] === true && isCommonName.at(-1) === false ? names[0] : names.at(-1)

@@ -97,6 +97,17 @@ describe('the certificates of weir secure', function () {
     expect(namesOf('broker-1')).to.equal('DNS:a, URI:weir://prod/broker/1')
   })
 
+  it('are renewed by init only for the nodes and hosts that it is given', async () => {
+    await secure('init', ...NODES)
+    for (const node of ['broker-2', 'broker-7']) await secure('node', node, ...CLUSTER, '--hosts', 'b,d')
+    const before = files()
+    await secure('init', ...NODES)
+    expect(files()['broker-7.pem']).to.equal(before['broker-7.pem'])
+    expect(namesOf('broker-2')).to.equal('DNS:b, URI:weir://prod/broker/2')
+    await secure('node', 'broker-7', ...CLUSTER, '--hosts', 'b,d')
+    expect(files()['broker-7.pem']).to.not.equal(before['broker-7.pem'])
+  })
+
   it('are issued for one more node without touching any other file', async () => {
     await secure('init', ...NODES)
     const before = files()

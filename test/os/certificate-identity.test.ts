@@ -32,6 +32,14 @@ describe('the user of a certificate', () => {
     }
   })
 
+  it('does not depend on the position of an email address, a user id or a serial number', async () => {
+    for (const subject of [
+      'E=a@example.com,CN=alice,CN=Users,DC=com', '0.9.2342.19200300.100.1.1=a,CN=alice,CN=Users,DC=com',
+      '2.5.4.5=7,CN=alice,CN=Users,O=Example', 'CN=Users,CN=alice,E=a@example.com']) {
+      expect(await userOf(subject), subject).to.equal('alice')
+    }
+  })
+
   it('is undefined without a common name, without a matching rule, and for an empty result', async () => {
     expect([await userOf('O=Example'), await userOf(''), await userOf('', 'DEFAULT'),
       await userOf('CN=a', 'RULE:^OU=(.*)$/$1/'), await userOf('CN=a', 'RULE:^CN=a$//,DEFAULT')])
