@@ -218,12 +218,22 @@ export class GroupCoordinator {
     return failure
   }
 
-  /** As `commit`, for an administrator who moves the offsets of a group. Each partition gets an audit line. */
-  async reset(request: CommitRequest, who: Principal): Promise<Result<readonly CommitAnswer[]>> {
+  /** Whether the request has an offset below the one that the group has committed. */
+  movesBack(request: CommitRequest): boolean {
+    return callShard(this.#shard(request.groupId, true), (shard) => shard.movesBack(request), () => false)
+  }
+
+  /**
+   * As `commit`, for an administrator who moves the offsets of a group. Each partition gets an audit line, unless
+   * `isLogged` returns false for the outcome.
+   */
+  async reset(
+    request: CommitRequest, who: Principal, isLogged: (outcome: Result<readonly CommitAnswer[]>) => boolean = () => true
+  ): Promise<Result<readonly CommitAnswer[]>> {
     const { groupId, offsets } = request
     const isCoordinator = this.#shard(groupId, true).ok
     const committed = await this.commit(request, who)
-    if (!committed.ok && !isCoordinator) return committed
+    if ((!committed.ok && !isCoordinator) || !isLogged(committed)) return committed
     for (const [index, { offset, partition, topic }] of offsets.entries()) {
       const failure = committed.ok ? committed.value[index]!.fault : committed.fault
       this.#audit(who, 'ResetOffsets', groupId, failure, { topic, partition, offset })

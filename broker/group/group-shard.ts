@@ -172,6 +172,13 @@ export class GroupShard implements Shard<GroupRecord> {
     return written.ok ? ok(answers) : written
   }
 
+  movesBack({ groupId, offsets }: CommitRequest): boolean {
+    return offsets.some(({ offset, partition, topic }) => {
+      const committed = this.#offsets.get(groupId, topic, partition)
+      return this.#topicExists(committed) && offset < committed.offset
+    })
+  }
+
   #checkCommit(request: CommitRequest): Fault | undefined {
     const { generationIdOrMemberEpoch, groupInstanceId, isTxnOffsetCommit = false, memberId } = request
     const namesMember = generationIdOrMemberEpoch >= 0 || memberId !== '' || groupInstanceId !== null

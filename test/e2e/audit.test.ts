@@ -201,6 +201,23 @@ describe('the audit log of a cluster', function () {
     expect(counts).to.deep.equal([1, 0, 0, 0, 1, 0])
   })
 
+  it('has a repeated reset on one Kafka connection, after consumers have moved the group forward', async () => {
+    const rewind = () => member.send(offsetCommit, 8, commit('rewound', 2))
+    await rewind()
+    await send('Groups/CommitOffsets',
+      { group: 'rewound', memberId: '', partitions: [{ ...partition, offset: 5, metadata: '' }] })
+    expect(await linesDuring(rewind)).to.deep.equal(['changed ResetOffsets GROUP:rewound'])
+  })
+
+  it('has a reset that succeeds on the Kafka connection where it failed before', async () => {
+    const topics = commit('early', 0).topics.map((one) => ({ ...one, name: 'late' }))
+    const resetLate = () => member.send(offsetCommit, 8, { ...commit('early', 0), topics })
+    expect(await linesDuring(resetLate)).to.deep.equal(['failed ResetOffsets GROUP:early UNKNOWN_TOPIC_OR_PARTITION'])
+    expect(await linesDuring(resetLate)).to.deep.equal([])
+    await weir.admin.createTopic({ name: 'late', partitions: 1, replicationFactor: 1 })
+    expect(await linesDuring(resetLate)).to.deep.equal(['changed ResetOffsets GROUP:early'])
+  })
+
   it('has every change during a flood of refusals', async () => {
     const names = Array.from({ length: 150 }, (_, index) => `flood-${index}`)
     const lines = await linesDuring(async () => {

@@ -30,7 +30,7 @@ const PARTITION_REPEATS_MAX = 2
 
 export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
   const { groups } = needs
-  const resets = new OffsetResets()
+  const resets = new OffsetResets(groups)
   return [
     handler(offsetCommit, async (request, { client, version }) => {
       const topics = withNames(needs.image(), request.topics, version)
@@ -41,9 +41,7 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
             partition: one.partitionIndex, offset: one.committedOffset,
             leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))))
       }
-      const committed = await (resets.isReset(client, commit) ? groups.reset(commit, client.principal)
-        : groups.commit(commit, client.principal))
-      if (committed.ok) resets.remember(client, commit)
+      const committed = await resets.commit(client, commit)
       let next = 0
       const nextCode = () => (committed.ok ? committed.value[next++]!.fault?.code ?? 0 : committed.fault.code)
       return {
