@@ -1,7 +1,7 @@
 // The directories of the partitions in a data directory: whose they are, and their creation, deletion and setting
 // aside. Methods reject with DiskError.
 
-import type { Disk, Logger, Random } from '../../src/ports.ts'
+import { DiskError, type Disk, type Logger, type Random } from '../../src/ports.ts'
 import {
   CLEAN_SHUTDOWN_FILE, LOG_SUFFIX, LOG_SUMMARIES_FILE, parseOffsetFileName, parsePartitionDir, suffixedDirName
 } from '../../src/storage/file-names.ts'
@@ -52,11 +52,21 @@ export class PartitionDirs {
   async #removeLeftovers(): Promise<void> {
     const { disk, dir } = this.#needs
     for (const name of this.#known) {
-      const isOfShutdown = name === CLEAN_SHUTDOWN_FILE || name === LOG_SUMMARIES_FILE
-      if (isOfShutdown || parsePartitionDir(name)?.suffix === 'delete') await disk.remove(`${dir}/${name}`)
+      if (name === CLEAN_SHUTDOWN_FILE || name === LOG_SUMMARIES_FILE) await disk.remove(`${dir}/${name}`)
+      else if (parsePartitionDir(name)?.suffix === 'delete') await this.#finishDeletion(`${dir}/${name}`)
     }
     // Directories that a killed process created a moment ago must also survive a power loss from now on.
     await disk.syncDir(dir)
+  }
+
+  /** A failure only costs space, so it must not keep the other partitions offline. The next start tries again. */
+  async #finishDeletion(path: string): Promise<void> {
+    try {
+      await this.#needs.disk.remove(path)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      this.#needs.logger.error('the directory of a deleted partition could not be removed', { code: error.code, path })
+    }
   }
 
   /** Makes the directory that of this topic id. Awaits `forgetOffsets` before a log begins anew in it. */

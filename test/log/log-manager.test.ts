@@ -421,6 +421,21 @@ describe('log manager, partitions', () => {
 })
 
 describe('log manager, strays and checkpoints', () => {
+  it('opens its logs although the remains of a deleted partition cannot be removed', async () => {
+    const bench = dirBench()
+    const manager = await bench.open()
+    append(await manager.open(orders()), 2)
+    await manager.close(3)
+    put(bench, `/data/gone-1.${OTHER_ID}-delete/file`, 'x')
+    const remove = bench.disk.remove.bind(bench.disk)
+    bench.disk.remove = (path) => (
+      path.endsWith('-delete') ? Promise.reject(new DiskError('EACCES', path, 'remove')) : remove(path))
+    const log = await (await bench.open()).open(orders())
+    expect(log.logEndOffset).to.equal(2)
+    bench.disk.losePower()
+    expect(await bench.disk.exists(MARK)).to.equal(false)
+  })
+
   it('sets aside what is not expected, and leaves the rest and what is no partition', async () => {
     const bench = dirBench()
     const manager = await bench.open()
