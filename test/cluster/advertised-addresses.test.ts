@@ -14,14 +14,14 @@ async function advertise(grpc: string, kafka: string, localHost: string | undefi
 }
 
 describe('advertised addresses', () => {
-  it('replace every notation of a wildcard, and keep the port', async () => {
+  it('replace every notation of a gRPC wildcard, and keep the port', async () => {
     for (const host of ['0.0.0.0', '0', '[::]', '[::0]', '[0:0:0:0:0:0:0:0]']) {
-      expect(await advertise(`${host}:1`, `${host}:2`, '10.0.0.5')).to.deep.equal(['10.0.0.5:1', '10.0.0.5:2'])
+      expect(await advertise(`${host}:1`, `${host}:2`, '10.0.0.5')).to.deep.equal(['10.0.0.5:1', `${host}:2`])
     }
   })
 
-  it('use the gRPC host for a Kafka listener, unless that cannot accept it', async () => {
-    expect(await advertise('b1.example:1', '0.0.0.0:2', '10.0.0.5')).to.deep.equal(['b1.example:1', 'b1.example:2'])
+  it('replace the wildcard of a Kafka listener only if it cannot accept connections to the gRPC host', async () => {
+    expect(await advertise('b1.example:1', '0.0.0.0:2', '10.0.0.5')).to.deep.equal(['b1.example:1', '0.0.0.0:2'])
     expect(await advertise('[fd00::5]:1', '0.0.0.0:2', '10.0.0.5')).to.deep.equal(['[fd00::5]:1', '10.0.0.5:2'])
   })
 

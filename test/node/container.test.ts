@@ -65,15 +65,15 @@ describe('nodes in a network namespace, configured by the environment', function
     return log
   }
 
-  /** What the SDK and kafkajs are told when they connect through loopback. */
-  function advertised(): unknown {
+  /** What the SDK is told when it connects through loopback, and kafkajs through `kafkaHost`. */
+  function advertised(kafkaHost: string): unknown {
     const script = `import { Kafka } from 'kafkajs'
       import { connect } from '${new URL('../../src/client/index.js', import.meta.url).href}'
       const weir = await connect({ bootstrap: ['127.0.0.1:7201'] })
       await weir.admin.createTopic({ name: 't', partitions: 1, replicationFactor: 1 })
       await weir.producer().send({ topic: 't', value: 'v' })
       const [{ address, httpAddress }] = (await weir.admin.describeCluster()).brokers
-      const admin = new Kafka({ brokers: ['127.0.0.1:9092'], logLevel: 0 }).admin()
+      const admin = new Kafka({ brokers: ['${kafkaHost}:9092'], logLevel: 0 }).admin()
       const [{ host }] = (await admin.describeCluster()).brokers
       await admin.fetchTopicOffsets('t')
       console.log(JSON.stringify([address, httpAddress, host]))
@@ -88,14 +88,16 @@ describe('nodes in a network namespace, configured by the environment', function
     ['0.0.0.0', '10.2.0.5', '10.2.0.5'], ['[::]', '[fd00::5]', '[fd00::5]'], ['[::]', '10.2.0.5', '10.2.0.5'],
     ['0.0.0.0', '127.0.0.1', '10.1.0.5']
   ] as const) {
-    it(`on ${wildcard} with a controller at ${controller}, every listener advertises ${host}`, async () => {
+    it(`on ${wildcard} with a controller at ${controller}, the broker advertises ${host}`, async () => {
       const common = { WEIR_CONTROLLERS: `1@${controller}:7101` }
       await start('controller', { ...common, WEIR_LISTEN: `${wildcard}:7101` })
       const log = await start('broker', {
         ...common, WEIR_LISTEN: `${wildcard}:7201`,
         WEIR_KAFKA_LISTEN: `${wildcard}:9092`, WEIR_HTTP: `${wildcard}:7301` })
-      expect(advertised()).to.deep.equal([`${host}:7201`, `${host}:7301`, host.replaceAll(/[[\]]/g, '')])
-      expect(log).to.contain(`"advertised":"${host}:7201"`).and.contain(`"advertised":"${host}:9092"`)
+      // The only broker is where the Kafka client found it, also on the network without the controllers.
+      const kafkaHost = wildcard === '[::]' ? '::ffff:10.1.0.5' : '10.1.0.5'
+      expect(advertised('10.1.0.5')).to.deep.equal([`${host}:7201`, `${host}:7301`, kafkaHost])
+      expect(log).to.contain(`"advertised":"${host}:7201"`).and.contain(`"advertised":"${host}:7301"`)
     })
   }
 })

@@ -1,9 +1,9 @@
 // The addresses at which Kafka clients reach the brokers.
 
-import { bareHost, parseAddress } from '../../../src/base/address.ts'
+import { bareHost, isLoopback, isWildcard, parseAddress } from '../../../src/base/address.ts'
 import { readListeners } from '../../../src/base/listeners.ts'
 import type { Fault } from '../../../src/base/error-code.ts'
-import { isActive, type MetadataImage } from '../../../src/metadata/image.ts'
+import { isActive, type BrokerImage, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Client } from './dispatch.ts'
 
 export interface Endpoint { readonly nodeId: number; readonly host: string; readonly port: number
@@ -12,27 +12,32 @@ export interface Endpoint { readonly nodeId: number; readonly host: string; read
 /** Where a client has connected. */
 export type ClientPlace = Pick<Client, 'dialled' | 'listener'>
 
-/** Hosts that mean "every address of this machine": clients cannot connect to them. */
-const WILDCARD_HOSTS = new Set(['0.0.0.0', '::'])
-
 /**
- * The active brokers that have a listener of the same name; with `includeFenced` also the fenced ones. A broker
- * registers a wildcard only when the cluster is on one machine (broker/advertised-addresses.ts), or in earlier
- * releases. It is replaced by the host at which the client reached this broker (`dialled`).
+ * The active brokers that have a listener of the same name; with `includeFenced` also the fenced ones. A wildcard is
+ * replaced by the gRPC host of its broker. When all brokers are on one machine, it is replaced by the host at which the
+ * client reached this broker (`dialled`): the client may be on a network that has no route to the gRPC host.
  */
 export function brokerEndpoints(
   image: MetadataImage, { dialled, listener }: ClientPlace, includeFenced = false): Endpoint[] {
   const endpoints: Endpoint[] = []
+  const isOneMachine = new Set([...image.brokers.values()].map(machineOf)).size === 1
   for (const broker of image.brokers.values()) {
-    const address = parseAddress(readListeners(broker.kafkaAddress)?.get(listener) ?? '')
+    const registered = readListeners(broker.kafkaAddress)?.get(listener) ?? ''
+    const address = parseAddress(registered)
     const isFenced = !isActive(broker)
     if (address === undefined || (isFenced && !includeFenced)) continue
-    const host = bareHost(address.host)
+    let host = bareHost(address.host)
+    if (isWildcard(registered)) host = isOneMachine ? dialled : machineOf(broker) ?? dialled
     endpoints.push({
-      nodeId: broker.id, host: WILDCARD_HOSTS.has(host) ? dialled : host, port: address.port,
-      rack: broker.rack === '' ? null : broker.rack, isFenced })
+      nodeId: broker.id, host, port: address.port, rack: broker.rack === '' ? null : broker.rack, isFenced })
   }
   return endpoints
+}
+
+/** The gRPC host. Undefined when it names no machine: loopback, or a wildcard, which earlier releases registered. */
+function machineOf({ address }: BrokerImage): string | undefined {
+  const host = parseAddress(address)?.host
+  return host === undefined || isLoopback(address) || isWildcard(address) ? undefined : bareHost(host)
 }
 
 /**
