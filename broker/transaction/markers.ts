@@ -56,15 +56,28 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
     if (!queues.has(leader)) queues.set(leader, new MarkerQueue(send))
     return queues.get(leader)!
   }
+  /**
+   * The attempts in progress, by producer id and coordinator epoch. A reloaded coordinator keeps its epoch, so it waits
+   * for the attempt from before the reload: a marker that arrived late would end the producer's next transaction.
+   */
+  const attempts = new Map<string, Promise<unknown>>()
+  /** Resolves with the partitions that still need the marker. */
+  const writeOnce = async (marker: Marker, wanted: readonly Place[]): Promise<readonly Place[]> => {
+    const key = `${marker.producerId} ${marker.coordinatorEpoch}`
+    while (attempts.has(key)) await attempts.get(key)
+    const writes = Array.from(byLeader(image(), wanted), async ([leader, places]) => {
+      const isNeeded = await queueOf(leader).write(places.map((place) => ({ ...place, ...marker })))
+      return places.filter((_place, index) => isNeeded[index])
+    })
+    attempts.set(key, Promise.allSettled(writes).then(() => attempts.delete(key)))
+    return (await Promise.all(writes)).flat()
+  }
   return {
     write: async (marker, partitions, timers) => {
       let left: readonly Place[] = [...partitions].flatMap(([topic, ids]) => (
         Array.from(ids, (partition) => ({ topic, partition }))))
       for (let attempt = 1; left.length > 0; attempt++) {
-        left = (await Promise.all(Array.from(byLeader(image(), left), async ([leader, places]) => {
-          const isNeeded = await queueOf(leader).write(places.map((place) => ({ ...place, ...marker })))
-          return places.filter((_place, index) => isNeeded[index])
-        }))).flat()
+        left = await writeOnce(marker, left)
         if (left.length === 0) return
         await sleep(timers, backoffMs({
           attempt, firstMs: RETRY_MS, maxMs: RETRY_MAX_MS, unit: random.uint32() / 2 ** 32 }))

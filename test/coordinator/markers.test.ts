@@ -1,0 +1,43 @@
+// The markers of a coordinator that is loaded again in the same leader epoch, which fences none of its earlier ones.
+
+import { expect } from 'chai'
+
+import { ShardTimers } from '../../broker/coordinator/shard-timers.ts'
+import { transactionMarkers, type Marker, type MarkerRoutes } from '../../broker/transaction/markers.ts'
+import { deferred } from '../../src/base/async.ts'
+import { seededRandom } from '../../src/base/seeded-random.ts'
+import { FakeTime } from '../support/fake-time.ts'
+
+const PARTITIONS = new Map([['t', new Set([0])]])
+
+function markerOf(producerId: number): Marker {
+  return { producerId, producerEpoch: 0, coordinatorEpoch: 1, isCommitted: true, raisesEpoch: false }
+}
+
+describe('the markers of a reloaded coordinator', () => {
+  it('do not overtake those from before the reload, which would end the next transaction', async () => {
+    const time = new FakeTime()
+    const partition = { leader: 1 }
+    const timedOut = deferred<void>()
+    const events: string[] = []
+    const markers = transactionMarkers({
+      image: () => ({ topicIdByName: new Map([['t', 'id']]), topics: new Map([['id', { partitions: [partition] }]]) }),
+      brokerCalls: { askLeaders: async (_method: unknown, sent: readonly Marker[]) => {
+        if (partition.leader === 1) await timedOut.promise
+        if (sent.some(({ producerId }) => producerId === 99)) events.push('marker')
+        return sent.map(() => ({ code: 0 }))
+      } }
+    } as unknown as MarkerRoutes, seededRandom(1))
+    const failed = new ShardTimers(time)
+    // Broker 1 is silent, and the marker of producer 99 waits behind the calls to it.
+    const before = Array.from({ length: 100 }, (_, id) => markers.write(markerOf(id), PARTITIONS, failed))
+    await time.settle()
+    failed.close()
+    partition.leader = 2
+    const after = markers.write(markerOf(99), PARTITIONS, time).then(() => events.push('complete'))
+    await time.settle()
+    timedOut.resolve()
+    await time.result(Promise.all([...before, after]))
+    expect(events).to.deep.equal(['marker', 'marker', 'complete'])
+  })
+})
