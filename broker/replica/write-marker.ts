@@ -48,11 +48,18 @@ function appendMarker(
   if (refused !== undefined) return Promise.resolve(refused)
   if (!isWritten(partition, wanted)) {
     const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = wanted
-    const appended = leader.append(buildControlBatch({
-      type: markerType(wanted), producerId, producerEpoch, coordinatorEpoch, timestamp: needs.clock.wallMs() }))
-    if (!appended.ok) return Promise.resolve(appended.fault)
-    partition.admission.ended(wanted, wanted.raisesEpoch)
-    needs.onMarker(partition, producerId, isCommitted)
+    const endBefore = log.logEndOffset
+    try {
+      const appended = leader.append(buildControlBatch({
+        type: markerType(wanted), producerId, producerEpoch, coordinatorEpoch, timestamp: needs.clock.wallMs() }))
+      if (!appended.ok) return Promise.resolve(appended.fault)
+    } finally {
+      // Also after an internal error: a retry finds the marker in the log and does not get here.
+      if (log.logEndOffset > endBefore) {
+        partition.admission.ended(wanted, wanted.raisesEpoch)
+        needs.onMarker(partition, producerId, isCommitted)
+      }
+    }
   }
   return new Promise((resolve) => {
     const timer = needs.timers.after(timeoutMs, () => {

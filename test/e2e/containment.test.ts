@@ -10,10 +10,12 @@ import { GroupHandover } from '../../broker/listener/grpc/group-handover.ts'
 import { Frames } from '../../broker/listener/kafka/frames.ts'
 import { Segment } from '../../broker/log/segment.ts'
 import { BatchRecompression } from '../../broker/replica/batch-recompression.ts'
+import { PartitionLeader } from '../../broker/replica/partition-leader.ts'
 import { RecordDecoder } from '../../broker/replica/record-decoder.ts'
 import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
 import { ActiveController } from '../../controller/active-controller.ts'
 import { BrokerSessions } from '../../controller/broker-sessions.ts'
+import { AssertionError } from '../../src/base/assert.ts'
 import { deferred } from '../../src/base/async.ts'
 import { errorName } from '../../src/base/error-code.ts'
 import type { Weir } from '../../src/client/index.ts'
@@ -22,6 +24,7 @@ import { describeGroups, joinGroup } from '../../src/kafka/messages/group-messag
 import { FAIL_FAST_VARIABLE } from '../../src/observe/internal-errors.ts'
 import { createMetrics } from '../../src/observe/metrics.ts'
 import type { Method, Metrics, Peer } from '../../src/ports.ts'
+import { isControl } from '../../src/records/batch.ts'
 import { DirectConnection } from '../../src/rpc/direct-connection.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { IncomingCall } from '../../src/rpc/incoming-call.ts'
@@ -221,6 +224,30 @@ describe('an internal error', function () {
       if (values.push(Buffer.from(value!).toString()) === 2) break
     }
     expect(values).to.deep.equal(['a', 'b'])
+    await expectContained()
+  })
+
+  it('after the append of a marker does not leave the offsets of that transaction pending', async () => {
+    let isInjected = false
+    replaceMethod(PartitionLeader.prototype, 'append', (append, batch) => {
+      const appended = append()
+      if (isInjected || !isControl(batch, 0)) return appended
+      isInjected = true
+      throw new AssertionError('injected after the append')
+    })
+    await weir.admin.createTopic({ name: 'marked', partitions: 1 })
+    await cluster.leaderOf('marked', 0)
+    expect(await produce('marked')).to.equal('NONE')
+    const producer = weir.producer({ transactionalId: 'marked' })
+    const consumer = weir.consumer({ topics: ['marked'], group: 'marked', from: 'start', autoCommit: false })
+    expect(await consumer.poll(TIMEOUT_MS)).to.have.length(1)
+    await producer.transaction((transaction) => { transaction.commitOffsets(consumer) })
+    await Promise.all([producer.close(), consumer.close()])
+    await until(async () => {
+      const { partitions } = await peer.call(
+        methods.groups.fetchOffsets, { group: 'marked', partitions: [] }, TIMEOUT_MS)
+      return partitions[0]?.offset === 1 ? undefined : 'the offset is not committed'
+    })
     await expectContained()
   })
 
