@@ -320,7 +320,7 @@ function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): rea
     brokerId, timers, onInternalError, windowBytes: config['replica.fetch.window.bytes'],
     partition: (topicId, index) => replicas.partition(topicId, index), onFollowerLost: onUnreachable })
   return [
-    ...forKnownCallers(parts.logins, forUsers),
+    ...forKnownCallers(ports, parts.logins, forUsers),
     ...forNodesOnly('broker', (ping: PingRequest) => ping.brokerId, [parts.peers.handler]),
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...forNodes, ...transactionLinks({ access, clock, image, onMarker, replicas, timers, transactions })])

@@ -227,7 +227,7 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
   return [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
     ...forNodesOnly('broker', ({ brokerId }: WatchRequest) => brokerId, brokerService({ ...ports, ...of, nodeId })),
-    ...forKnownCallers(logins, [
+    ...forKnownCallers(ports, logins, [
       ...topicService({ ...of, random }),
       ...configService({ ...of, network }),
       ...reassignmentService({ controller, forwarder, random }),

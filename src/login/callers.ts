@@ -1,7 +1,9 @@
 // Says of each call over gRPC who makes it, and lets nobody call without a certificate or a password.
 
 import { noop } from '../base/async.ts'
+import { WeirError } from '../base/error-code.ts'
 import { AUTHENTICATION_ENDED, NODE, userPrincipal, type Principal } from '../base/principal.ts'
+import { streamBoundary, type BoundaryNeeds, type ErrorBoundary } from '../error-boundary.ts'
 import type { Caller, ForwardedCaller, Handler, MessageStream, StreamHandlers } from '../ports.ts'
 import { noLogin, type Login, type Logins } from './logins.ts'
 
@@ -9,7 +11,8 @@ import { noLogin, type Login, type Logins } from './logins.ts'
  * The same handlers, with callers who have a name. Without `logins` everybody has shown a certificate. Where callers
  * need not prove who they are (their `node` is undefined) they stay anonymous.
  */
-export function forKnownCallers(logins: Logins | undefined, handlers: readonly Handler[]): readonly Handler[] {
+export function forKnownCallers(
+  needs: BoundaryNeeds, logins: Logins | undefined, handlers: readonly Handler[]): readonly Handler[] {
   const attempts = new WeakMap<Caller, Promise<Login>>()
   /** Checks the credentials of a call once, although both the listener and the handler ask. */
   const loginOf = (caller: Caller): Promise<Login> => {
@@ -29,7 +32,7 @@ export function forKnownCallers(logins: Logins | undefined, handlers: readonly H
         handler.run(ofUser(logins, loginOf(caller).then((login) => {
           user.principal = userPrincipal(login.user, caller.peer)
           return login
-        }), stream, closed), user)
+        }), stream, closed, streamBoundary(needs, handler.method.path, stream)), user)
       } }
     }
     return { ...handler, authenticate, run: async (request: never, caller: Caller) => {
@@ -88,7 +91,8 @@ function admit(logins: Logins | undefined, { authorization = '', peer }: Caller)
  * `closed` is aborted with that reason and the stream is destroyed.
  */
 function ofUser<Out, In>(
-  logins: Logins | undefined, admitted: Promise<Login>, stream: MessageStream<Out, In>, closed: AbortController
+  logins: Logins | undefined, admitted: Promise<Login>, stream: MessageStream<Out, In>, closed: AbortController,
+  boundary: ErrorBoundary
 ): MessageStream<Out, In> {
   let isHeld = true
   let isPaused = false
@@ -122,7 +126,10 @@ function ofUser<Out, In>(
         forget()
         handlers.close(error)
       } })
-      admitted.then(release, (error: unknown) => { stream.destroy((error as Error).message) })
+      boundary.spawn(admitted.then(release, (error: unknown) => {
+        if (!(error instanceof WeirError)) throw error
+        stream.destroy(error.message)
+      }))
     }
   }
 }

@@ -1,25 +1,28 @@
 // Tells how long the certificate of this node is still good for, as a metric and in the log.
 
+import { ErrorBoundary, type BoundaryNeeds } from '../error-boundary.ts'
 import type { Certificates } from '../os/certificates.ts'
-import type { Logger, Metrics, Timer, Timers } from '../ports.ts'
+import type { Ports, Timer } from '../ports.ts'
 
 const CHECK_MS = 60_000
 const CHECKS_A_DAY = 24 * 60
 const WARN_DAYS = 14
 
 /** Returns a function that ends it. */
-export function watchExpiry(certificates: Certificates, { logger, metrics, timers }: {
-  readonly logger: Logger; readonly metrics: Metrics; readonly timers: Timers }): () => void {
+export function watchExpiry(certificates: Certificates, needs: BoundaryNeeds & Pick<Ports, 'logger' | 'metrics'>):
+  () => void {
+  const { logger, metrics } = needs
+  const boundary = new ErrorBoundary(needs, { task: 'certificate expiry check' })
   let checks = 0
   let timer: Timer
   const check = () => {
+    timer = boundary.after(CHECK_MS, check)
     const { daysLeft } = certificates
     metrics.gauge('weir_tls_certificate_days_left', daysLeft)
     if (daysLeft < WARN_DAYS && checks++ % CHECKS_A_DAY === 0) {
       logger.warn('the certificate of this node ends soon: renew its file', { daysLeft })
     }
-    timer = timers.after(CHECK_MS, check)
   }
-  check()
-  return () => { timers.cancel(timer) }
+  boundary.run(check)
+  return () => { boundary.cancel(timer) }
 }

@@ -79,7 +79,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
   let tls: ReturnType<typeof nodeTls>
   try {
     tls = nodeTls(common, { clock, logger })
-    if (tls !== undefined) endWatch = watchExpiry(tls.certificates, { logger, metrics, timers })
+    if (tls !== undefined) endWatch = watchExpiry(tls.certificates, { logger, metrics, timers, onInternalError })
     const health = () => node?.health() ?? { ok: false, detail: 'starting' }
     const faultOf = (visitor: Visitor) => node?.visitorFault(visitor) ?? Promise.resolve('the node still starts')
     if (common.http !== '') {
