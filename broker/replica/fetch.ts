@@ -37,7 +37,11 @@ export interface FetchRequest {
 }
 
 /** The consumer, and whether it still waits. */
-export interface FetchCaller extends Pick<Caller, 'principal' | 'signal'> { readonly clientId?: string }
+export interface FetchCaller extends Pick<Caller, 'principal' | 'signal'> {
+  readonly clientId?: string
+  /** When it began to wait for its quota, monotonic ms. */
+  readonly throttledSinceMs?: number | undefined
+}
 
 /** Minimum time between two answers with the same fault, ms: not every client backs off by itself. */
 const FAULT_REPEAT_MS = 100
@@ -83,7 +87,9 @@ export async function fetch(
         const answer = progress === start ? outcomes : await readAll(needs, principal, request, start)
         const fetched = answer.reduce((sum, { bytes }) => sum + bytes, 0)
         // Checked after the read, in the turn of the charge: other requests may have used the quota meanwhile.
-        if (fetched > 0 && needs.quotas.delayMs(caller, 'consumer_byte_rate') > 0) return withhold(request, answer)
+        if (fetched > 0 && needs.quotas.delayMs(caller, 'consumer_byte_rate', caller.throttledSinceMs) > 0) {
+          return withhold(request, answer)
+        }
         needs.metrics.count('weir_fetched_bytes_total', fetched)
         needs.quotas.use(caller, 'consumer_byte_rate', fetched)
         return answer
@@ -221,14 +227,22 @@ function watchForMove(needs: FetchNeeds, reader: Principal, request: FetchReques
 export function consumerPolicy(
   needs: FetchNeeds, caller: Pick<Caller, 'principal'>, credit: { bytes: number },
   isolation: Isolation, emit: PushPolicy['emit']): PushPolicy {
-  const { metrics, quotas } = needs
+  const { clock, metrics, quotas } = needs
+  let throttledSinceMs: number | undefined
   return {
     bound: ({ log }) => (isolation === 'committed' ? log.lastStableOffset : log.highWatermark),
     followsAppends: false,
     budget: () => credit.bytes,
     quota: {
-      bytesMax: () => quotaBytesMax(needs, caller), pauseMs: () => quotas.pauseMs(caller, 'consumer_byte_rate') },
+      bytesMax: () => quotaBytesMax(needs, caller),
+      pauseMs: () => {
+        const pauseMs = quotas.pauseMs(caller, 'consumer_byte_rate', throttledSinceMs)
+        if (pauseMs > 0) throttledSinceMs ??= clock.monotonicMs()
+        return pauseMs
+      }
+    },
     spent: (_subscription, bytes) => {
+      throttledSinceMs = undefined
       credit.bytes -= bytes
       metrics.count('weir_fetched_bytes_total', bytes)
       quotas.use(caller, 'consumer_byte_rate', bytes)

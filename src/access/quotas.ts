@@ -3,6 +3,9 @@
 //
 // A request may start whenever its client is not above the quota, whatever its size, and is charged afterwards. So a
 // record of any size gets through, and the excess delays the next request on any connection.
+//
+// Requests that share a quota take turns: one that has waited may start slightly early, the more so the longer it has
+// waited. Otherwise all would wake at the same time, and the same connection would win every time.
 
 import { canonicalHost, type Principal } from '../base/principal.ts'
 import type { ConfigEntries } from '../metadata/image.ts'
@@ -13,6 +16,9 @@ export type QuotaName = (typeof QUOTA_KEYS)[number] | typeof IP_QUOTA_KEY
 
 /** Longest pause before a quota is checked again, ms: it may have been raised or removed. */
 const PAUSE_MS_MAX = 1_000
+/** A request may start early by this part of the time that it has waited, up to `HEAD_START_MS_MAX`. */
+const HEAD_START_RATIO = 0.02
+const HEAD_START_MS_MAX = 1_000
 /** Meters and found limits that are kept. */
 const KEPT_MAX = 10_000
 
@@ -52,14 +58,22 @@ export class Quotas {
   /** Infinity without a quota. */
   perSecond(who: Usage, name: QuotaName): number { return this.#find(who, name)?.perSecond ?? Infinity }
 
-  /** How long `who` has to wait before the next request that counts for this quota, ms; 0 = not at all. */
-  delayMs(who: Usage, name: QuotaName): number {
+  /**
+   * How long `who` has to wait before the next request that counts for this quota, ms; 0 = not at all. `sinceMs` is the
+   * monotonic time at which that request began to wait.
+   */
+  delayMs(who: Usage, name: QuotaName, sinceMs?: number): number {
     const meter = this.#find(who, name)
-    return meter === undefined || this.#fill(meter) >= 0 ? 0 : Math.ceil(-meter.left * 1000 / meter.perSecond)
+    if (meter === undefined || this.#fill(meter) >= 0) return 0
+    const waitedMs = sinceMs === undefined ? 0 : meter.atMs - sinceMs
+    const headStartMs = Math.min(waitedMs * HEAD_START_RATIO, HEAD_START_MS_MAX)
+    return Math.max(Math.ceil(-meter.left * 1000 / meter.perSecond - headStartMs), 0)
   }
 
   /** How long to hold a request back before asking again, ms; 0 = it may start now. */
-  pauseMs(who: Usage, name: QuotaName): number { return Math.min(this.delayMs(who, name), PAUSE_MS_MAX) }
+  pauseMs(who: Usage, name: QuotaName, sinceMs?: number): number {
+    return Math.min(this.delayMs(who, name, sinceMs), PAUSE_MS_MAX)
+  }
 
   /** Returns what is left. */
   #fill(meter: Meter): number {

@@ -183,6 +183,22 @@ async function transferred(name: string, batchBytes: number, copies: number): Pr
   return received + broker.written()
 }
 
+/** Producers that always have a request waiting, and report the bytes that were acknowledged. */
+const BUSY_PRODUCERS: typeof CLIENTS = {
+  'a Kafka producer': (broker, got) => {
+    const send = broker.connect()
+    return () => kafkaProduce(broker, send).then(() => { got(50_000) })
+  },
+  'gRPC Produce': (broker, got) => async () => {
+    const { partitions } = await broker.call(methods.data.produce, broker.produceRequest())
+    if (partitions[0]!.baseOffset >= 0) got(50_000)
+  },
+  'a produce stream': (broker, got) => () => new Promise(() => {
+    const stream = broker.open(methods.data.produceStream, () => { got(50_000) })
+    for (let count = 0; count < 100; count++) stream.message(broker.produceRequest())
+  })
+}
+
 describe('a quota of 100 kB/s', function () {
   this.timeout(60_000)
 
@@ -193,6 +209,26 @@ describe('a quota of 100 kB/s', function () {
 
     it(`lets records of ten seconds' worth through for ${name}`, async () => {
       expect(await transferred(name, 1e6, 1)).to.be.within(4e6, 4.01e6)
+    })
+  }
+
+  const consumers = ['a Kafka consumer', 'gRPC Fetch', 'a fetch stream']
+  for (const [kind, names] of [['producers', Object.keys(BUSY_PRODUCERS)], ['consumers', consumers]] as const) {
+    it(`is shared fairly by the ${kind} of a user, on any listener`, async () => {
+      await using broker = await startBroker(50_000)
+      const clients = [...names, ...names].map((name) => ({ name, bytes: 0 }))
+      let isOver = false
+      const repeat = (request: () => Promise<unknown>) => {
+        if (!isOver) void request().then(() => broker.time.after(1, () => { repeat(request) }))
+      }
+      for (const client of clients) {
+        repeat({ ...CLIENTS, ...BUSY_PRODUCERS }[client.name]!(broker, (bytes) => { client.bytes += bytes }))
+      }
+      await broker.time.advance(RUN_MS)
+      isOver = true
+      const total = sum(clients.map(({ bytes }) => bytes))
+      expect(total).to.be.within(3.3e6, 3.75e6)
+      expect(clients.filter(({ bytes }) => bytes < total / clients.length / 2)).to.deep.equal([])
     })
   }
 

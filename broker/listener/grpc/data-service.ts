@@ -157,6 +157,8 @@ function serveProduceStream(
   let closed = false
   /** Requests that have not started, because the client is above its quota. */
   const held: (readonly [WireProduce, Slot])[] = []
+  /** When the first of them was first held back. */
+  let heldSinceMs: number | undefined
   const pauseOrResume = () => {
     const mustPause = held.length > 0 || writeBlocked || bytes > needs.produceBytesMax
       || slots.length > STREAM_REQUESTS_MAX / 2
@@ -178,11 +180,13 @@ function serveProduceStream(
   const startHeld = () => {
     if (closed) return
     while (held.length > 0) {
-      const pauseMs = needs.quotas.pauseMs(caller, 'producer_byte_rate')
+      const pauseMs = needs.quotas.pauseMs(caller, 'producer_byte_rate', heldSinceMs)
       if (pauseMs > 0) {
+        heldSinceMs ??= needs.clock.monotonicMs()
         boundary.after(pauseMs, startHeld)
         break
       }
+      heldSinceMs = undefined
       const [request, slot] = held.shift()!
       startProduce(needs, caller.principal, request, boundary.guard((outcomes) => {
         slot.response = responseTo(request, outcomes)
@@ -235,7 +239,8 @@ async function serveFetch(
   }
   const bytesMax = Math.min(maxBytes === 0 ? needs.fetchBytesMax : maxBytes, needs.fetchBytesMax)
   const quota = 'consumer_byte_rate'
-  if (needs.quotas.delayMs(caller, quota) > 0) {
+  const throttledSinceMs = needs.quotas.delayMs(caller, quota) > 0 ? needs.clock.monotonicMs() : undefined
+  if (throttledSinceMs !== undefined) {
     const timeoutMs = Math.min(FETCH_QUOTA_WAIT_MS, caller.timeoutMs / 2)
     const bytes = 64 * request.partitions.length
     await waits.run({ caller, quota, bytes, timeoutMs }, noop)
@@ -246,7 +251,7 @@ async function serveFetch(
     partitions: request.partitions.map((wanted) => ({
       topic: wanted.topic, partition: wanted.partition, offset: wanted.offset, leaderEpoch: wanted.leaderEpoch ?? -1,
       topicId: wanted.topicId, maxBytes: partitionBytesMax(wanted) }))
-  }, caller)
+  }, { principal: caller.principal, signal: caller.signal, throttledSinceMs })
   const storedBytes = outcomes.reduce((sum, { bytes }) => sum + bytes, 0)
   const decoder = request.form === FORM_BATCHES ? undefined
     : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(needs, caller)))

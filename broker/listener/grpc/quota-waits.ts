@@ -36,10 +36,11 @@ export class QuotaWaits {
    */
   async run<T>({ bytes, caller, quota, timeoutMs }: WaitingRequest, start: () => T): Promise<Awaited<T> | undefined> {
     const { clock, quotas, timers } = this.#needs
-    const deadlineMs = clock.monotonicMs() + timeoutMs
+    const sinceMs = clock.monotonicMs()
+    const deadlineMs = sinceMs + timeoutMs
     const heldBytes = Math.min(Math.max(bytes, REQUEST_BYTES_MIN), WAITING_BYTES_MAX)
     while (!caller.signal.aborted) {
-      const pauseMs = quotas.pauseMs(caller, quota)
+      const pauseMs = quotas.pauseMs(caller, quota, sinceMs)
       if (pauseMs === 0) return await start()
       const leftMs = deadlineMs - clock.monotonicMs()
       if (leftMs <= 0 || this.#waitingBytes + heldBytes > WAITING_BYTES_MAX) break

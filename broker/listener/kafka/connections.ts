@@ -200,6 +200,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   readonly listener: string
   readonly needsLogin: boolean
   exchange: SaslExchange | undefined
+  throttledSinceMs: number | undefined
   onSaslToken: Client['onSaslToken']
   #login: Login | undefined
   #principal: Principal
@@ -215,6 +216,8 @@ class ClientConnection implements ConnectionHandlers, Client {
   #overlapping = false
   /** A complete request that may not start yet. */
   #waiting: Uint8Array | undefined
+  /** When a quota first held that request back. */
+  #heldSinceMs: number | undefined
   readonly #gone = new AbortController()
   #paused = false
   /** True while the client does not read its responses. */
@@ -279,12 +282,14 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#waiting ??= this.#takeFrame()
       if (this.#waiting === undefined || !this.#mayStart(this.#waiting)) break
       const frame = this.#waiting
-      const pauseMs = this.#listener.needs.dispatch.pauseMs(frame, this)
+      const pauseMs = this.#listener.needs.dispatch.pauseMs(frame, this, this.#heldSinceMs)
       if (pauseMs > 0) {
+        this.#heldSinceMs ??= this.#listener.nowMs
         this.throttle(pauseMs)
         break
       }
       this.#waiting = undefined
+      this.#heldSinceMs = undefined
       this.#start(frame)
     }
     const pause = !this.#open || this.#waiting !== undefined || this.#exceedsSaslLimit

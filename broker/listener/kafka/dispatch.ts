@@ -37,6 +37,8 @@ export interface Client {
   login: Login | undefined
   /** Set after SaslHandshake v0 until authentication ends. Meanwhile frames are SASL tokens, not requests. */
   onSaslToken: ((token: Uint8Array) => Promise<DispatchResult>) | undefined
+  /** Since when its fetches have had no records while it was above its quota, monotonic ms. */
+  throttledSinceMs?: number | undefined
   /** Closes the connection once the requests in progress are answered. */
   finish(): void
   /** Aborts `signal` with AUTHENTICATION_ENDED. The connection is about to be closed for that reason. */
@@ -123,13 +125,13 @@ export class Dispatch {
 
   /**
    * How long to hold a request back before asking again, ms. A Produce waits while its client is above the quota,
-   * whichever connection has used it up. `frame` has a whole header.
+   * whichever connection has used it up. `frame` has a whole header, and was first held back at `sinceMs`.
    */
-  pauseMs(frame: Uint8Array, { onSaslToken, principal }: Client): number {
+  pauseMs(frame: Uint8Array, { onSaslToken, principal }: Client, sinceMs: number | undefined): number {
     const { quotas } = this.#needs
     if (quotas.isEmpty || onSaslToken !== undefined || !this.mayOverlap(frame)) return 0
     const clientId = readRequestHeader(new ByteReader(frame)).clientId ?? ''
-    return quotas.pauseMs({ principal, clientId }, 'producer_byte_rate')
+    return quotas.pauseMs({ principal, clientId }, 'producer_byte_rate', sinceMs)
   }
 
   /** `frame` comes without its length prefix, and belongs to the handler from then on. */
@@ -170,7 +172,8 @@ export class Dispatch {
     if (quotas.isEmpty) return result
     // A producer that knows the whole delay sends nothing that would time out meanwhile.
     const bytes = api.key === produce.key ? Math.min(quotas.delayMs(client, 'producer_byte_rate'), INT32_MAX)
-      : api.key === fetch.key ? Math.min(quotas.delayMs(client, 'consumer_byte_rate'), MUTE_MS_MAX) : 0
+      : api.key !== fetch.key ? 0
+        : Math.min(quotas.delayMs(client, 'consumer_byte_rate', client.throttledSinceMs), MUTE_MS_MAX)
     const delayMs = Math.max(bytes, Math.min(quotas.delayMs(client, 'request_percentage'), REQUEST_DELAY_MS_MAX))
     if (delayMs === 0) return result
     client.throttle(Math.min(delayMs, MUTE_MS_MAX))

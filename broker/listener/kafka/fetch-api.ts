@@ -54,6 +54,9 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
       ...limitsOf(needs, request, reads), scope: scopeOf(request, version), partitions: reads, releases: true,
       isolation
     }, client)
+    const isThrottled = needs.quotas.delayMs(client, 'consumer_byte_rate') > 0
+      && outcomes.every(({ bytes }) => bytes === 0)
+    client.throttledSinceMs = isThrottled ? client.throttledSinceMs ?? needs.clock.monotonicMs() : undefined
     const builder = new FetchResponseBuilder(version, isolation === 'committed')
     for (const [index, outcome] of outcomes.entries()) {
       const partition = partitions[index]!
