@@ -32,6 +32,8 @@ const TOPIC_ID = '1'.repeat(32)
 const PARTITIONS = [0, 1, 2, 3]
 const MIB = 2 ** 20
 const FORM_BATCHES = 1
+const IDLE_CONNECTION = {
+  principal: ANONYMOUS, peer: '10.0.0.1', dialled: 'h', pause: noop, resume: noop, end: noop, destroy: noop }
 
 const batchOf = (bytes: number) => (
   buildBatch([{ key: null, value: Buffer.alloc(bytes), headers: [], timestamp: 1 }], {}))
@@ -78,6 +80,16 @@ async function startBroker(batchBytes: number) {
     produceRequest: (timeoutMs = 0) => (
       { acks: 1, timeoutMs, partitions: [{ topic: 'out', partition: 0, batch: batchOf(batchBytes) }] }),
     connect: () => connectKafka(accept),
+    /** Sends Produce requests and disconnects at once. */
+    produceAndDisconnect: (count: number, acks: number) => {
+      const connection = accept({ ...IDLE_CONNECTION, write: () => true })
+      const topicData = [{ name: 'out', partitionData: [{ index: 0, records: batchOf(batchBytes) }] }]
+      const frame = writeRequest(produce, { version: 9, correlationId: 1, clientId: 'app' },
+        { transactionalId: null, acks, timeoutMs: 30_000, topicData })
+      connection.data(Buffer.concat(Array.from({ length: count }, () => frame).flat()))
+      connection.close()
+    },
+    stopListener: () => listener.close(RUN_MS),
     call: <Req, Res>(method: Method<Req, Res>, request: Req, signal = caller.signal) => (
       runOf(method)(request, { ...caller, signal }) as Promise<Res>),
     open: <Req, Res>(method: Method<Req, Res>, receive: (response: Res) => void) => {
@@ -98,7 +110,7 @@ type Broker = Awaited<ReturnType<typeof startBroker>>
 function connectKafka(accept: (connection: Connection) => ConnectionHandlers) {
   const waiting: ((frame: Uint8Array) => void)[] = []
   const connection = accept({
-    principal: ANONYMOUS, peer: '10.0.0.1', dialled: 'h', pause: noop, resume: noop, end: noop, destroy: noop,
+    ...IDLE_CONNECTION,
     write: (parts) => {
       waiting.shift()!(Buffer.concat(parts).subarray(4))
       return true
@@ -273,6 +285,23 @@ describe('a quota of 100 kB/s', function () {
     expect(partitions[0]!.status?.code).to.equal(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     await broker.time.advance(RUN_MS)
     expect(broker.written()).to.equal(1e6)
+  })
+
+  it('writes held requests with acks=0 at its rate after their client has disconnected, but no others', async () => {
+    await using broker = await startBroker(1e6)
+    broker.produceAndDisconnect(3, 0)
+    broker.produceAndDisconnect(3, 1)
+    await broker.time.advance(10_000)
+    expect(broker.written()).to.equal(2e6)
+    await broker.time.advance(2 * RUN_MS)
+    expect(broker.written()).to.equal(3e6)
+    await broker.time.result(broker.stopListener(), 10)
+  })
+
+  it('does not delay a shutdown for the requests of a client that has disconnected', async () => {
+    await using broker = await startBroker(1e6)
+    broker.produceAndDisconnect(3, 0)
+    await broker.time.result(broker.stopListener(), 10)
   })
 
   it('keeps at most 64 MiB of gRPC requests waiting', async () => {

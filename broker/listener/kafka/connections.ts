@@ -224,6 +224,8 @@ class ClientConnection implements ConnectionHandlers, Client {
   #writeBlocked = false
   #finishing = false
   #closed = false
+  /** The client has disconnected, but a quota still holds back what it sent with acks=0. */
+  #isDraining = false
   /** Until then the client is above a quota. */
   #throttledUntilMs = 0
   #idleSinceMs: number
@@ -267,7 +269,11 @@ class ClientConnection implements ConnectionHandlers, Client {
     this.processPending()
   }
 
+  /** A client with acks=0 considers its records written, so the connection keeps its place until they are. */
   close(): void {
+    const isThrottled = this.#isDraining || this.#throttledUntilMs > 0
+    this.#isDraining = isThrottled && !this.#closed && !this.#finishing && this.#nextExpectsNoResponse()
+    if (this.#isDraining) return
     this.#closed = true
     this.closedMs = this.#listener.nowMs
     this.#gone.abort()
@@ -291,6 +297,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#waiting = undefined
       this.#heldSinceMs = undefined
       this.#start(frame)
+      if (this.#isDraining) this.close()
     }
     const pause = !this.#open || this.#waiting !== undefined || this.#exceedsSaslLimit
     if (pause === this.#paused || this.#closed) return
@@ -298,6 +305,11 @@ class ClientConnection implements ConnectionHandlers, Client {
     this.#frameSinceMs = this.#listener.nowMs
     if (pause) this.#connection.pause()
     else this.#connection.resume()
+  }
+
+  #nextExpectsNoResponse(): boolean {
+    this.#waiting ??= this.#takeFrame()
+    return this.#waiting !== undefined && this.#listener.needs.dispatch.expectsNoResponse(this.#waiting, this)
   }
 
   get #open(): boolean {
@@ -385,7 +397,8 @@ class ClientConnection implements ConnectionHandlers, Client {
   /** Closes the connection once the requests in progress are answered. */
   finish(): void {
     this.#finishing = true
-    if (this.#slots.length === 0) this.#end()
+    if (this.#isDraining) this.close()
+    else if (this.#slots.length === 0) this.#end()
   }
 
   endAuthentication(): void { this.#gone.abort(AUTHENTICATION_ENDED) }
@@ -412,7 +425,8 @@ class ClientConnection implements ConnectionHandlers, Client {
   /** Aborts the connection if it is idle, or if a request arrives too slowly. */
   enforceTimeouts(nowMs: number): void {
     if (this.#closed) {
-      if (nowMs - this.#idleSinceMs > LINGER_MS) this.#connection.destroy()
+      if (this.#isDraining) this.close()
+      else if (nowMs - this.#idleSinceMs > LINGER_MS) this.#connection.destroy()
       return
     }
     if (!this.#listener.serving) {

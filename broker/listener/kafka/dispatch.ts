@@ -134,6 +134,15 @@ export class Dispatch {
     return quotas.pauseMs({ principal, clientId }, 'producer_byte_rate', sinceMs)
   }
 
+  /** True for a Produce request with acks=0. `frame` has a whole header. */
+  expectsNoResponse(frame: Uint8Array, { onSaslToken }: Client): boolean {
+    if (onSaslToken !== undefined || !this.mayOverlap(frame)) return false
+    const reader = new ByteReader(frame)
+    const { version } = readRequestHeader(reader)
+    return serves(produce, version) && readRequest(produce, version, reader).acks === 0
+      && reader.fault === undefined
+  }
+
   /** `frame` comes without its length prefix, and belongs to the handler from then on. */
   async serve(frame: Uint8Array, client: Client): Promise<DispatchResult> {
     if (client.onSaslToken !== undefined) return client.onSaslToken(frame)
