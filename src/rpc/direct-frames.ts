@@ -19,7 +19,7 @@ const FRAME_HEAD_BYTES = 5
  */
 const INITIAL_BUFFER_BYTES = 2 * 1024 * 1024
 /** Largest first frame. */
-const OPEN_BYTES_MAX = 1024
+export const OPEN_BYTES_MAX = 1024
 const NOTHING = Buffer.alloc(0)
 
 export function frameHead(kind: number, length: number): Buffer {

@@ -6,7 +6,7 @@ import { free } from '../base/free.ts'
 import { NetworkError, type Method } from '../ports.ts'
 import { CallStream } from './call-stream.ts'
 import { dialSocket, type DialOptions } from './dialling.ts'
-import { frameKind } from './direct-frames.ts'
+import { frameKind, OPEN_BYTES_MAX } from './direct-frames.ts'
 import { INFLIGHT_BYTES_MAX, DirectConnection } from './direct-connection.ts'
 import { statusFromText, streamErrorOfStatus } from './grpc-status.ts'
 import { after } from './time.ts'
@@ -24,6 +24,15 @@ export interface DirectStreamOptions extends Pick<DialOptions, 'certificates'> {
 }
 
 export interface DirectStream<Req, Res> { readonly stream: CallStream<Req, Res>; close(why: string): void }
+
+function openingText(path: string, address: string, authorization: string | undefined): string {
+  return [path, address, ...authorization === undefined ? [] : [authorization]].join(' ')
+}
+
+/** False for long credentials, such as most JWTs. */
+export function fitsFirstFrame(path: string, address: string, authorization: string | undefined): boolean {
+  return Buffer.byteLength(openingText(path, address, authorization)) <= OPEN_BYTES_MAX
+}
 
 /** `address` must be valid. */
 export function openDirect<Req, Res>(
@@ -59,7 +68,7 @@ export function openDirect<Req, Res>(
       options.onClose()
       stream.closed(new NetworkError('UNAVAILABLE', `${path}: ${address}: ${why}`))
     }
-  }, [path, address, ...options.authorization === undefined ? [] : [options.authorization]].join(' '))
+  }, openingText(path, address, options.authorization))
   const stream = new CallStream<Req, Res>({
     maxMessageBytes: options.maxMessageBytes, windowBytes: INFLIGHT_BYTES_MAX,
     write: (parts, done) => { connection.send(frameKind.message, parts, done) },

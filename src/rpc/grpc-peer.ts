@@ -8,7 +8,7 @@ import { parseAddress } from '../base/address.ts'
 import { asBuffer, CallStream, type StreamTransport, type StreamCodec } from './call-stream.ts'
 import { dialChannel, type DialOptions } from './dialling.ts'
 import type { DirectMethods } from './direct-methods.ts'
-import { openDirect } from './direct-stream.ts'
+import { fitsFirstFrame, openDirect } from './direct-stream.ts'
 import { writeForwardedCaller } from './forwarded-caller.ts'
 import { errorOfStatus, streamErrorOfStatus } from './grpc-status.ts'
 import { after, deadlineIn } from './time.ts'
@@ -94,7 +94,7 @@ export class GrpcPeer implements Peer {
     const authorization = this.#authorization(method.path)
     if (authorization instanceof NetworkError) return failedStream(codec, authorization)
     const mayBeDirect = !this.#wantsHttp2 && !this.#closed && parseAddress(this.address) !== undefined
-      && !this.#refusedDirect.has(method.path)
+      && !this.#refusedDirect.has(method.path) && fitsFirstFrame(method.path, this.address, authorization)
     if (mayBeDirect && this.#options.direct.has(method.path)) return this.#openDirect(method, authorization)
     this.#wantsHttp2 = false
     const call = this.#start(method.path, Infinity)

@@ -179,6 +179,22 @@ describe('direct connections', () => {
       expect(opened).to.have.length(before)
     })
 
+    it('uses gRPC when a bearer token does not fit into the first frame', async () => {
+      const authorization = `Bearer ${'x'.repeat(8_000)}`
+      let received: string | undefined
+      const server = await network.listen('127.0.0.1:0', [stream(METHOD, (end, caller) => {
+        received = caller.authorization
+        end.handle({ message: () => {}, close: () => {} })
+        end.end()
+      })])
+      const peer = grpcNetwork({ tls: { dial: undefined, authorization: () => authorization } }).dial(server.address)
+      const error = await new Promise((resolve) => { peer.open(METHOD).handle({ message: () => {}, close: resolve }) })
+      peer.close()
+      await server.close(0)
+      expect(error).to.equal(undefined)
+      expect(received).to.equal(authorization)
+    })
+
     it('uses gRPC when the server does not serve the stream on direct connections', async () => {
       const older = await grpcNetwork({ direct: new Map() }).listen('127.0.0.1:0', [stream(METHOD, (end) => {
         end.handle({ message: () => {}, close: () => {} })
