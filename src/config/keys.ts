@@ -125,7 +125,8 @@ const NODE_KEYS = {
   'listen': { type: 'text', default: '', form: ADDRESS, like: 'host:port', required: true,
     doc: 'host:port of the gRPC listener; port 0 = any free one' },
   'advertised': { type: 'text', default: 'auto', form: /^auto$|:\d{1,5}$/, like: 'auto or host:port',
-    doc: 'Address told to others; auto = the one listened on, or for 0.0.0.0 and [::] one of this machine' },
+    doc: 'Address that a broker tells others; auto = the one listened on, or for 0.0.0.0 and [::] one of this '
+      + 'machine. Controllers are known by their entry in controllers' },
   'http': { type: 'text', default: '', form: ADDRESS_OR_OFF, like: 'host:port or empty',
     doc: 'host:port of /metrics and /health; empty = none' },
   'tls.mode': { type: 'enum', values: ['off', 'accepted', 'used', 'required'], default: 'off',
