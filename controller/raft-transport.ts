@@ -12,8 +12,8 @@ import type { RecoveryGate } from './recovery-gate.ts'
 const RECONNECT_MS = 30
 /** Bytes of entries after which an envelope is closed, far below the largest message allowed. */
 const ENVELOPE_BYTES = 512 * 1024
-/** Minimum time between two log lines about the same reason, as a refused controller reconnects at once. */
 const UNREACHABLE_LOG_MS = 30_000
+/** Minimum time between two log lines about the same reason, as a refused controller reconnects at once. */
 const REFUSAL_LOG_MS = 10_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
 
@@ -61,8 +61,8 @@ export class RaftTransport {
   readonly #unreachableLog = new LogThrottle<number>(UNREACHABLE_LOG_MS)
   readonly #lastHeardMs = new Map<number, number>()
   readonly #nearlyFull = new Set<number>()
-  /** Streams that other controllers opened to this one. */
-  readonly #accepted = new Set<MessageStream<RaftReceipt, RaftEnvelope>>()
+  /** Streams that other controllers opened to this one, with the sender's id once its hello was accepted. */
+  readonly #accepted = new Map<MessageStream<RaftReceipt, RaftEnvelope>, number | undefined>()
   #refusal = { last: '', atMs: 0 }
   #closed = false
 
@@ -78,6 +78,9 @@ export class RaftTransport {
 
   /** When a controller was last heard, monotonic ms. */
   lastHeardMs(nodeId: number): number | undefined { return this.#lastHeardMs.get(nodeId) }
+
+  /** Whether a controller has an open stream to this one. */
+  isConnected(nodeId: number): boolean { return [...this.#accepted.values()].includes(nodeId) }
 
   /** Whether the volume of a controller was nearly full when that one was last heard. */
   isNearlyFull(nodeId: number): boolean {
@@ -167,7 +170,7 @@ export class RaftTransport {
     let from: number | undefined
     let recoveryEpoch = 0
     const assembly = new SnapshotAssembly()
-    this.#accepted.add(stream)
+    this.#accepted.set(stream, undefined)
     stream.handle({
       message: ({ hello, messages, nearlyFull }) => {
         if (from === undefined) {
@@ -178,6 +181,7 @@ export class RaftTransport {
             return
           }
           from = hello.from
+          this.#accepted.set(stream, from)
           recoveryEpoch = hello.recoveryEpoch ?? 0
         }
         if (recoveryEpoch !== this.#recoveryEpoch) {
@@ -224,7 +228,7 @@ export class RaftTransport {
       link.stream?.destroy('controller stops')
       link.peer?.close()
     }
-    for (const stream of this.#accepted) stream.end()
+    for (const stream of this.#accepted.keys()) stream.end()
   }
 }
 

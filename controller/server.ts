@@ -237,6 +237,7 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
       ...clusterService({
         access, nodeId, controller, sessions, quorum: driver, forwarder, clock, delays, controllers,
         isOpen: config['tls.mode'] !== 'required', electionTimeoutMs: config['raft.election.timeout.ms'],
+        isConnected: (id) => transport.isConnected(id),
         lastHeardMs: (id) => transport.lastHeardMs(id), isNearlyFull: (id) => transport.isNearlyFull(id) })
     ])
   ]

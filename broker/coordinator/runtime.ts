@@ -25,6 +25,9 @@ const STABLE_MS = 30_000
 interface Slot<R, S extends Shard<R>> {
   readonly partition: LedPartition
   readonly running: RunningShard<R, S>
+  /** When `running` began to load, on the monotonic clock. */
+  readonly startedMs: number
+  readonly isReload: boolean
   reload: Timer | undefined
 }
 
@@ -56,7 +59,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
       const delayMs = backoffMs({ ...RELOAD_BACKOFF, attempt, unit: random.uint32() / 2 ** 32 })
       slot.reload = timers.after(delayMs, () => { this.#load(partition, attempt + 1) })
     })
-    const slot: Slot<R, S> = { partition, running, reload: undefined }
+    const slot: Slot<R, S> = { partition, running, startedMs, isReload: failures > 0, reload: undefined }
     this.#unload(partition.index)
     this.#slots.set(partition.index, slot)
     running.start()
@@ -115,6 +118,13 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
   /** Adds up `countOf` over the shards that are loaded. */
   sum(countOf: (shard: S) => number): number {
     return this.#serving().reduce((sum, handle) => sum + handle.call(countOf, () => 0), 0)
+  }
+
+  /** The shards that have not recovered from a failure, or have been loading for `loadingMs`. */
+  countUnavailable(loadingMs: number): number {
+    const nowMs = this.#needs.clock.monotonicMs()
+    return [...this.#slots.values()].filter(({ isReload, reload, running, startedMs }) => (
+      !running.isServing && (isReload || reload !== undefined || nowMs - startedMs >= loadingMs))).length
   }
 
   #serving(): ShardHandle<S>[] {

@@ -44,11 +44,12 @@ export interface ClusterServiceNeeds {
   readonly forwarder: Forwarder
   readonly clock: Clock
   readonly delays: CancellableDelays
-  /** A controller that was not heard for this long is shown as unknown. */
+  /** A controller that is disconnected, or was not heard for this long, is shown as unknown. */
   readonly electionTimeoutMs: number
   /** Whether nodes take connections from everybody. */
   readonly isOpen: boolean
   controllers(): readonly NodeAddress[]
+  isConnected(nodeId: number): boolean
   /** When a controller was last heard, on the monotonic clock; undefined = never. */
   lastHeardMs(nodeId: number): number | undefined
   /** Whether the volume of a controller's data.dir was nearly full when it was heard last. */
@@ -151,7 +152,7 @@ function describeQuorum(needs: ClusterServiceNeeds): DescribeQuorumResponse {
       const silentMs = nowMs - (needs.lastHeardMs(id) ?? -Infinity)
       const follower = followers.find((one) => one.id === id)
       return {
-        id, address, role: silentMs <= needs.electionTimeoutMs ? 'follower' : 'unknown',
+        id, address, role: needs.isConnected(id) && silentMs <= needs.electionTimeoutMs ? 'follower' : 'unknown',
         matchIndex: follower?.match ?? 0, ...follower?.canVote === false ? { nonVoting: true } : {},
         lastContactMs: silentMs === Infinity ? -1 : Math.round(silentMs) }
     })

@@ -28,5 +28,5 @@ function describeNode({ controller, controllers, nodeId }: NodeServiceNeeds): De
     kind: 'controller', id: nodeId, state: controller.isActive ? 'active' : ready ? 'standby' : 'disconnected', ready,
     controllers: controllers(),
     brokers: [...controller.image.brokers.values()].map(({ id, address }) => ({ id, address })),
-    disconnectedBrokers: [], stalledPartitions: 0, metadataStalled: false }
+    disconnectedBrokers: [], stalledPartitions: 0, metadataStalled: false, unavailableCoordinators: 0 }
 }

@@ -100,8 +100,10 @@ export class HealthObserver {
     const probe = { kind, id, address }
     if (node === undefined) return error === undefined ? probe : { ...probe, error }
     if (node.kind !== kind || node.id !== id) return { ...probe, error: `${node.kind} ${node.id} responds there` }
-    const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled } = node
-    return { ...probe, node: { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled } }
+    const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } = node
+    return {
+      ...probe,
+      node: { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } }
   }
 
   /** Undefined when none of these nodes reaches an active controller in time. */

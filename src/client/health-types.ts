@@ -23,6 +23,8 @@ export interface NodeStatus {
   readonly stalledPartitions: number
   /** It has been applying one metadata change for 3 s. */
   readonly metadataStalled: boolean
+  /** Its group and transaction coordinators that have failed, or have been loading for 3 s. */
+  readonly unavailableCoordinators: number
 }
 
 export interface ClusterObservation {
@@ -41,9 +43,10 @@ export interface ClusterObservation {
 /** Later releases may add codes. */
 export type HealthProblemCode =
   | 'no-quorum' | 'controller-down' | 'controller-behind'
-  | 'broker-inactive' | 'broker-unreachable' | 'brokers-disconnected' | 'metadata-stalled'
+  | 'no-brokers' | 'broker-inactive' | 'broker-unreachable' | 'brokers-disconnected' | 'metadata-stalled'
   | 'disk-full' | 'replicas-failed' | 'records-corrupt'
   | 'leaderless' | 'under-min-isr' | 'under-replicated' | 'partitions-stalled' | 'internal-topic-unavailable'
+  | 'coordinators-unavailable'
 
 export type HealthWarningCode = 'controller-disk-low' | 'open-access' | 'few-offsets-replicas'
 

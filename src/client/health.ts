@@ -8,10 +8,14 @@ import type {
 
 type Problem = HealthFinding<HealthProblemCode>
 
+const NO_BROKERS: Problem = {
+  code: 'no-brokers', message: 'no broker is registered: start the brokers, or check their logs' }
+
 export function assessHealth(observation: ClusterObservation): HealthReport {
   const { metadata, probes } = observation
   const problems = metadata === undefined ? problemsWithoutQuorum(probes) : [
     ...controllerProblems(metadata.cluster, metadata.quorum),
+    ...metadata.cluster.brokers.length === 0 ? [NO_BROKERS] : [],
     ...metadata.cluster.brokers.flatMap((broker) => brokerProblems(broker, probes)),
     ...disconnectedPairs(probes), ...partitionProblems(metadata.cluster)]
   return {
@@ -91,6 +95,12 @@ function stallProblems({ id, node }: NodeProbe): Problem[] {
       code: 'partitions-stalled',
       message: `broker ${id} leads ${count(node.stalledPartitions, 'partition that commits', 'partitions that commit')}`
         + ' no records: check the disks and connections of the replicas' })
+  }
+  if (node !== undefined && node.unavailableCoordinators > 0) {
+    problems.push({
+      code: 'coordinators-unavailable',
+      message: `broker ${id} has ${count(node.unavailableCoordinators, 'coordinator', 'coordinators')} of groups or `
+        + 'transactions that failed or did not finish loading: see its log' })
   }
   if (node?.metadataStalled === true) {
     problems.push({

@@ -8,7 +8,7 @@ import { observation, type Changes } from './observations.ts'
 
 const RANGE = { topic: 't', partition: 0, firstOffset: 1, lastOffset: 2, noGoodCopy: true }
 
-const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum'>, readonly Changes[]>> = {
+const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-brokers'>, readonly Changes[]>> = {
   'controller-down': [{ voter: { role: 'unknown', lastContactMs: 900 } }],
   'controller-behind': [{ voter: { matchIndex: 8 } }, { voter: { nonVoting: true } }],
   'broker-inactive': [
@@ -24,6 +24,7 @@ const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum'>, readonly C
   'under-min-isr': [{ health: { underMinIsr: 1 } }],
   'under-replicated': [{ health: { underReplicated: 1 } }],
   'partitions-stalled': [{ node: { stalledPartitions: 1 } }],
+  'coordinators-unavailable': [{ node: { unavailableCoordinators: 1 } }],
   'internal-topic-unavailable': [{ health: { unavailableInternalTopics: ['__transaction_state'] } }]
 }
 
@@ -58,6 +59,8 @@ describe('assessHealth', () => {
 
   it('has every code in the manual', () => {
     const manual = read('docs/operations.md')
-    for (const code of ['no-quorum', ...Object.keys(CASES)]) expect(manual).to.contain(`\`${code}\``)
+    for (const code of ['no-quorum', 'no-brokers', ...Object.keys(CASES)]) {
+      expect(manual).to.contain(`\`${code}\``)
+    }
   })
 })

@@ -26,7 +26,9 @@ export function observation(changes: Changes = {}): ClusterObservation {
     { id, address: `c${id}:1`, active: id === 1, nearlyFull: false, ...id === 2 ? controller : {} }))
   const voters = controllers.map(({ id, address, active }) => ({
     id, address, role: active ? 'leader' : 'follower', matchIndex: 9, lastContactMs: 0, ...id === 2 ? voter : {} }))
-  const status = { state: 'active', ready: true, disconnectedBrokers: [], stalledPartitions: 0, metadataStalled: false }
+  const status = {
+    state: 'active', ready: true, disconnectedBrokers: [], stalledPartitions: 0, metadataStalled: false,
+    unavailableCoordinators: 0 }
   return {
     metadata: {
       cluster: {

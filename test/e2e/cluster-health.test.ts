@@ -6,11 +6,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
+import { GroupShard } from '../../broker/group/group-shard.ts'
 import { allCommands } from '../../src/cli/command-list.ts'
 import { connect } from '../../src/client/index.ts'
+import { FAIL_FAST_VARIABLE } from '../../src/observe/internal-errors.ts'
 import { startCluster, type Cluster, type ClusterOptions } from '../../src/testing/cluster.ts'
 import { run, type Ran } from '../cli/fake-process.ts'
 import { activeController } from '../support/faults.ts'
+import { injectBug, restoreMethods } from '../support/injected-bugs.ts'
 import { pause, until } from '../support/ledger.ts'
 import { TcpProxy } from '../support/tcp-proxy.ts'
 
@@ -49,6 +52,41 @@ describe('the command line during an outage', function () {
     const waiting = weir('cluster', 'health', '--wait', '30s')
     await standby.start()
     expect((await waiting).code).to.equal(0)
+  })
+
+  it('reports a stopped controller without waiting for the election timeout', async () => {
+    await start({ brokers: 1, topics: [], controllerConfig: { 'raft.election.timeout.ms': '60000' } })
+    const active = await activeController(cluster, await cluster.connect())
+    const standby = cluster.controllers.find((node) => node !== active)!
+    await standby.stop()
+    expect((await health()).problems.map(({ code }) => code)).to.deep.equal(['controller-down'])
+    await standby.start()
+    expect((await weir('cluster', 'health', '--wait', '30s')).code).to.equal(0)
+  })
+
+  it('reports a cluster in which no broker is registered', async () => {
+    await start({ controllers: 1, brokers: 1, topics: [] })
+    await cluster.broker(1).stop()
+    await using client = await connect({ bootstrap: [cluster.controller(1).address], lazy: true })
+    await until(async () => ((await client.admin.decommissionBroker(1)).forgotten ? undefined : 'it is not fenced'))
+    expect((await client.admin.describeHealth()).problems.map(({ code }) => code)).to.deep.equal(['no-brokers'])
+  })
+
+  it('reports a coordinator that cannot load its log', async () => {
+    await start({ controllers: 1, brokers: 1, brokerConfig: { 'offsets.topic.num.partitions': '1' } })
+    expect((await weir('group', 'reset', 'g', '--topic', 't', '--to', 'start', '--execute')).code).to.equal(0)
+    await cluster.broker(1).stop()
+    const failFast = process.env[FAIL_FAST_VARIABLE]
+    process.env[FAIL_FAST_VARIABLE] = '0'
+    injectBug(GroupShard.prototype, 'replay', { times: Infinity })
+    try {
+      await cluster.broker(1).start()
+      await untilProblem('coordinators-unavailable', 'broker 1 has 1 coordinator')
+    } finally {
+      restoreMethods()
+      process.env[FAIL_FAST_VARIABLE] = failFast
+    }
+    expect((await weir('cluster', 'health', '--wait', '30s')).code).to.equal(0)
   })
 
   it('names the nodes that are down without a quorum, through a broker or the last controller', async () => {

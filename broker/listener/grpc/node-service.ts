@@ -13,6 +13,8 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 /** Work that makes no progress for this long is reported as stalled, ms. */
 const STALL_MS = 3_000
 
+interface Shards { countUnavailable(loadingMs: number): number }
+
 export interface NodeServiceNeeds {
   readonly access: Access
   readonly brokerId: number
@@ -20,6 +22,8 @@ export interface NodeServiceNeeds {
   readonly peers: PeerMonitor
   readonly readiness: BrokerReadiness
   readonly replicas: ReplicaManager
+  readonly groupShards: Shards
+  readonly transactionShards: Shards
   readonly controllers: () => readonly NodeEndpoint[]
 }
 
@@ -31,12 +35,13 @@ export function nodeService(needs: NodeServiceNeeds): readonly Handler[] {
 }
 
 function describeNode(needs: NodeServiceNeeds): DescribeNodeResponse {
-  const { brokerId, controllers, metadata, peers, readiness, replicas } = needs
+  const { brokerId, controllers, groupShards, metadata, peers, readiness, replicas, transactionShards } = needs
   let stalledPartitions = 0
   for (const { leader } of replicas.partitions()) if ((leader?.stalledMs ?? 0) >= STALL_MS) stalledPartitions++
   return {
     kind: 'broker', id: brokerId, ...readiness.current, controllers: controllers(),
     brokers: [...metadata.image.brokers.values()].map(({ id, address }) => ({ id, address })),
     disconnectedBrokers: [...peers.disconnected], stalledPartitions,
-    metadataStalled: metadata.publishingMs >= STALL_MS }
+    metadataStalled: metadata.publishingMs >= STALL_MS,
+    unavailableCoordinators: groupShards.countUnavailable(STALL_MS) + transactionShards.countUnavailable(STALL_MS) }
 }

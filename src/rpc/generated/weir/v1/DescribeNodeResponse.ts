@@ -12,6 +12,7 @@ export interface DescribeNodeResponse {
   'disconnectedBrokers'?: (number)[];
   'stalledPartitions'?: (number);
   'metadataStalled'?: (boolean);
+  'unavailableCoordinators'?: (number);
 }
 
 export interface DescribeNodeResponse__Output {
@@ -24,4 +25,5 @@ export interface DescribeNodeResponse__Output {
   'disconnectedBrokers': (number)[];
   'stalledPartitions': (number);
   'metadataStalled': (boolean);
+  'unavailableCoordinators': (number);
 }
