@@ -126,12 +126,16 @@ const kafkaProduce = (broker: Broker, send = broker.connect()) => send(produce, 
   transactionalId: null, acks: 1, timeoutMs: 30_000,
   topicData: [{ name: 'out', partitionData: [{ index: 0, records: broker.produceRequest().partitions[0]!.batch }] }] })
 
-async function kafkaFetch(send: ReturnType<Broker['connect']>): Promise<number> {
+async function fetchPartitions(send: ReturnType<Broker['connect']>, order: readonly number[]) {
   const { responses } = await send(fetch, 12, {
     maxWaitMs: 500, minBytes: 1, maxBytes: 50 * MIB, sessionEpoch: -1, forgottenTopicsData: [], rackId: '',
-    topics: [{ topic: 'in', partitions: PARTITIONS.map((partition) => (
+    topics: [{ topic: 'in', partitions: order.map((partition) => (
       { partition, fetchOffset: 0, partitionMaxBytes: MIB })) }] })
-  return sum(responses[0]!.partitions.map(({ records }) => records?.length ?? 0))
+  return responses[0]!.partitions
+}
+
+async function kafkaFetch(send: ReturnType<Broker['connect']>): Promise<number> {
+  return sum((await fetchPartitions(send, PARTITIONS)).map(({ records }) => records?.length ?? 0))
 }
 
 const FROM_START = PARTITIONS.map((partition) => ({ topic: 'in', partition, offset: 0, maxBytes: 0 }))
@@ -252,6 +256,20 @@ describe('a quota of 100 kB/s', function () {
     for (const index of PARTITIONS) {
       expect(bytesIn(results.filter(({ partition }) => partition === index))).to.be.within(0.7e6, 1.1e6)
     }
+  })
+
+  it('starves no partition of a consumer that rotates them with each request, as librdkafka does', async () => {
+    await using broker = await startBroker(1.5e6)
+    const send = broker.connect()
+    const served = new Set<number>()
+    // Every second response has no records, so the same partition comes first in all the others.
+    for (let count = 0; count < 40; count++) {
+      const order = count % 2 === 0 ? [0, 1] : [1, 0]
+      const results = await broker.time.result(fetchPartitions(send, order))
+      expect(results.map(({ partitionIndex }) => partitionIndex)).to.deep.equal(order)
+      for (const { partitionIndex, records } of results) if (records!.length > 0) served.add(partitionIndex)
+    }
+    expect([...served]).to.have.members([0, 1])
   })
 
   it('is reported to a Kafka producer with the whole time to wait', async () => {

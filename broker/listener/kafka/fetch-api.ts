@@ -3,6 +3,7 @@
 import type { Principal } from '../../../src/base/principal.ts'
 import { fetch as fetchApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received, Sent } from '../../../src/kafka/schema.ts'
+import type { Random } from '../../../src/ports.ts'
 import { abortedIn } from '../../replica/committed-batches.ts'
 import { findPreferredReadReplica } from '../../replica/preferred-read-replica.ts'
 import { fetch, release, type FetchNeeds, type FetchPartition } from '../../replica/fetch.ts'
@@ -33,6 +34,7 @@ const UNCHECKED_PARTITIONS_MAX = 10_000
 export interface KafkaFetchNeeds extends FetchNeeds {
   readonly brokerId: number
   readonly sessions: FetchSessions
+  readonly random: Random
   /** Largest size of the records in one response, bytes. */
   readonly fetchBytesMax: number
   readonly fetchWaitMsMax: number
@@ -50,10 +52,13 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     const partitions = session?.partitions ?? sessionRequest.wanted.map((wanted) => ({ ...wanted, ...NEVER_SENT }))
     const reads = partitions.map((partition) => toRead(needs, client.principal, partition, byId, request.rackId))
     const isolation = isolationOf(request.isolationLevel)
-    const outcomes = await fetch(needs, {
-      ...limitsOf(needs, request, reads), scope: scopeOf(request, version), partitions: reads, releases: true,
-      isolation
-    }, client)
+    // librdkafka rotates its partitions with every request. Those whose turn fell on an empty response would starve.
+    const first = session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
+      ? needs.random.below(reads.length) : 0
+    const outcomes = rotated(await fetch(needs, {
+      ...limitsOf(needs, request, reads), scope: scopeOf(request, version), partitions: rotated(reads, first),
+      releases: true, isolation
+    }, client), -first)
     const isThrottled = needs.quotas.delayMs(client, 'consumer_byte_rate') > 0
       && outcomes.every(({ bytes }) => bytes === 0)
     client.throttledSinceMs = isThrottled ? client.throttledSinceMs ?? needs.clock.monotonicMs() : undefined
@@ -75,6 +80,11 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
       errorCode: 0, sessionId: session?.id ?? 0, responses: builder.responses,
       nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client) }
   })
+}
+
+/** Starts the list at index `first`; a negative index counts from the end. */
+function rotated<T>(list: readonly T[], first: number): readonly T[] {
+  return first === 0 ? list : [...list.slice(first), ...list.slice(0, first)]
 }
 
 function scopeOf({ replicaId, replicaState }: FetchRequest, version: number): ReadScope {

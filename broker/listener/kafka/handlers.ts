@@ -79,7 +79,7 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
         : { logins, random, mechanisms: mechanismsOf(config['sasl.enabled.mechanisms']) }),
       produceHandler(data),
       fetchHandler({
-        ...data, brokerId: config['node.id'], sessions: new FetchSessions(clock, random),
+        ...data, random, brokerId: config['node.id'], sessions: new FetchSessions(clock, random),
         fetchBytesMax: config['fetch.max.bytes'], fetchWaitMsMax: config['fetch.max.wait.ms'] }),
       listOffsetsHandler({ ...lookup, timers }),
       initProducerIdHandler(producerIds, transactions),
