@@ -1,5 +1,6 @@
 // `weir secure`, and the client files that it writes.
 
+import { X509Certificate } from 'node:crypto'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -25,9 +26,12 @@ describe('weir secure', () => {
     for (const [key, value] of Object.entries(nodes['broker-2']!)) {
       expect(parseValue(key, lookup(BROKER_KEYS, key)!, value).ok, `${key}=${value}`).to.equal(true)
     }
-    for (const secret of ['ca.key', 'broker-1.pem', 'clients/admin.pem', 'clients/admin.json']) {
+    for (const secret of ['ca.key', 'broker-1.pem', 'clients/admin.pem', 'clients/admin.json',
+      'clients/admin.properties', 'clients/admin.conf', 'clients/admin.env']) {
       expect(statSync(join(dir, secret)).mode & 0o777, secret).to.equal(0o600)
     }
+    const { validTo } = new X509Certificate(readFileSync(join(dir, 'broker-1.pem')))
+    expect(Math.round((Date.parse(validTo) - Date.now()) / 86_400_000), 'days').to.equal(365)
     expect(readFileSync(join(dir, 'clients/admin.properties'), 'utf8')).to.include('bootstrap.servers=a:9092\n')
     const weir = new FakeWeir()
     expect((await run([addTopic], ['topic', 'list', '--client', client], { weir })).code).to.equal(0)
@@ -46,6 +50,15 @@ describe('weir secure', () => {
     const weir = new FakeWeir()
     await run([addTopic], ['topic', 'list', '--client', file], { weir })
     expect(weir.connectedWith).to.deep.include({ ...access, tls: { ca: join(file, '../ca.pem') } })
+  })
+
+  it('reads the client file that WEIR_CLIENT names', async () => {
+    const file = join(newDir(), 'client.json')
+    writeFileSync(file, JSON.stringify({ bootstrap: ['a:1'] }))
+    const weir = new FakeWeir()
+    process.env['WEIR_CLIENT'] = file
+    await run([addTopic], ['topic', 'list'], { weir }).finally(() => { delete process.env['WEIR_CLIENT'] })
+    expect(weir.connectedWith).to.deep.include({ bootstrap: ['a:1'] })
   })
 
   it('refuses client files that it does not understand, and names the file', async () => {

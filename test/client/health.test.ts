@@ -33,6 +33,11 @@ describe('assessHealth', () => {
     expect(assessHealth(observation())).to.deep.include({ healthy: true, problems: [], warnings: [] })
   })
 
+  it('warns about an open cluster, which is still healthy', () => {
+    const { healthy, warnings } = assessHealth(observation({ health: { open: true } }))
+    expect([healthy, warnings.length]).to.deep.equal([true, 1])
+  })
+
   it('accepts brokers of an earlier release, which do not describe themselves', () => {
     const { probes, ...rest } = observation()
     const bare = probes.map(({ kind, id, address }) => ({ kind, id, address }))

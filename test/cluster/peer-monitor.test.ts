@@ -19,11 +19,13 @@ function twoBrokers() {
   const broker = (brokerId: number) => {
     const node = network.node(`h${brokerId}:1`)
     const changes: number[][] = []
+    const [logger, metrics] = [new FakeLogger(), new FakeMetrics()]
     const monitor: PeerMonitor = new PeerMonitor({
-      brokerId, timers: time, network: node, logger: new FakeLogger(), metrics: new FakeMetrics(),
+      brokerId, timers: time, network: node, logger, metrics,
       isWithoutController: () => withoutController.has(brokerId),
       image: () => cluster.image, onChange: () => { changes.push([...monitor.disconnected]) } })
-    return { monitor, changes, listen: (handlers = [monitor.handler]) => node.listen(`h${brokerId}:1`, handlers) }
+    return {
+      monitor, changes, logger, metrics, listen: (handlers = [monitor.handler]) => node.listen(`h${brokerId}:1`, handlers) }
   }
   return { time, network, cluster, withoutController, first: broker(1), second: broker(2) }
 }
@@ -49,6 +51,17 @@ describe('peer monitor', () => {
     network.heal('h1:1', 'h2:1')
     await time.advance(600)
     expect([first.changes, second.changes]).to.deep.equal([[[2], []], [[1], []]])
+  })
+
+  it('logs a cut, and counts the disconnected brokers while it lasts', async () => {
+    const { first, network, time } = await connectedBrokers()
+    network.cut('h1:1', 'h2:1')
+    await time.advance(1_300)
+    expect(first.logger.texts('warn')).to.deep.equal(['disconnected from another broker'])
+    expect(first.metrics.gauges.get('weir_disconnected_brokers')).to.equal(1)
+    network.heal('h1:1', 'h2:1')
+    await time.advance(600)
+    expect(first.metrics.gauges.get('weir_disconnected_brokers')).to.equal(0)
   })
 
   it('knows that the other brokers have no controller only while they say so', async () => {

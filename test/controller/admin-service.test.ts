@@ -30,6 +30,11 @@ describe('admin service', () => {
     return all
   }
 
+  it('reports a cluster without TLS as open when its nodes are not on loopback', async () => {
+    await alone()
+    expect((await bench.call(admin.describeCluster, {})).health!.open).to.equal(true)
+  })
+
   describe('topics', () => {
     it('use the defaults, and fewer replicas when there are fewer brokers', async () => {
       await alone({ 'num.partitions': '4' })

@@ -88,7 +88,7 @@ describe('weir quorum recover', function () {
     await cluster.ready()
     await send('after')
     await until(async () => ((await partitions()).every(({ isr }) => isr.length === 3) ? undefined : 'not in sync'))
-    for (const { leaderEpoch } of await partitions()) expect(leaderEpoch).to.be.above(epochBefore)
+    for (const { leaderEpoch } of await partitions()) expect(leaderEpoch).to.be.above(epochBefore + 10_000_000)
     const read: string[][] = [[], [], []]
     for await (const { partition, value } of weir.consumer({ topics: ['kept'], from: 'start', until: 'end' })) {
       read[partition]!.push(Buffer.from(value!).toString())
@@ -112,5 +112,19 @@ describe('weir quorum recover', function () {
     await node.start()
     await caughtUp()
     expect((await weir.admin.listTopics()).map(({ name }) => name)).to.have.members(['kept', 'later'])
+  })
+
+  it('leaves a working quorum alone when it is run by mistake, and the seed rejoins with an empty disk', async () => {
+    const node = cluster.controller(3)
+    await node.stop()
+    expect((await recover(['--yes', '--format', 'json'])).json()).to.include({ recovered: true })
+    await node.start()
+    await weir.admin.createTopic({ name: 'meanwhile' })
+    await send('meanwhile')
+    await node.stop()
+    rmSync(node.directory, { recursive: true })
+    await node.start()
+    await caughtUp()
+    expect((await weir.admin.listTopics()).map(({ name }) => name)).to.have.members(['kept', 'later', 'meanwhile'])
   })
 })

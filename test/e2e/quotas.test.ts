@@ -56,6 +56,14 @@ describe('quotas of a cluster', () => {
     expect(await weir.admin.listQuotas()).to.deep.equal([])
   })
 
+  it('delay Kafka clients that take more of the time of a broker than they may', async () => {
+    await until(false, fetchOnce)
+    await weir.admin.setQuota({ clientId: 'test' }, { request_percentage: 0.001 })
+    await until(true, produceOnce)
+    await weir.admin.setQuota({ clientId: 'test' }, { request_percentage: null })
+    await until(false, produceOnce)
+  })
+
   it('lose no record of a gRPC client that is slowed down', async () => {
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { producer_byte_rate: 200_000 })
     const producer = weir.producer()

@@ -5,6 +5,8 @@ import { expect } from 'chai'
 import { DamageError } from '../../broker/log/damage.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
+import { Repairs } from '../../broker/replica/repairs.ts'
+import { weirError } from '../../src/base/error-code.ts'
 import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { failureOf } from '../support/failures.ts'
 import { dirBench, orders, outline, rawLog, readAll, type DirBench } from './bench.ts'
@@ -129,6 +131,34 @@ describe('a flipped bit in a log', function () {
     bench.disk.openNow(`${FILES[0]}.log`).writeNow([Uint8Array.of(0xee)], BYTES + 65)
     await bench.time.advance(60_000)
     expect(told).to.deep.equal([2, 6])
+  })
+
+  it('is in the metrics until a copy comes back, and readers wait 30 s for a replica that is down', async () => {
+    const bench = await stopped()
+    const peer = await started(copyOf(bench))
+    flip(bench, `${FILES[1]}.log`, 65)
+    const { time, logger, metrics } = bench
+    let isPeerUp = false
+    const repairs = new Repairs({
+      clock: time, timers: time, logger, metrics, peersOf: () => [2],
+      readCopy: (_, request) => (
+        isPeerUp ? readCopy(peer, request) : Promise.reject(weirError('NETWORK_EXCEPTION', 'broker 2 is down'))) })
+    const manager = await bench.open()
+    manager.onDamage = (hosted) => { repairs.add(hosted) }
+    const log = await manager.open(LOG)
+    expect(await served(log)).to.deep.equal(allBut(3))
+    const after = async (ms: number) => {
+      await time.advance(ms)
+      return {
+        noGoodCopy: repairs.ranges[0]?.noGoodCopy, records: metrics.gauges.get('weir_log_damaged_records'),
+        found: metrics.counts.get('weir_log_damage_found_total'),
+        repaired: metrics.counts.get('weir_log_damage_repaired_total') }
+    }
+    expect(await after(29_500)).to.deep.equal({ noGoodCopy: false, records: 2, found: 1, repaired: undefined })
+    expect(await after(1_000)).to.deep.equal({ noGoodCopy: true, records: 2, found: 1, repaired: undefined })
+    isPeerUp = true
+    expect(await after(2_000)).to.deep.equal({ noGoodCopy: undefined, records: undefined, found: 1, repaired: 1 })
+    expect(await served(log)).to.deep.equal(allBut())
   })
 
   it('does not make a batch of the value of a record', async () => {

@@ -30,6 +30,19 @@ describe('preallocation', () => {
     expect(outline(await readAll(log))).to.equal(outline(rawLog(bench.disk)))
   })
 
+  it('is at most 68 KiB', async () => {
+    const bench = await logBench()
+    const log = await bench.open({}, SYNC)
+    const zeros: number[] = []
+    for (let written = 0; written < 500_000;) {
+      const bytes = batch(0, { valueBytes: 1_000 })
+      written += bytes.length
+      log.append(bytes, 0)
+      zeros.push(sizes(bench)[0]! - written)
+    }
+    expect(Math.max(...zeros)).to.be.within(64 * 1024, 68 * 1024)
+  })
+
   it('does not follow a large append, nor any with flush.mode=replicated', async () => {
     const large = batch(0, { valueBytes: 70_000 })
     for (const [config, bytes] of [[SYNC, large], [{}, batch(0)]] as const) {

@@ -42,6 +42,14 @@ describe('createMetrics', () => {
     }
   })
 
+  it('has the open files of the process and their limit on Linux', async function () {
+    if (process.platform !== 'linux') this.skip()
+    const text = await createMetrics().render()
+    for (const name of ['weir_process_open_fds', 'weir_process_max_fds']) {
+      expect(text).to.match(new RegExp(`^${name} [1-9]`, 'm'))
+    }
+  })
+
   it('starts every row of the table at zero, so that an alert sees the first count', async () => {
     const text = await createMetrics().render()
     for (const { name, kind, labels } of METRICS) {

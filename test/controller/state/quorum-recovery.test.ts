@@ -24,6 +24,22 @@ describe('metadata of a recovered quorum', () => {
     return cluster.partition().leader
   }
 
+  it('continues producer ids at a thousand times the epoch, and keeps the settings of the survivor', () => {
+    cluster.create('t', { configs: [{ key: 'retention.ms', value: '1000' }] })
+    const { configs } = cluster.image
+    recover()
+    expect(cluster.image.nextProducerId).to.equal(1_000 * EPOCH)
+    expect(cluster.image.configs).to.deep.equal(configs)
+  })
+
+  it('elects the newest of the other logs when a broker comes back with an empty directory', () => {
+    cluster.topic([1, 2, 3])
+    recover()
+    cluster.fence(1)
+    cluster.register(1, { incarnationId: 'new', directoryId: 'another' })
+    expect(elect({ lastEpoch: -1, endOffset: 0 }, {}, { endOffset: 11 })).to.equal(3)
+  })
+
   it('elects once, by last epoch before length, whatever the ISR was', () => {
     cluster.topic([1, 2, 3], [1])
     recover()

@@ -1,0 +1,97 @@
+// Security settings on running nodes: revocation lists, resources without ACLs, and a local cluster that is restarted.
+
+import { X509Certificate } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+import { expect } from 'chai'
+
+import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { secureClient, secureNodes } from '../../src/cli/secure-files.ts'
+import { connect, readClientFile, type ConnectOptions } from '../../src/client/index.ts'
+import { revocationList } from '../support/revocation-list.ts'
+import { scratch } from '../support/scratch.ts'
+import { secureCluster, type SecureCluster } from '../support/secure-cluster.ts'
+
+const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' }
+
+/** The names of the topics that a client sees, or the name of its error. */
+function topicsOf(options: ConnectOptions): Promise<string> {
+  return connect(options).then(async (client) => {
+    await using weir = client
+    return (await weir.admin.listTopics()).map(({ name }) => name).join()
+  }).catch((error: Error) => error.name)
+}
+
+describe('security settings', function () {
+  this.timeout(60_000)
+  const newDir = scratch('security-settings')
+  let dir: string
+  let secure: SecureCluster
+  let alice: ConnectOptions
+
+  before(async () => {
+    dir = newDir()
+    secure = await secureCluster(dir)
+    await secure.restart()
+    alice = readClientFile(await secureClient(dir, 'alice', secure.cluster, 1))
+    await using weir = await secure.asAdmin()
+    for (const name of ['alice', 'bob', 'free']) await weir.admin.createTopic({ name })
+    await weir.admin.addAcls(['alice', 'bob'].map((name) => (
+      { principal: `User:${name}`, operation: 'READ', resourceType: 'TOPIC', resourceName: name })))
+  })
+  after(() => secure.cluster.close())
+
+  it('allow.everyone.if.no.acl.found opens only the resources without an ACL', async () => {
+    await secure.restart()
+    expect(await topicsOf(alice)).to.equal('alice')
+    await secure.restart({ 'allow.everyone.if.no.acl.found': 'true' })
+    expect(await topicsOf(alice)).to.equal('alice,free')
+  })
+
+  it('a certificate in tls.crl.file counts as none where clients need none, and others still count', async () => {
+    const crl = join(dir, 'crl.pem')
+    writeFileSync(crl, await revocationList(dir, readFileSync(alice.tls!.cert!)))
+    await secure.restart({ ...LOGIN, 'tls.crl.file': crl })
+    expect(await topicsOf(alice)).to.equal('SASL_AUTHENTICATION_FAILED')
+    expect(await topicsOf({ ...alice, tls: { ca: secure.ca, cert: secure.adminCert } })).to.equal('alice,bob,free')
+  })
+
+  it('the clients of a second CA need it in tls.ca.file, and its list in tls.crl.file', async () => {
+    const other = newDir()
+    await secureNodes(other, 'other', [], 1)
+    const { cert } = readClientFile(await secureClient(other, 'bob', secure.cluster, 1)).tls!
+    const bob = { ...alice, tls: { ca: secure.ca, cert: cert! } }
+    const [cas, crl] = [join(other, 'both.pem'), join(other, 'crl.pem')]
+    writeFileSync(cas, [dir, other].map((of) => readFileSync(join(of, 'ca.pem'), 'utf8')).join('\n'))
+    await secure.restart(LOGIN)
+    expect(await topicsOf(bob), 'unknown CA').to.equal('SASL_AUTHENTICATION_FAILED')
+    for (const [listed, seen] of [[[dir], 'SASL_AUTHENTICATION_FAILED'], [[dir, other], 'bob']] as const) {
+      writeFileSync(crl, (await Promise.all(listed.map((of) => revocationList(of)))).join(''))
+      await secure.restart({ ...LOGIN, 'tls.ca.file': cas, 'tls.crl.file': crl })
+      expect(await topicsOf(bob), `${listed.length} lists`).to.equal(seen)
+    }
+  })
+})
+
+describe('a local cluster that was secure once', function () {
+  this.timeout(60_000)
+  const newDir = scratch('secure-again')
+
+  it('stays secure, and gets new certificates with each start', async () => {
+    const data = newDir()
+    const serialNumbers = new Set<string>()
+    for (const secure of [true, false]) {
+      const cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free', data, secure })
+      try {
+        const admin = readClientFile(cluster.clientFile!)
+        expect(await topicsOf(admin)).to.equal('')
+        expect(await topicsOf({ ...admin, tls: { ca: admin.tls!.ca! } })).to.equal('SASL_AUTHENTICATION_FAILED')
+        serialNumbers.add(new X509Certificate(readFileSync(join(data, 'secure', 'broker-1.pem'))).serialNumber)
+      } finally {
+        await cluster.close()
+      }
+    }
+    expect(serialNumbers.size).to.equal(2)
+  })
+})

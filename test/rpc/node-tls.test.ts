@@ -1,0 +1,62 @@
+// What the security settings of a node mean, and which of them contradict each other.
+
+import { expect } from 'chai'
+
+import { secureNodes } from '../../src/cli/secure-files.ts'
+import { nodeTls, type TlsConfig } from '../../src/rpc/node-tls.ts'
+import { FakeLogger } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+import { scratch } from '../support/scratch.ts'
+
+const OFF: TlsConfig = {
+  'cluster.id': 'c1', 'tls.mode': 'off', 'tls.cert.file': '', 'tls.key.file': '', 'tls.ca.file': '', 'tls.crl.file': '',
+  'tls.client.auth': 'required', 'ssl.principal.mapping.rules': '', 'sasl.enabled.mechanisms': '',
+  'sasl.oauthbearer.jwks.endpoint.url': '', 'sasl.oauthbearer.expected.issuer': '',
+  'sasl.oauthbearer.expected.audience': '', 'super.users': '', 'allow.everyone.if.no.acl.found': false }
+const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' } as const
+
+describe('the security settings of a node', () => {
+  const newDir = scratch('node-tls')
+  let required: TlsConfig
+  before(async () => {
+    const nodes = await secureNodes(newDir(), 'c1', [{ kind: 'broker', id: 1, hosts: ['localhost'] }], 1)
+    const node = nodes.get('broker-1')!
+    required = {
+      ...OFF, 'tls.mode': 'required', 'tls.cert.file': node['tls.cert.file']!, 'tls.ca.file': node['tls.ca.file']! }
+  })
+
+  const tlsWith = (changes: Partial<TlsConfig>) => (
+    nodeTls({ ...required, ...changes }, { clock: new FakeTime(), logger: new FakeLogger() }))
+
+  it('decide which connections are plain, and who needs a certificate', () => {
+    const meaning = (changes: Partial<TlsConfig>) => {
+      const { accept, dial } = tlsWith(changes)!
+      return { acceptsPlain: accept.allowsPlain, dialsTls: dial !== undefined, certificate: accept.needsCertificate }
+    }
+    expect(tlsWith(OFF)).to.equal(undefined)
+    expect([{ 'tls.mode': 'accepted' } as const, { 'tls.mode': 'used' } as const, {}, LOGIN].map(meaning)).to.deep.equal([
+      { acceptsPlain: true, dialsTls: false, certificate: false },
+      { acceptsPlain: true, dialsTls: true, certificate: false },
+      { acceptsPlain: false, dialsTls: true, certificate: true },
+      { acceptsPlain: false, dialsTls: true, certificate: false }])
+  })
+
+  const REJECTED: readonly (readonly [Partial<TlsConfig>, string])[] = [
+    [{ 'tls.mode': 'off' }, 'tls.mode=off contradict each other'],
+    [{ 'tls.ca.file': '' }, 'needs tls.ca.file'],
+    [{ 'tls.cert.file': '' }, 'needs tls.cert.file'],
+    [{ 'sasl.enabled.mechanisms': 'PLAIN' }, 'sasl.enabled.mechanisms needs'],
+    [{ ...LOGIN, 'tls.mode': 'used' }, 'sasl.enabled.mechanisms needs'],
+    [{ 'tls.client.auth': 'none' }, 'tls.client.auth=none needs'],
+    [{ ...LOGIN, 'sasl.enabled.mechanisms': 'OAUTHBEARER', 'sasl.oauthbearer.jwks.endpoint.url': 'file:///keys.json',
+      'sasl.oauthbearer.expected.issuer': 'issuer' }, 'OAUTHBEARER in sasl.enabled.mechanisms needs'],
+    [{ ...LOGIN, 'sasl.oauthbearer.expected.issuer': 'issuer' }, 'OAUTHBEARER in sasl.enabled.mechanisms needs'],
+    [{ 'tls.mode': 'used', 'super.users': 'User:admin' }, 'super.users needs tls.mode=required'],
+    [{ 'allow.everyone.if.no.acl.found': true }, 'needs super.users'],
+    [{ 'ssl.principal.mapping.rules': 'RULE:(' }, 'RULE:(']]
+  for (const [changes, message] of REJECTED) {
+    it(`stop the start with ${JSON.stringify(changes)}`, () => {
+      expect(() => tlsWith(changes)).to.throw(message).with.property('name', 'INVALID_CONFIG')
+    })
+  }
+})
