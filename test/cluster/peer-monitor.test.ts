@@ -25,7 +25,8 @@ function twoBrokers() {
       isWithoutController: () => withoutController.has(brokerId),
       image: () => cluster.image, onChange: () => { changes.push([...monitor.disconnected]) } })
     return {
-      monitor, changes, logger, metrics, listen: (handlers = [monitor.handler]) => node.listen(`h${brokerId}:1`, handlers) }
+      monitor, changes, logger, metrics,
+      listen: (handlers = [monitor.handler]) => node.listen(`h${brokerId}:1`, handlers) }
   }
   return { time, network, cluster, withoutController, first: broker(1), second: broker(2) }
 }

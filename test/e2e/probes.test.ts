@@ -64,6 +64,7 @@ describe('a cluster of processes', function () {
 
     await Promise.all([...otherControllers, ...otherBrokers].map((node) => node.start()))
     await untilProbes(broker, { ...ready, state: 'active' })
+    expect(await (await fetch(`http://${broker.http}/status`)).json()).to.have.nested.property('detail.metadataOffset')
     await untilProbes(controller, ready)
   })
 })

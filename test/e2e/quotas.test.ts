@@ -72,6 +72,16 @@ describe('quotas of a cluster', () => {
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { producer_byte_rate: null })
   })
 
+  it('of mutations have no effect when they are set for a named client id', async () => {
+    await weir.admin.setQuota({ clientId: 'test' }, { controller_mutation_rate: 0.01 })
+    for (const name of ['first', 'second']) {
+      const { topics } = await client.send(createTopics, 7, {
+        topics: [{ name, numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }], timeoutMs: 5_000 })
+      expect(topics[0]!.errorCode).to.equal(ErrorCode.NONE)
+    }
+    await weir.admin.setQuota({ clientId: 'test' }, { controller_mutation_rate: null })
+  })
+
   it('refuse more partitions than somebody may create, and say when to try again', async () => {
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { controller_mutation_rate: 5 })
     const create = async (name: string) => {

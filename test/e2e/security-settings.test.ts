@@ -9,6 +9,8 @@ import { expect } from 'chai'
 import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { secureClient, secureNodes } from '../../src/cli/secure-files.ts'
 import { connect, readClientFile, type ConnectOptions } from '../../src/client/index.ts'
+import { apiVersions } from '../../src/kafka/messages/cluster-messages.ts'
+import { KafkaClient } from '../support/kafka-client.ts'
 import { revocationList } from '../support/revocation-list.ts'
 import { scratch } from '../support/scratch.ts'
 import { secureCluster, type SecureCluster } from '../support/secure-cluster.ts'
@@ -47,6 +49,19 @@ describe('security settings', function () {
     expect(await topicsOf(alice)).to.equal('alice')
     await secure.restart({ 'allow.everyone.if.no.acl.found': 'true' })
     expect(await topicsOf(alice)).to.equal('alice,free')
+  })
+
+  it('tls.mode decides whether Kafka clients may connect with and without TLS', async () => {
+    const [ca, cert] = [readFileSync(secure.ca), readFileSync(secure.adminCert)]
+    for (const mode of ['accepted', 'used', 'required']) {
+      await secure.restart({ 'tls.mode': mode, 'super.users': '' })
+      const served = await Promise.all([undefined, { ca, cert, key: cert }].map(async (tls) => {
+        const client = await KafkaClient.connect(secure.cluster.kafkaBootstrap[0]!, tls)
+        const answer = client.send(apiVersions, 0, {}).then(() => true, () => false)
+        return Promise.race([answer, client.closed.then(() => false)]).finally(() => { client.close() })
+      }))
+      expect(served, mode).to.deep.equal([mode !== 'required', true])
+    }
   })
 
   it('a certificate in tls.crl.file counts as none where clients need none, and others still count', async () => {

@@ -66,6 +66,17 @@ describe('the aborted transactions of a log', () => {
     })
   }
 
+  it('are read from the batches after a clean stop when summaries, indexes and snapshots are deleted', async () => {
+    const bench = dirBench()
+    const manager = await bench.open()
+    const log = await manager.open(LOG)
+    expect(log.appendReplicated(concat(...[0, 1, 2].map(aborted))).ok).to.equal(true)
+    log.setHighWatermark(log.logEndOffset)
+    await manager.close(1)
+    const next = await crashed(bench, 'log-summaries', '.txnindex', '.snapshot').open()
+    expect(abortedOffsets(await next.open(LOG))).to.deep.equal([0, 2, 4])
+  })
+
   it('are not lost when a truncation meets a damaged index: the log goes offline to be recovered', async () => {
     const bench = dirBench()
     const log = await run(bench, 0, 1, 2)

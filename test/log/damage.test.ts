@@ -161,6 +161,30 @@ describe('a flipped bit in a log', function () {
     expect(await served(log)).to.deep.equal(allBut())
   })
 
+  it('of leader-epoch-checkpoint is named as the reason, and ends when that file is deleted', async () => {
+    const bench = copyOf(await stopped(), ['log-summaries'])
+    bench.disk.put(`${DIR}/leader-epoch-checkpoint`, Buffer.from('0\n3\n1 0\n3 4\n4 8\n'))
+    const manager = await bench.open()
+    const log = await manager.open(LOG)
+    expect(await served(log)).to.deep.equal(allBut(2, 3))
+    expect(log.damage[0]!.reason).to.contain('leader-epoch-checkpoint')
+    await manager.close(1)
+    const next = await started(copyOf(bench, ['log-summaries', 'leader-epoch-checkpoint']))
+    expect(await served(next)).to.deep.equal(allBut())
+  })
+
+  it('ends when the segment is restored from a backup while the broker is stopped', async () => {
+    const bench = await stopped()
+    const path = `${FILES[0]}.log`
+    const backup = bench.disk.copyOf(path)
+    flip(bench, path, 65)
+    const manager = await bench.open()
+    expect(await served(await manager.open(LOG))).to.deep.equal(allBut(0))
+    await manager.close(1)
+    bench.disk.put(path, backup)
+    expect(await served(await started(bench))).to.deep.equal(allBut())
+  })
+
   it('does not make a batch of the value of a record', async () => {
     const outer = buildBatch([{ key: null, value: batch(3, { leaderEpoch: 1 }), headers: [], timestamp: 1 }],
       { baseOffset: 2, leaderEpoch: 1 })

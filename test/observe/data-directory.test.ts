@@ -36,6 +36,17 @@ describe('data directory', () => {
     expect(time.pending).to.equal(0)
   })
 
+  it('does not warn while 10 GiB are free, however large the volume is', async () => {
+    let usableBytes = 10 * GIB
+    const { time, logger, directory } = begin(() => undefined, () => ({ totalBytes: 1_000 * GIB, usableBytes }))
+    await time.advance(2_000)
+    expect(logger.lines).to.deep.equal([])
+    usableBytes--
+    await time.advance(2_000)
+    expect(logger.texts('warn')).to.have.length(1)
+    directory.close()
+  })
+
   it('says how full its volume is, and warns before it is full', async () => {
     let usableBytes = 50 * GIB
     const { time, logger, gauges, directory } = begin(() => undefined, () => ({ totalBytes: 100 * GIB, usableBytes }))

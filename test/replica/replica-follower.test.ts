@@ -8,7 +8,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 import type { ReplicaRequest } from '../../src/rpc/messages.ts'
 import { batch } from '../log/samples.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
-import { failOnInternalError, fakeData, type FakeData } from '../support/fake-ports.ts'
+import { failOnInternalError, fakeData, FakeMetrics, type FakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { brokers, registered, start, topic, type ReplicaBench } from './replica-bench.ts'
 
@@ -19,12 +19,14 @@ class Pair {
   readonly time = new FakeTime()
   readonly network = new FakeNetwork(this.time)
   readonly data: readonly [FakeData, FakeData] = [fakeData(this.time), fakeData(this.time)]
+  readonly metrics = new FakeMetrics()
   readonly brokers: ReplicaBench[] = []
   #partitionEpoch = 0
 
   async start(): Promise<this> {
     for (const [index, data] of this.data.entries()) {
-      const broker = await start(this.time, data, {}, { brokerId: index + 1, network: this.network })
+      const broker = await start(this.time, data, {}, {
+        brokerId: index + 1, network: this.network, metrics: this.metrics })
       await broker.ports.network.listen(`b${index + 1}`, replicaService({
         brokerId: index + 1, timers: this.time, windowBytes: 1024 * 1024, onInternalError: failOnInternalError,
         partition: (topicId, partition) => broker.replicas.partition(topicId, partition), onFollowerLost: () => {} }))
@@ -136,6 +138,23 @@ describe('replica follower', () => {
     await pair.agree(3)
     expect(pair.brokers[0]!.ports.logger.texts('info')).to.include('truncates to where the logs agree')
     expect(pair.brokers[0]!.ports.logger.texts('error')).to.deep.equal([])
+    await pair.stop()
+  })
+
+  it('counts a truncation below its high watermark', async () => {
+    const pair = await new Pair().start()
+    pair.append(1, 2)
+    await pair.agree(2)
+    pair.network.cut('b1', 'b2')
+    pair.append(1, 3)
+    await pair.time.advance(50)
+    // As if broker 2 had acknowledged these records and then lost them.
+    pair.replica(1).log.setHighWatermark(5)
+    await pair.elect(2)
+    pair.append(2, 1)
+    pair.network.healAll()
+    await pair.agree(3)
+    expect(pair.metrics.counts.get('weir_truncated_below_high_watermark_total')).to.equal(1)
     await pair.stop()
   })
 

@@ -34,7 +34,7 @@ describe('the security settings of a node', () => {
       return { acceptsPlain: accept.allowsPlain, dialsTls: dial !== undefined, certificate: accept.needsCertificate }
     }
     expect(tlsWith(OFF)).to.equal(undefined)
-    expect([{ 'tls.mode': 'accepted' } as const, { 'tls.mode': 'used' } as const, {}, LOGIN].map(meaning)).to.deep.equal([
+    expect(([{ 'tls.mode': 'accepted' }, { 'tls.mode': 'used' }, {}, LOGIN] as const).map(meaning)).to.deep.equal([
       { acceptsPlain: true, dialsTls: false, certificate: false },
       { acceptsPlain: true, dialsTls: true, certificate: false },
       { acceptsPlain: false, dialsTls: true, certificate: true },

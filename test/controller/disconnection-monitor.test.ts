@@ -1,0 +1,24 @@
+// What the active controller logs about brokers that cannot reach each other.
+
+import { expect } from 'chai'
+
+import { DisconnectionMonitor } from '../../controller/disconnection-monitor.ts'
+import { ErrorBoundary } from '../../src/error-boundary.ts'
+import { failOnInternalError, FakeLogger } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+import { StateCluster } from './state/cluster.ts'
+
+describe('disconnection monitor', () => {
+  it('logs the brokers that name each other, once', async () => {
+    const [time, logger, { image }] = [new FakeTime(), new FakeLogger(), new StateCluster().brokers(1, 2, 3)]
+    const reports = new Map([[1, [2, 3]], [2, [1]]])
+    const monitor = new DisconnectionMonitor({
+      boundary: new ErrorBoundary(time, failOnInternalError), logger, image: () => image,
+      reportedBy: (id) => reports.get(id) ?? [], avoid: () => Promise.resolve(true) })
+    monitor.begin()
+    await time.advance(5_000)
+    monitor.end()
+    expect(logger.lines).to.deep.equal(
+      [{ level: 'warn', text: 'brokers cannot reach each other', fields: { pairs: '1-2' } }])
+  })
+})
