@@ -13,7 +13,8 @@ describe('disconnection monitor', () => {
     const [time, logger, { image }] = [new FakeTime(), new FakeLogger(), new StateCluster().brokers(1, 2, 3)]
     const reports = new Map([[1, [2, 3]], [2, [1]]])
     const monitor = new DisconnectionMonitor({
-      boundary: new ErrorBoundary(time, failOnInternalError), logger, image: () => image,
+      boundary: new ErrorBoundary({ timers: time, onInternalError: failOnInternalError }, {}),
+      logger, image: () => image,
       reportedBy: (id) => reports.get(id) ?? [], avoid: () => Promise.resolve(true) })
     monitor.begin()
     await time.advance(5_000)

@@ -264,6 +264,19 @@ describe('a recovery of the quorum and crashes', () => {
     return found
   }
 
+  it('goes 10 million above an earlier recovery, or to the seconds of the clock when those are more', async () => {
+    const bench = memoryBench()
+    const old = await bench.open()
+    await old.save(change({
+      hardState: hard(1, 1, 0), voterState: { storeId: 1, canVote: true, initialVoters: [] },
+      entries: [{ index: 1, term: 1, data: joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c-1' })]) }] }))
+    await old.close()
+    const epochAt = async (wallMs: number) => (await recoverQuorum(
+      optionsIn(bench.dir, { disk: bench.disk, openKeyValueStore: bench.stores.open }), wallMs, yes)).recoveryEpoch
+    expect([await epochAt(0), await epochAt(0)]).to.deep.equal([10_000_001, 20_000_001])
+    expect(await epochAt(Date.UTC(2026, 0, 1))).to.equal(365 * 86_400)
+  })
+
   it('leaves the old store, the new one, or one that asks for the recovery again', async () => {
     const seen = new Set<string>()
     for (let at = 1; !seen.has('no crash'); at++) {
