@@ -4,10 +4,29 @@ import { expect } from 'chai'
 
 import { watchExpiry } from '../../src/node/certificate-expiry.ts'
 import type { Certificates } from '../../src/os/certificates.ts'
-import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
+import { failOnInternalError, FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 describe('the check of the certificate expiry', () => {
+  it('sets a metric, and warns daily during the last 14 days until the certificate is renewed', async () => {
+    const [timers, logger, metrics] = [new FakeTime(), new FakeLogger(), new FakeMetrics()]
+    const certificates = { daysLeft: 14 }
+    const end = watchExpiry(
+      certificates as Certificates, { timers, logger, metrics, onInternalError: failOnInternalError })
+    const after = async (minutes: number, daysLeft: number) => {
+      certificates.daysLeft = daysLeft
+      await timers.advance(minutes * 60_000)
+      return [metrics.gauges.get('weir_tls_certificate_days_left'), logger.texts('warn').length]
+    }
+    expect(await after(0, 14)).to.deep.equal([14, 0])
+    expect(await after(1, 13)).to.deep.equal([13, 1])
+    expect(await after(24 * 60 - 1, 13)).to.deep.equal([13, 1])
+    expect(await after(1, 12)).to.deep.equal([12, 2])
+    expect(await after(24 * 60, 364)).to.deep.equal([364, 2])
+    end()
+    expect(timers.pending).to.equal(0)
+  })
+
   it('skips a round that has an internal error', async () => {
     const [timers, metrics] = [new FakeTime(), new FakeMetrics()]
     const reported: unknown[] = []
