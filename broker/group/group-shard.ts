@@ -20,6 +20,11 @@ import type {
 import type { GroupSettings } from './settings.ts'
 import type { TopicPattern } from './topic-expressions.ts'
 
+/** A commit with more offsets is searched for repeated partitions: encoding 200,000 records takes seconds. */
+const UNCHECKED_OFFSETS_MAX = 10_000
+
+type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
+
 const UNSTABLE = fault('UNSTABLE_OFFSET_COMMIT', 'a transaction with another offset is still open', 'retry')
 /** Records in one write that no request waits for. */
 const BATCH_RECORDS_MAX = 1_000
@@ -156,7 +161,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const { retentionTimeMs } = request
     const expireTimestamp = retentionTimeMs < 0 ? -1
       : Math.min(commitTimestamp + retentionTimeMs, Number.MAX_SAFE_INTEGER)
-    const records: GroupRecord[] = []
+    const records: OffsetRecord[] = []
     const answers = request.offsets.map((one): CommitAnswer => {
       const { leaderEpoch, metadata, offset, partition, topic } = one
       const wrong = this.#checkOffset(image, one)
@@ -168,7 +173,8 @@ export class GroupShard implements Shard<GroupRecord> {
       return { topic, partition, fault: wrong }
     })
     if (records.length === 0) return ok(answers)
-    const written = await this.#context.write(records, producer)
+    const written = await this.#context.write(
+      records.length <= UNCHECKED_OFFSETS_MAX ? records : lastOfEachPartition(records), producer)
     return written.ok ? ok(answers) : written
   }
 
@@ -277,4 +283,10 @@ function fetched({ committed: { leaderEpoch, metadata, offset }, partition, topi
 
 function unknownGroup(groupId: string): Fault {
   return fault('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, '`weir group list` shows all')
+}
+
+function lastOfEachPartition(records: readonly OffsetRecord[]): readonly OffsetRecord[] {
+  const last = new Map<string, OffsetRecord>()
+  for (const record of records) last.set(`${record.partition} ${record.topic}`, record)
+  return [...last.values()]
 }

@@ -49,6 +49,8 @@ const FAULT_REPEAT_MS = 100
 const LOOK_AGAIN_MS = 100
 /** How long a request may wait when `max.parked.requests` others do, ms. */
 const CROWDED_WAIT_MS = 100
+/** Partitions read in one turn of the event loop, so that a large request does not delay the broker's heartbeats. */
+const PARTITIONS_PER_TURN = 1_000
 
 const UNKNOWN_TOPIC: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID])
 
@@ -176,6 +178,9 @@ async function readAll(
   let left = request.maxBytes - progress.reduce((sum, { bytes }) => sum + bytes, 0)
   let isFirst = progress.every(({ bytes }) => bytes === 0)
   for (const [index, wanted] of request.partitions.entries()) {
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) {
+      await new Promise<void>((resolve) => { needs.timers.soon(resolve) })
+    }
     const { bytes, offset } = progress[index]!
     const outcome = await readPartition(needs, { ...wanted, offset }, {
       reader, scope: request.scope, isolation: request.isolation ?? 'uncommitted',

@@ -48,6 +48,21 @@ describe('max.groups', () => {
 })
 
 describe('a committed offset', () => {
+  it('is written once, with its last value, when a large request repeats its partition', async () => {
+    const bench = await new CoordinatorBench().start()
+    bench.setTopic('t', 1)
+    const committed = await bench.groups.commit({
+      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
+      offsets: Array.from({ length: 10_001 }, (_, offset) => (
+        { topic: 't', partition: 0, offset, leaderEpoch: -1, metadata: '' })) })
+    expect(committed).to.have.nested.property('value.length', 10_001)
+    expect(Buffer.concat(bench.batches).length).to.be.below(1_000)
+    const fetched = await bench.groups.fetchOffsets(
+      { groupId: 'g', memberId: null, memberEpoch: -1, requireStable: false, partitions: null })
+    expect(fetched).to.have.nested.property('value[0].offset', 10_000)
+    bench.close()
+  })
+
   it('is stored with the longest retention time that a request can have', async () => {
     const bench = await new CoordinatorBench().start()
     bench.setTopic('t', 1)

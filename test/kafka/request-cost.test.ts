@@ -69,6 +69,15 @@ describe('the cost of a request', function () {
     expect(counts).to.deep.equal([1, 1, 1, 1, 1, 2, 1])
   })
 
+  it('answers for the partitions of every entry when OffsetFetch repeats a group', async () => {
+    const request = { groups: [0, 1].map((partition) => (
+      { groupId: 'x', topics: [{ name: 't', partitionIndexes: [partition] }] })) }
+    await codeOf(async () => (await client.send(offsetFetch, 8, request)).groups[0]!.errorCode)
+    const { groups } = await client.send(offsetFetch, 8, request)
+    expect(groups.flatMap(({ topics }) => topics).flatMap(({ partitions }) => partitions)
+      .map(({ partitionIndex }) => partitionIndex)).to.deep.equal([0, 1])
+  })
+
   it('searches no partition that ListOffsets names in two entries of its topic', async () => {
     const { topics } = await client.send(listOffsets, 5, {
       replicaId: -1, topics: times(2, { name: 't', partitions: [{ partitionIndex: 0, timestamp: 1 }] }) })

@@ -303,3 +303,18 @@ describe('offsets by time', () => {
     await reading.broker.stop()
   })
 })
+
+describe('a fetch of very many partitions', () => {
+  it('lets other work run while it reads them', async () => {
+    const { broker, time } = await new Reading().start()
+    const partitions = Array.from({ length: 2_500 }, (_, partition) => (
+      { topic: 'unknown', partition, offset: 0, leaderEpoch: -1, maxBytes: MIB }))
+    const events: string[] = []
+    time.soon(() => { events.push('other work') })
+    const answer = fetch({ ...broker.ports, replicas: broker.replicas, image: broker.image },
+      { scope: 'leader', maxWaitMs: 0, minBytes: 0, maxBytes: MIB, partitions },
+      { principal: ANONYMOUS, signal: new AbortController().signal })
+    expect(await time.result(answer.finally(() => { events.push('answered') }))).to.have.length(2_500)
+    expect(events).to.deep.equal(['other work', 'answered'])
+  })
+})

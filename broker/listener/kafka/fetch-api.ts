@@ -13,7 +13,8 @@ import { handler, type Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { leaderEndpoints } from './endpoints.ts'
 import {
-  isFullRequest, NEVER_SENT, type FetchSessions, type SessionPartition, type SessionRequest, type WantedPartition
+  isFullRequest, neverSent, NOT_SENT, type FetchSessions, type SessionPartition, type SessionRequest,
+  type WantedPartition
 } from './fetch-sessions.ts'
 
 type FetchRequest = Received<typeof fetchApi.request>
@@ -49,7 +50,7 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)
-    const partitions = session?.partitions ?? sessionRequest.wanted.map((wanted) => ({ ...wanted, ...NEVER_SENT }))
+    const partitions = session?.partitions ?? sessionRequest.wanted.map(neverSent)
     const reads = partitions.map((partition) => toRead(needs, client.principal, partition, byId, request.rackId))
     const isolation = isolationOf(request.isolationLevel)
     // librdkafka rotates its partitions with every request. Those whose turn fell on an empty response would starve.
@@ -70,9 +71,9 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
         builder.add(partition, outcome, betterReplica)
       }
       // After an error the next response has the partition again, even if it is unchanged.
-      Object.assign(partition, outcome.fault === undefined
-        ? { sentHighWatermark: outcome.highWatermark, sentLogStartOffset: outcome.logStartOffset, previousFault: 0 }
-        : { ...NEVER_SENT, previousFault: outcome.fault.code })
+      partition.sentHighWatermark = outcome.fault === undefined ? outcome.highWatermark : NOT_SENT
+      partition.sentLogStartOffset = outcome.fault === undefined ? outcome.logStartOffset : NOT_SENT
+      partition.previousFault = outcome.fault?.code ?? 0
       if (outcome.bytes > 0) session?.moveToEnd(partition)
     }
     call.whenSent = () => { release(outcomes) }
@@ -100,11 +101,13 @@ interface Read extends FetchPartition {
 function toRead(
   needs: KafkaFetchNeeds, reader: Principal, from: SessionPartition, byId: boolean, rack: string): Read {
   const { maxBytes, partition, offset, leaderEpoch, previousFault, topic } = from
-  const wanted = { topic, ...(byId ? { topicId: topic } : {}), partition, offset, leaderEpoch, previousFault }
+  const wanted: Read = byId
+    ? { topic, topicId: topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
+    : { topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
   const found = rack === '' ? undefined : findReplica(needs, reader, 'fetch', wanted)
   const betterReplica = found?.ok !== true ? undefined
     : findPreferredReadReplica(needs.image(), found.value, needs.brokerId, rack, offset)
-  return { ...wanted, maxBytes: betterReplica === undefined ? maxBytes : NO_BATCHES, betterReplica }
+  return betterReplica === undefined ? wanted : { ...wanted, maxBytes: NO_BATCHES, betterReplica }
 }
 
 /** A request does not wait when it names no partitions, or when another replica is better for one of them. */

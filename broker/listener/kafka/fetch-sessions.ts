@@ -18,9 +18,16 @@ export interface SessionPartition {
   previousFault: number
 }
 
-export const NEVER_SENT = { sentHighWatermark: -1, sentLogStartOffset: -1, previousFault: 0 }
+export const NOT_SENT = -1
 
-export type WantedPartition = Omit<SessionPartition, keyof typeof NEVER_SENT>
+export type WantedPartition = Omit<SessionPartition, 'sentHighWatermark' | 'sentLogStartOffset' | 'previousFault'>
+
+/** Lists the fields, because spreading them takes microseconds for each partition of a request. */
+export function neverSent({ leaderEpoch, maxBytes, offset, partition, topic }: WantedPartition): SessionPartition {
+  return {
+    topic, partition, offset, leaderEpoch, maxBytes, sentHighWatermark: NOT_SENT, sentLogStartOffset: NOT_SENT,
+    previousFault: 0 }
+}
 
 /** The part of a Fetch request that concerns sessions. */
 export interface SessionRequest {
@@ -76,7 +83,7 @@ export class FetchSession {
       Object.assign(known, wanted, { previousFault: 0 })
       return
     }
-    const added = { ...wanted, ...NEVER_SENT }
+    const added = neverSent(wanted)
     byIndex.set(wanted.partition, added)
     this.#order.add(added)
   }

@@ -52,7 +52,7 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
     }),
     pacedHandler(needs.timers, offsetFetch, async (request, { client: { principal }, version }, mapPaced) => {
       if (version >= MANY_GROUPS_FROM) {
-        return { groups: await mapPaced(limitRepeats(request.groups, ({ groupId }) => groupId),
+        return { groups: await mapPaced(mergeGroups(request.groups),
           (group) => fetchOffsets(needs, principal, group, version, request.requireStable)) }
       }
       const { groupId, topics } = request
@@ -83,6 +83,18 @@ function withNames<T extends RequestedTopic>(image: MetadataImage, topics: reado
 }
 
 type RequestedGroup = Received<typeof offsetFetch.request>['groups'][number]
+
+/** One entry for each group, with the topics of all its entries. Null stands for all committed offsets. */
+function mergeGroups(entries: readonly RequestedGroup[]): readonly RequestedGroup[] {
+  const byId = new Map<string, RequestedGroup[]>()
+  for (const entry of entries) {
+    const same = byId.get(entry.groupId)
+    if (same === undefined) byId.set(entry.groupId, [entry])
+    else same.push(entry)
+  }
+  return Array.from(byId.values(), (same) => (same.length === 1 ? same[0]! : {
+    ...same[0]!, topics: same.some(({ topics }) => topics === null) ? null : same.flatMap(({ topics }) => topics!) }))
+}
 
 async function fetchOffsets(
   needs: OffsetNeeds, who: Principal, { topics, ...group }: RequestedGroup, version: number, requireStable: boolean) {
