@@ -37,7 +37,7 @@ describe('a configuration file', () => {
     (throwing(() => load(content, name)) as ConfigError).faults)
 
   for (const text of ['0123', '0x1F', '0o17', '1e3', '1_000', 'yes', 'No', 'on', 'off', 'True', '2026-01-31', '-0',
-    '12345678901234567890']) {
+    '123', '12345678901234567890']) {
     it(`has ${text} for a name as it stands there`, () => {
       expect(load(yaml(`cluster.id: ${text}`))['cluster.id']).to.equal(text)
       expect(load(yaml(`cluster.id: "${text}"`))['cluster.id']).to.equal(text)

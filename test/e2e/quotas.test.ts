@@ -64,6 +64,21 @@ describe('quotas of a cluster', () => {
     await until(false, produceOnce)
   })
 
+  it('of request time do not limit a gRPC client', async () => {
+    // At this rate, each millisecond of work would be followed by a wait of more than a day.
+    await weir.admin.setQuota({ user: 'ANONYMOUS' }, { request_percentage: 0.000_001 })
+    const producer = weir.producer()
+    const send = () => producer.send({ topic: TOPIC, value: VALUE })
+    await until(true, produceOnce)
+    for (let count = 0; count < 50; count++) await send()
+    const { offset } = await send()
+    let last = -1
+    for await (const record of weir.consumer({ topics: [TOPIC], from: 'start', until: 'end' })) last = record.offset
+    expect(last).to.equal(offset)
+    await weir.admin.setQuota({ user: 'ANONYMOUS' }, { request_percentage: null })
+    await until(false, produceOnce)
+  })
+
   it('lose no record of a gRPC client that is slowed down', async () => {
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { producer_byte_rate: 200_000 })
     const producer = weir.producer()

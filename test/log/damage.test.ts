@@ -185,6 +185,15 @@ describe('a flipped bit in a log', function () {
     expect(await served(await started(bench))).to.deep.equal(allBut())
   })
 
+  it('goes unnoticed when it moves a batch within the gaps that compaction has left around it', async () => {
+    const compacted = orders({ compaction: { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1 } })
+    const batches = [0, 4, 10].map((offset) => batch(offset, { leaderEpoch: 1 }))
+    const bench = await stopped(batches, compacted)
+    flip(bench, `${FILES[0]}.log`, batches[0]!.length + 7)
+    const log = await (await bench.open()).open(compacted)
+    expect([outline(await readAll(log)), log.damage]).to.deep.equal(['0-0@1 5-5@1 10-10@1', []])
+  })
+
   it('does not make a batch of the value of a record', async () => {
     const outer = buildBatch([{ key: null, value: batch(3, { leaderEpoch: 1 }), headers: [], timestamp: 1 }],
       { baseOffset: 2, leaderEpoch: 1 })

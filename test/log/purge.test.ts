@@ -176,6 +176,24 @@ describe('purging tombstones and markers', () => {
     expect(await contentOf(log)).to.equal('first ABORT b COMMIT')
   })
 
+  it('loses a damaged tombstone when the repair copies from a replica that has already purged it', async () => {
+    const batches = () => [record('a', '1'), record('a', null), record('b', '1')]
+    const peer = await filled(batches())
+    await peer.passAfter(0)
+    expect(await peer.passAfter(RETENTION_MS)).to.equal('first b')
+    const { bench, log: before } = await filled(batches())
+    await before.flushNow()
+    await before.close()
+    const path = `${DIR}/00000000000000000000.log`
+    const bytes = bench.disk.copyOf(path)
+    bytes[record('first', '').length + record('a', '1').length + 65]! ^= 1
+    bench.disk.put(path, bytes)
+    const log = await bench.open({ clean: true, recoveryPoint: 4, highWatermark: 4 }, { compaction: COMPACTION })
+    await failureOf(readAll(log))
+    await log.healing.repair(log.damage[0]!, async (request) => (await readCopy(peer.log, request)).batches)
+    expect(await contentOf(log)).to.equal('first a b')
+  })
+
   it('forgets its purged offset when the log is cleared for a leader that has purged less', async () => {
     const { log, passAfter } = await filled([record('a', null)])
     await passAfter(0)

@@ -41,6 +41,13 @@ describe('the security settings of a node', () => {
       { acceptsPlain: false, dialsTls: true, certificate: false }])
   })
 
+  it('log why a certificate does not count', () => {
+    const logger = new FakeLogger()
+    const { accept } = nodeTls({ ...required, ...LOGIN }, { clock: new FakeTime(), logger })!
+    accept.onRefused('127.0.0.1', 'its certificate is refused: CERT_REVOKED')
+    expect(JSON.stringify(logger.lines)).to.include('CERT_REVOKED').and.include('127.0.0.1')
+  })
+
   const REJECTED: readonly (readonly [Partial<TlsConfig>, string])[] = [
     [{ 'tls.mode': 'off' }, 'tls.mode=off contradict each other'],
     [{ 'tls.ca.file': '' }, 'needs tls.ca.file'],

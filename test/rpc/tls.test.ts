@@ -16,7 +16,7 @@ import type { ServerTls } from '../../src/rpc/node-certificate.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { customCertificate } from '../support/custom-certificate.ts'
 import { until } from '../support/ledger.ts'
-import { revocationList } from '../support/revocation-list.ts'
+import { expiredRevocationList, revocationList } from '../support/revocation-list.ts'
 import { scratch } from '../support/scratch.ts'
 
 const CALL_MS = 2_000
@@ -126,6 +126,25 @@ describe('connections with TLS', function () {
     expect(await call(revoked)).to.not.equal('ok')
     expect(refusals.join()).to.include('REVOKED')
     expect(await call(await clientCertificates(dir)), 'one that is not in the list').to.equal('ok')
+  })
+
+  it('stay open with a revoked certificate where none is needed, and the reason is reported', async () => {
+    const revoked = await nodeCertificates(3)
+    const certificates = revoking(await revocationList(dir, revoked.current.pem.cert!))
+    await listen({ certificates, needsCertificate: false })
+    expect(await call(revoked)).to.equal('ok')
+    expect(callers).to.deep.equal(['', ''])
+    expect(refusals).to.include('its certificate is refused: CERT_REVOKED; it counts as a client without one')
+  })
+
+  it('are refused on both sides, with any certificate, once the revocation list has expired', async () => {
+    const expired = revoking(await expiredRevocationList(dir))
+    await listen({ certificates: expired })
+    expect(await call(client)).to.not.equal('ok')
+    expect(refusals.join()).to.include('CRL_HAS_EXPIRED')
+    await listener.close(0)
+    await listen()
+    expect(await call(expired)).to.include('CRL has expired')
   })
 
   it('are refused by a node that dials one with a revoked certificate', async () => {

@@ -2,7 +2,7 @@
 // with the help of its reserve.
 
 import { spawnSync } from 'node:child_process'
-import { closeSync, existsSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs'
+import { closeSync, existsSync, openSync, rmSync, statfsSync, statSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { expect } from 'chai'
@@ -74,7 +74,7 @@ describe('RaftStore on a full volume', function () {
     const reserve = join(dir, 'reserve')
     const looks = async () => { for (let look = 0; look < 10; look++) await store!.measured(space()) }
     await looks()
-    expect(existsSync(reserve)).to.equal(true)
+    expect(statSync(reserve).size).to.equal(8 * 1024 * 1024)
     await store.close()
     fill()
     store = await open()

@@ -32,6 +32,14 @@ describe('metadata of a recovered quorum', () => {
     expect(cluster.image.configs).to.deep.equal(configs)
   })
 
+  it('has the permissions of the survivor, also one that was revoked after it stopped', () => {
+    const acl = { principal: 'User:alice', host: '*', operation: 'READ', permission: 'ALLOW', resourceType: 'TOPIC',
+      resourceName: 't', patternType: 'LITERAL' } as const
+    cluster.run({ kind: 'createAcls', acls: [acl] })
+    recover()
+    expect([...cluster.image.acls.values()]).to.deep.equal([acl])
+  })
+
   it('elects the newest of the other logs when a broker comes back with an empty directory', () => {
     cluster.topic([1, 2, 3])
     recover()

@@ -1,0 +1,57 @@
+// The systemd unit of docs/operations.md, checked against the installed command.
+
+import { expect } from 'chai'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+import { freePorts } from '../../src/cli/local-ports.ts'
+import { BROKER_KEYS } from '../../src/config/keys.ts'
+import { repoPath } from '../support/paths.ts'
+import { scratch } from '../support/scratch.ts'
+import { codeBlocks } from './markdown.ts'
+import { read } from './pages.ts'
+
+const PAGE = read('docs/operations.md')
+const UNIT = codeBlocks(PAGE, 'ini')[0]!
+const setting = (name: string) => new RegExp(`^${name}=(.*)$`, 'm').exec(UNIT)![1]!
+
+describe('the systemd unit of the manual', function () {
+  this.timeout(30_000)
+  const newDir = scratch('systemd-unit')
+
+  /** Runs ExecStart with this configuration, and stops the node as systemd does once it has logged its start. */
+  async function exitStatus(kind: string, config: string): Promise<unknown> {
+    const file = join(newDir(), `${kind}.yaml`)
+    writeFileSync(file, config)
+    const [command, ...args] = setting('ExecStart').replaceAll('broker', kind).split(' ')
+    const prefix = /npm install --prefix (\S+)/.exec(PAGE)![1]!
+    const { bin } = JSON.parse(read('package.json')) as { bin: Record<string, string> }
+    const script = repoPath(bin[command!.replace(`${prefix}/node_modules/.bin/`, '')]!)
+    const child = spawn('sh', [script, ...args.map((arg) => (arg === `/etc/weir/${kind}.yaml` ? file : arg))],
+      { stdio: ['ignore', 'ignore', 'pipe'], timeout: 20_000, killSignal: 'SIGKILL' })
+    let log = ''
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      log += text
+      if (!child.killed && log.includes('"listens"')) child.kill('SIGTERM')
+    })
+    return (await once(child, 'close'))[0]
+  }
+
+  for (const kind of ['broker', 'controller']) {
+    it(`runs a ${kind}, which exits with 0 on SIGTERM and is not restarted with a wrong setting`, async () => {
+      const { brokers, controllers } = await freePorts({ brokers: 1, controllers: 1 })
+      const [broker, controller] = [...brokers, ...controllers].map(({ grpc }) => `127.0.0.1:${grpc}`)
+      const config = `node.id: 1\ncluster.id: prod\ndata.dir: ${newDir()}\ncontrollers: 1@${controller}\n`
+        + (kind === 'broker' ? `listen: ${broker}\nkafka.listen: 127.0.0.1:${brokers[0]!.kafka}\n`
+          : `listen: ${controller}\n`)
+      expect(await Promise.all([exitStatus(kind, config), exitStatus(kind, `${config}log.level: loud\n`)]))
+        .to.deep.equal([0, Number(setting('RestartPreventExitStatus'))])
+    })
+  }
+
+  it('gives a broker the time to hand over its leaderships', () => {
+    expect(1_000 * Number(setting('TimeoutStopSec'))).to.be.above(BROKER_KEYS['drain.timeout.ms'].default)
+  })
+})
