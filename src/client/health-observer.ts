@@ -1,7 +1,7 @@
 // Collects what `assessHealth` judges: the view of the active controller, and each node's own state. Nodes are asked
 // directly and in parallel, so that there is a result without a quorum and without brokers.
 
-import { WeirError, weirError } from '../base/error-code.ts'
+import { ErrorCode, WeirError, weirError } from '../base/error-code.ts'
 import { OFFSETS_TOPIC } from '../metadata/topic-name.ts'
 import { NetworkError, type Method } from '../ports.ts'
 import type { DescribeNodeResponse, NodeEndpoint } from '../rpc/messages.ts'
@@ -21,10 +21,13 @@ const HEDGE_MS = 200
 const QUORUM_SETTLE_MS = 500
 const QUORUM_POLL_MS = 50
 const BROKER_SCOPE = 1
+/** These say nothing about a node's health: it runs an earlier release, or rejects the caller. */
+const NEUTRAL_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.UNSUPPORTED_VERSION, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, ErrorCode.SASL_AUTHENTICATION_FAILED])
 
 type Metadata = NonNullable<ClusterObservation['metadata']>
-/** Has neither field when the node responded without a description, as earlier releases do. */
-interface Reply { readonly node?: DescribeNodeResponse; readonly error?: string }
+/** Has neither `node` nor `error` after one of `NEUTRAL_ERRORS`. */
+interface Reply { readonly responded: boolean; readonly node?: DescribeNodeResponse; readonly error?: string }
 
 /** One observation. */
 export class HealthObserver {
@@ -61,7 +64,7 @@ export class HealthObserver {
       try {
         return await Promise.any(client.knownAddresses.map(async (address) => {
           const reply = await this.#ask(address, Math.min(this.#stepMs, deadlineMs - client.nowMs))
-          if (reply.error !== undefined) throw new Error(`${address}: ${reply.error}`)
+          if (!reply.responded) throw new Error(`${address}: ${reply.error}`)
           return { ...reply, address }
         }))
       } catch (error) {
@@ -88,8 +91,8 @@ export class HealthObserver {
   #ask(address: string, timeoutMs = this.#stepMs): Promise<Reply> {
     let reply = this.#replies.get(address)
     if (reply === undefined) {
-      reply = this.#client.callAt(address, methods.node.describeNode, {}, timeoutMs).then(
-        (node) => ({ node }), (error: unknown) => (error instanceof WeirError ? {} : { error: reasonOf(error) }))
+      reply = this.#client.callAt(address, methods.node.describeNode, {}, timeoutMs)
+        .then((node) => ({ responded: true, node }), failedReply)
       this.#replies.set(address, reply)
     }
     return reply
@@ -161,6 +164,12 @@ export class HealthObserver {
   #call<Req, Res>(address: string, method: Method<Req, Res>, request: Req): Promise<Res> {
     return this.#client.callAt(address, method, request, this.#stepMs)
   }
+}
+
+function failedReply(error: unknown): Reply {
+  if (!(error instanceof WeirError)) return { responded: false, error: reasonOf(error) }
+  if (NEUTRAL_ERRORS.has(error.code)) return { responded: true }
+  return { responded: true, error: `${error.name}: ${error.message}` }
 }
 
 /** gRPC's messages are long, so the system's error code is used where there is one. */

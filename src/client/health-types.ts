@@ -7,9 +7,9 @@ export interface NodeProbe {
   readonly kind: 'broker' | 'controller'
   readonly id: number
   readonly address: string
-  /** Why this client cannot reach the node at that address. */
+  /** Why this client cannot reach the node at that address, or the error with which the node failed. */
   readonly error?: string
-  /** Missing when the node is unreachable, runs an earlier release, or rejects the request. */
+  /** Missing when the node is unreachable, fails, runs an earlier release, or rejects the caller. */
   readonly node?: NodeStatus
 }
 

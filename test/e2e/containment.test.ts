@@ -4,6 +4,7 @@
 import type { Metadata } from '@grpc/grpc-js'
 import { expect } from 'chai'
 
+import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
 import { GroupShard } from '../../broker/group/group-shard.ts'
 import { MemberSessions } from '../../broker/group/member-sessions.ts'
 import { GroupHandover } from '../../broker/listener/grpc/group-handover.ts'
@@ -116,6 +117,14 @@ describe('an internal error', function () {
   it('in a request to the controller fails that request', async () => {
     injectBug(ActiveController.prototype, 'submit', { when: ({ kind }) => kind === 'createTopics' })
     expect(await failureOf(weir.admin.createTopic({ name: 'never' }))).to.include({ name: 'UNKNOWN_SERVER_ERROR' })
+    await expectContained()
+  })
+
+  it('in the status of a broker is a problem in the health report', async () => {
+    injectBug(CoordinatorRuntime.prototype, 'countUnavailable')
+    const { problems } = await weir.admin.describeHealth()
+    expect(problems.map(({ code }) => code)).to.deep.equal(['broker-unreachable'])
+    expect(problems[0]!.message).to.contain('UNKNOWN_SERVER_ERROR')
     await expectContained()
   })
 
