@@ -80,13 +80,13 @@ async function startBroker(batchBytes: number) {
     produceRequest: (timeoutMs = 0) => (
       { acks: 1, timeoutMs, partitions: [{ topic: 'out', partition: 0, batch: batchOf(batchBytes) }] }),
     connect: () => connectKafka(accept),
-    /** Sends Produce requests and disconnects at once. */
-    produceAndDisconnect: (count: number, acks: number) => {
+    /** Sends a Produce request for each value of `acks` and disconnects at once. */
+    produceAndDisconnect: (acksOfEach: readonly number[]) => {
       const connection = accept({ ...IDLE_CONNECTION, write: () => true })
       const topicData = [{ name: 'out', partitionData: [{ index: 0, records: batchOf(batchBytes) }] }]
-      const frame = writeRequest(produce, { version: 9, correlationId: 1, clientId: 'app' },
+      const frameOf = (acks: number) => writeRequest(produce, { version: 9, correlationId: 1, clientId: 'app' },
         { transactionalId: null, acks, timeoutMs: 30_000, topicData })
-      connection.data(Buffer.concat(Array.from({ length: count }, () => frame).flat()))
+      connection.data(Buffer.concat(acksOfEach.flatMap(frameOf)))
       connection.close()
     },
     stopListener: () => listener.close(RUN_MS),
@@ -307,8 +307,8 @@ describe('a quota of 100 kB/s', function () {
 
   it('writes held requests with acks=0 at its rate after their client has disconnected, but no others', async () => {
     await using broker = await startBroker(1e6)
-    broker.produceAndDisconnect(3, 0)
-    broker.produceAndDisconnect(3, 1)
+    broker.produceAndDisconnect([0, 0, 0])
+    broker.produceAndDisconnect([1, 1, 1])
     await broker.time.advance(10_000)
     expect(broker.written()).to.equal(2e6)
     await broker.time.advance(2 * RUN_MS)
@@ -316,9 +316,16 @@ describe('a quota of 100 kB/s', function () {
     await broker.time.result(broker.stopListener(), 10)
   })
 
+  it('writes held requests with acks=0 that a disconnected client sent after other requests', async () => {
+    await using broker = await startBroker(1e6)
+    broker.produceAndDisconnect([0, 1, 0, 1, 0])
+    await broker.time.advance(2 * RUN_MS)
+    expect(broker.written()).to.equal(3e6)
+  })
+
   it('does not delay a shutdown for the requests of a client that has disconnected', async () => {
     await using broker = await startBroker(1e6)
-    broker.produceAndDisconnect(3, 0)
+    broker.produceAndDisconnect([0, 0, 0])
     await broker.time.result(broker.stopListener(), 10)
   })
 

@@ -272,7 +272,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   /** A client with acks=0 considers its records written, so the connection keeps its place until they are. */
   close(): void {
     const isThrottled = this.#isDraining || this.#throttledUntilMs > 0
-    this.#isDraining = isThrottled && !this.#closed && !this.#finishing && this.#nextExpectsNoResponse()
+    this.#isDraining = isThrottled && !this.#closed && !this.#finishing && this.#skipToAcksZero()
     if (this.#isDraining) return
     this.#closed = true
     this.closedMs = this.#listener.nowMs
@@ -307,9 +307,14 @@ class ClientConnection implements ConnectionHandlers, Client {
     else this.#connection.resume()
   }
 
-  #nextExpectsNoResponse(): boolean {
+  /** Drops the requests before the next Produce request with acks=0. False when there is none. */
+  #skipToAcksZero(): boolean {
+    const { dispatch } = this.#listener.needs
     this.#waiting ??= this.#takeFrame()
-    return this.#waiting !== undefined && this.#listener.needs.dispatch.expectsNoResponse(this.#waiting, this)
+    while (this.#waiting !== undefined && !dispatch.expectsNoResponse(this.#waiting, this)) {
+      this.#waiting = this.#takeFrame()
+    }
+    return this.#waiting !== undefined
   }
 
   get #open(): boolean {
