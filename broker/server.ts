@@ -141,7 +141,7 @@ export async function startBroker(
     state: () => parts.lifecycle.state,
     readiness: () => parts.readiness.current,
     status: () => {
-      const partitions = [...parts.replicas.partitions()]
+      const partitions = parts.replicas.partitions()
       return {
         brokerEpoch: parts.lifecycle.brokerEpoch, metadataOffset: parts.metadata.publishedOffset,
         leads: partitions.filter(({ role }) => role === 'leader').length, replicas: partitions.length }

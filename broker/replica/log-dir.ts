@@ -42,6 +42,6 @@ export async function describeLogDir({ access, replicas, disk, dir }: LogDirNeed
   })
   return {
     path: dir, ...space,
-    replicas: [...replicas.partitions()].map(({ topic, index, log, offsetLag }) => (
+    replicas: replicas.partitions().map(({ topic, index, log, offsetLag }) => (
       { topic, partition: index, sizeBytes: log.sizeBytes, offsetLag, compaction: log.compaction.progress ?? null })) }
 }

@@ -57,6 +57,8 @@ export class ReplicaManager {
   /** By the settings of a topic in the metadata, so that its partitions share them. */
   readonly #configs = new WeakMap<object, Configs>()
   readonly #hosted = new Map<string, Map<number, Partition>>()
+  /** The partitions in `#hosted`; undefined after a change, until they are asked for. */
+  #hostedList: readonly Partition[] | undefined
   /** By topic id. */
   readonly #ledCounts = new Map<string, number>()
   readonly #followers = new Map<number, ReplicaFollower>()
@@ -101,8 +103,9 @@ export class ReplicaManager {
     return this.#hosted.get(topicId)?.get(index)
   }
 
-  *partitions(): Iterable<Partition> {
-    for (const byIndex of this.#hosted.values()) yield* byIndex.values()
+  /** The partitions hosted now. Later changes do not affect the returned array. */
+  partitions(): readonly Partition[] {
+    return this.#hostedList ??= [...this.#hosted.values()].flatMap((byIndex) => [...byIndex.values()])
   }
 
   /** Metadata subscriber. Deletes before it leads and follows, so that freed space can be used. */
@@ -175,7 +178,7 @@ export class ReplicaManager {
     this.#followers.clear()
     for (const partition of this.partitions()) partition.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     await this.#changes.idle()
-    await Promise.all([...this.partitions()].map((partition) => partition.transitions.idle()))
+    await Promise.all(this.partitions().map((partition) => partition.transitions.idle()))
   }
 
   /**
@@ -199,6 +202,7 @@ export class ReplicaManager {
       if (failed !== undefined) {
         this.#unfollow(failed)
         this.#hosted.get(change.topicId)?.delete(change.partition)
+        this.#hostedList = undefined
       }
       // The replica must not act in an older epoch. The change to the newer epoch will give it its role.
       if (change.image.leaderEpoch >= leaderEpoch) await this.#act(change, this.#image, 'info')
@@ -278,6 +282,7 @@ export class ReplicaManager {
     let byIndex = this.#hosted.get(change.topicId)
     if (byIndex === undefined) this.#hosted.set(change.topicId, byIndex = new Map<number, Partition>())
     byIndex.set(change.partition, partition)
+    this.#hostedList = undefined
     // A check of its files may have come first.
     if (log.offline) this.#partitionNeeds.onOffline(partition)
     return partition
@@ -307,6 +312,7 @@ export class ReplicaManager {
       await partition.transitions.idle()
       const byIndex = this.#hosted.get(change.topicId)
       byIndex?.delete(change.partition)
+      this.#hostedList = undefined
       if (byIndex?.size === 0) this.#hosted.delete(change.topicId)
     }
     // Clients cannot delete internal topics: this one made way for that of a coordinator, and had records of a client.
