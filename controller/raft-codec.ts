@@ -80,10 +80,11 @@ export function decodeMessage(encoded: RaftMessage, assembly: SnapshotAssembly):
   if (!isMessageKind(kind)) return undefined
   // Copied, since the entries stay in the Raft log, and a view would keep the whole received buffer in memory.
   const entries = encoded.entries.map((entry) => ({ ...entry, data: new Uint8Array(entry.data) }))
+  // It has every property already: V8 is slow to add one to the copy that a spread makes.
   const fields = {
     from, to, term, index, logTerm, commit, reject, rejectHint, hintTerm, context, entries, storeId: encoded.mark,
-    nonVoting: encoded.voiceless }
-  if (kind !== 'snapshot') return { ...fields, kind, snapshot: undefined }
+    nonVoting: encoded.voiceless, kind, snapshot: undefined }
+  if (kind !== 'snapshot') return { ...fields, kind }
   const snapshot = encoded.snapshot === null ? undefined : assembly.add(encoded.snapshot)
   return snapshot === undefined ? undefined : { ...fields, kind, snapshot }
 }

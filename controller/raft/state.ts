@@ -109,7 +109,7 @@ export function answer(
   fields: Partial<MessageFields>
 ): void {
   const { storeId, canVote } = state.voterState
-  send(state, kind, to, { ...fields, storeId, nonVoting: !canVote })
+  send(state, kind, to, { storeId, nonVoting: !canVote, ...fields })
 }
 
 /** From now on this node may vote and campaign. Its election timer starts over. */
