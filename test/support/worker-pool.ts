@@ -4,8 +4,11 @@ import { fork, type ChildProcess } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 
-/** Measured: without V8's helper threads a core does a third more. */
-const V8_FLAGS = ['--single-threaded', '--max-semi-space-size=64', '--stack-trace-limit=0']
+const V8_FLAGS = [
+  // Measured: without V8's helper threads a core does a third more.
+  '--single-threaded', '--stack-trace-limit=0',
+  // The heap starts at its working size, and code that only some tasks run stays compiled.
+  '--min-semi-space-size=64', '--max-semi-space-size=64', '--initial-old-space-size=256', '--no-flush-bytecode']
 const STDERR_TAIL_CHARS = 2_000
 
 interface Done<Result> { readonly result: Result; readonly cpuMs: number }
