@@ -4,6 +4,8 @@ import type { Random } from '../../src/ports.ts'
 import type { World } from './world.ts'
 
 interface Link {
+  readonly from: string
+  readonly to: string
   /** Typical latency, ms. */
   readonly baseMs: number
   slowMs: number
@@ -12,7 +14,10 @@ interface Link {
 
 export class Links {
   readonly #random: Random
-  readonly #links = new Map<string, Link>()
+  /** In the order of their first use. */
+  readonly #links: Link[] = []
+  /** By sender, then by receiver. */
+  readonly #byHosts = new Map<string, Map<string, Link>>()
   /** Called when a link is healed. */
   readonly onHealed = new Set<(from: string, to: string) => void>()
   readonly onCut = new Set<(from: string, to: string) => void>()
@@ -53,12 +58,11 @@ export class Links {
   slow(from: string, to: string, ms: number): void { this.#link(from, to).slowMs = ms }
 
   healAll(): void {
-    for (const [key, link] of this.#links) {
+    for (const link of this.#links) {
       link.slowMs = 0
       if (link.cuts === 0) continue
       link.cuts = 0
-      const [from, to] = key.split('>') as [string, string]
-      for (const tell of this.onHealed) tell(from, to)
+      for (const tell of this.onHealed) tell(link.from, link.to)
     }
   }
 
@@ -66,12 +70,14 @@ export class Links {
   retransmitMs(): number { return 5 + 400 * power(unit(this.#random), 2) }
 
   #link(from: string, to: string): Link {
-    const key = `${from}>${to}`
-    let link = this.#links.get(key)
+    let byReceiver = this.#byHosts.get(from)
+    if (byReceiver === undefined) this.#byHosts.set(from, byReceiver = new Map<string, Link>())
+    let link = byReceiver.get(to)
     if (link === undefined) {
       const [low, high] = this.baseMs
-      link = { baseMs: low + (high - low) * unit(this.#random), slowMs: 0, cuts: 0 }
-      this.#links.set(key, link)
+      link = { from, to, baseMs: low + (high - low) * unit(this.#random), slowMs: 0, cuts: 0 }
+      byReceiver.set(to, link)
+      this.#links.push(link)
     }
     return link
   }

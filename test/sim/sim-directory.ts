@@ -13,6 +13,10 @@ export class SimDirectory {
   readonly live = new Map<string, Entry>()
   #durable = new Map<string, Entry>()
   #pending: Change[] = []
+  #names: readonly string[] | undefined
+
+  /** The names in `live`, sorted. */
+  get names(): readonly string[] { return this.#names ??= [...this.live.keys()].sort() }
 
   isDurable(name: string): boolean { return this.#durable.get(name) === this.live.get(name) }
 
@@ -20,6 +24,7 @@ export class SimDirectory {
     const change: Change = { edits, done: false }
     for (const directory of new Set(edits.map((edit) => edit.directory))) directory.#pending.push(change)
     for (const { directory, name, entry } of edits) {
+      directory.#names = undefined
       if (entry === undefined) directory.live.delete(name)
       else directory.live.set(name, entry)
     }
@@ -39,6 +44,7 @@ export class SimDirectory {
     const survivors = random.below(3) === 0 ? 0 : random.below(this.#pending.length + 1)
     this.endSync(this.#pending.slice(0, survivors))
     this.#pending = []
+    this.#names = undefined
     this.live.clear()
     for (const [name, entry] of this.#durable) this.live.set(name, entry)
     for (const entry of this.live.values()) entry.losePower(random)

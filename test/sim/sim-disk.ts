@@ -73,7 +73,7 @@ export class SimDisk {
         if (parent.live.has(name)) throw failure('EEXIST', path, 'create')
         return file(this.#create(parent, name, path), path)
       },
-      list: (dir) => this.#later(lifetime, 'list', dir, () => [...this.#directory(dir, 'list').live.keys()].sort()),
+      list: (dir) => this.#later(lifetime, 'list', dir, () => [...this.#directory(dir, 'list').names]),
       exists: (path) => this.#later(lifetime, 'exists', path, () => this.#find(path) !== undefined),
       identityOf: (path) => this.#later(lifetime, 'identityOf', path, () => this.#identityOf(path)),
       makeDir: (dir) => this.#later(lifetime, 'makeDir', dir, () => { this.#makeDirs(dir) }),
@@ -161,7 +161,7 @@ export class SimDisk {
 
   names(dir: string): readonly string[] {
     const entry = this.#find(dir)
-    return entry instanceof SimDirectory ? [...entry.live.keys()].sort() : []
+    return entry instanceof SimDirectory ? entry.names : []
   }
 
   // ---- inside ---------------------------------------------------------------------------------------------
@@ -290,6 +290,7 @@ export class SimDisk {
   }
 
   #mayFail(op: DiskOperation, path: string): void {
+    if (this.#faults.length === 0) return
     const index = this.#faults.findIndex((planted) => planted.op === op && planted.path.test(path))
     const planted = this.#faults[index]
     if (planted === undefined) return
@@ -298,8 +299,14 @@ export class SimDisk {
   }
 
   #find(path: string): Entry | undefined {
+    const names = steps(path)
+    return this.#walk(names, names.length)
+  }
+
+  /** The entry that the first `count` names lead to. */
+  #walk(names: readonly string[], count: number): Entry | undefined {
     let entry: Entry | undefined = this.#root
-    for (const name of steps(path)) entry = entry instanceof SimDirectory ? entry.live.get(name) : undefined
+    for (let at = 0; at < count; at++) entry = entry instanceof SimDirectory ? entry.live.get(names[at]!) : undefined
     return entry
   }
 
@@ -318,9 +325,12 @@ export class SimDisk {
   }
 
   #locate(path: string): { readonly parent: SimDirectory; readonly name: string } {
-    const name = steps(path).at(-1)
+    const names = steps(path)
+    const name = names.at(-1)
     if (name === undefined) throw failure('EINVAL', path, 'use the root as a file')
-    return { parent: this.#directory(path.slice(0, path.lastIndexOf('/')), 'look up'), name }
+    const parent = this.#walk(names, names.length - 1)
+    if (parent instanceof SimDirectory) return { parent, name }
+    throw failure(parent === undefined ? 'ENOENT' : 'ENOTDIR', path.slice(0, path.lastIndexOf('/')), 'look up')
   }
 
   #makeDirs(path: string): void {

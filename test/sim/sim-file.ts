@@ -4,8 +4,10 @@
 // power loss each sector of each unsynced stage independently survives, is lost or is torn.
 
 import type { Random } from '../../src/ports.ts'
+import { allocate, copyOf } from './slab.ts'
 
 export const SECTOR_BYTES = 512
+const NO_BYTES: Uint8Array = new Uint8Array(0)
 
 interface Stage {
   /** By sector: its bytes before this stage first changed it. */
@@ -20,8 +22,10 @@ interface Stage {
 export class SimFile {
   /** Flipped bits by position, until they are overwritten. Processes see them; checkers see what was written. */
   readonly rot = new Map<number, number>()
-  #bytes = new Uint8Array(256)
+  #bytes = NO_BYTES
   #size = 0
+  /** All bytes from here on are known to be zero, so that preallocated space is scanned only once. */
+  #zerosFrom = 0
   /** Oldest first. New writes go to the last one. */
   #stages: Stage[] = []
   #open = false
@@ -57,7 +61,9 @@ export class SimFile {
   write(bytes: Uint8Array, position: number): void {
     if (bytes.length === 0) return
     const from = Math.min(position, this.#size)
-    if (!this.#isZeroFrom(from)) this.changes++
+    if (this.#isZeroFrom(from)) this.#zerosFrom = Math.min(this.#zerosFrom, from)
+    else this.changes++
+    this.#zerosFrom = Math.max(this.#zerosFrom, position + bytes.length)
     this.#remember(from, position + bytes.length)
     this.#grow(position + bytes.length)
     this.#bytes.set(bytes, position)
@@ -114,12 +120,14 @@ export class SimFile {
   }
 
   #dropRot(from: number, to: number): void {
+    if (this.rot.size === 0) return
     for (const at of this.rot.keys()) if (at >= from && at < to) this.rot.delete(at)
   }
 
   losePower(random: Random): void {
     this.changes++
     for (const stage of this.#stages.toReversed()) this.#undo(stage, random)
+    this.#zerosFrom = this.#size
     this.#stages = []
     this.#open = false
   }
@@ -152,11 +160,11 @@ export class SimFile {
 
   /** Whether there are only zeros from here to the end. */
   #isZeroFrom(from: number): boolean {
+    const end = Math.min(this.#size, this.#zerosFrom)
+    if (from >= end) return true
     // A comparison with itself, moved by one byte, runs at the speed of memory.
-    const { buffer, byteOffset } = this.#bytes
-    const length = Math.max(0, this.#size - from)
-    const rest = Buffer.from(buffer, byteOffset + from, length)
-    return length === 0 || (rest[0] === 0 && rest.subarray(1).equals(rest.subarray(0, -1)))
+    const bytes = this.#bytes
+    return bytes[from] === 0 && Buffer.compare(bytes.subarray(from + 1, end), bytes.subarray(from, end - 1)) === 0
   }
 
   #remember(from: number, to: number): void {
@@ -169,13 +177,14 @@ export class SimFile {
     for (let sector = Math.floor(from / SECTOR_BYTES); sector * SECTOR_BYTES < to; sector++) {
       if (stage.before.has(sector)) continue
       const at = sector * SECTOR_BYTES
-      stage.before.set(sector, this.#bytes.slice(at, Math.min(at + SECTOR_BYTES, this.#size)))
+      const end = Math.min(at + SECTOR_BYTES, this.#size)
+      stage.before.set(sector, at < end ? copyOf(this.#bytes.subarray(at, end)) : NO_BYTES)
     }
   }
 
   #grow(size: number): void {
     if (size <= this.#bytes.length) return
-    const grown = new Uint8Array(Math.max(size, 2 * this.#bytes.length))
+    const grown = allocate(Math.max(size, 2 * this.#bytes.length))
     grown.set(this.#bytes)
     this.#bytes = grown
   }

@@ -4,9 +4,13 @@
 import { DiskError, type KeyValueStore, type KvOp, type OpenKeyValueStore, type Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
+import { copyOf } from './slab.ts'
 import type { World } from './world.ts'
 
 interface Undo { readonly key: string; readonly old: Uint8Array | undefined }
+
+/** A put, or without a value a deletion. The store owns the value. */
+interface Edit { readonly key: string; readonly value: Uint8Array | undefined }
 
 /** An open store. */
 interface Handle { readonly lifetime: ProcessLifetime; readonly path: string; readonly content: Content }
@@ -20,9 +24,9 @@ class Content {
   /** Batches that a power loss may drop, oldest first. */
   unsynced: Undo[][] = []
 
-  apply(batch: readonly KvOp[]): Undo[] {
-    const undo = batch.map(({ key }) => text(key)).map((key) => ({ key, old: this.values.get(key) }))
-    for (const op of batch) this.set(text(op.key), op.kind === 'put' ? op.value.slice() : undefined)
+  apply(batch: readonly Edit[]): Undo[] {
+    const undo = batch.map(({ key }) => ({ key, old: this.values.get(key) }))
+    for (const { key, value } of batch) this.set(key, value)
     this.unsynced.push(undo)
     return undo
   }
@@ -147,8 +151,7 @@ export class SimStores {
 
   async #write(handle: Handle, batch: readonly KvOp[], durability: 'sync' | 'lazy'): Promise<void> {
     const { lifetime, path, content } = handle
-    const copied = batch.map((op) => op.kind === 'put' ? { ...op, key: op.key.slice(), value: op.value.slice() }
-      : { ...op, key: op.key.slice() })
+    const copied = batch.map((op) => ({ key: text(op.key), value: op.kind === 'put' ? copyOf(op.value) : undefined }))
     const undo = await this.#later(lifetime, 'put', 0.02, () => {
       enter(handle, 'write')
       const code = this.#isFull ? 'ENOSPC' : this.#failing
@@ -182,7 +185,7 @@ function enter(handle: Handle, tried: string): void {
 }
 
 function text(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
+  return Reflect.apply(String.fromCharCode, undefined, key) as string
 }
 
 function failure(code: string, path: string, tried: string): DiskError {

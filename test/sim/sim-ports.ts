@@ -1,6 +1,7 @@
 // The ports of one simulated process. They do nothing once its lifetime has ended.
 
 import type { Clock, LogFields, Logger, Metrics, Random, Timer, Timers } from '../../src/ports.ts'
+import type { SimEvent } from './event-heap.ts'
 import { unit } from './links.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'
@@ -40,7 +41,7 @@ export class SimClock {
 
 class SimTimer implements Timer {
   readonly id: number
-  cancel: (() => void) | undefined
+  event: SimEvent | undefined
   constructor(id: number) { this.id = id }
 }
 
@@ -54,14 +55,13 @@ export function timePorts(
       const timer = new SimTimer(++lastId)
       if (!lifetime.alive) return timer
       const dueMs = machine.localMs + delayMs
-      const event = world.after(machine.trueMs(delayMs), lifetime, 'timer', () => {
+      timer.event = world.after(machine.trueMs(delayMs), lifetime, 'timer', () => {
         floor.ms = dueMs
         fire()
       })
-      timer.cancel = () => { event.cancelled = true }
       return timer
     },
-    cancel: (timer) => { if (timer instanceof SimTimer) timer.cancel?.() },
+    cancel: (timer) => { if (timer instanceof SimTimer && timer.event !== undefined) timer.event.cancelled = true },
     soon: (run) => { if (lifetime.alive) world.after(0, lifetime, 'soon', run) }
   }
   return { clock: machine.port(floor), timers }

@@ -6,35 +6,43 @@ import { crc32c } from '../../../src/records/crc32c.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { DiskView } from './observed-cluster.ts'
 
-interface Batch { readonly base: number; readonly next: number; readonly epoch: number; readonly sum: number }
-interface Known extends Batch { readonly from: string }
+interface Batch {
+  readonly base: number
+  readonly next: number
+  readonly epoch: number
+  readonly sum: number
+  /** The replica that has it. */
+  readonly from: string
+}
 
 const EPOCHS = 2 ** 20
 
 export class KnownBatches {
   readonly #fail: (what: string) => void
   /** Every batch that was ever in any log, by offset and epoch. */
-  readonly #written = new Map<number, Known>()
+  readonly #written = new Map<number, Batch>()
   /** Every batch that was ever below a high watermark, by offset. */
-  readonly #committed = new Map<number, Known>()
+  readonly #committed = new Map<number, Batch>()
 
   constructor(fail: (what: string) => void) {
     this.#fail = fail
   }
 
-  addWritten(who: string, batch: Batch): void {
+  addWritten(batch: Batch): void {
+    const who = batch.from
     const key = batch.base * EPOCHS + batch.epoch
     const known = this.#written.get(key)
-    if (known === undefined) this.#written.set(key, { ...batch, from: who })
+    if (known === undefined) this.#written.set(key, batch)
     else if (known.sum !== batch.sum) {
       this.#fail(`${who}: the batch at ${batch.base} of epoch ${batch.epoch} differs from the one that ${known.from} `
         + 'has')
     }
   }
 
-  addCommitted(who: string, batch: Batch): void {
+  addCommitted(batch: Batch): void {
+    const who = batch.from
     const known = this.#committed.get(batch.base)
-    if (known === undefined) this.#committed.set(batch.base, { ...batch, from: who })
+    if (known === undefined) this.#committed.set(batch.base, batch)
     else if (known.sum !== batch.sum || known.next !== batch.next) {
       this.#fail(`${who}: the batch at ${batch.base} (up to ${batch.next}) differs from the one that ${known.from} `
         + `had below its high watermark (up to ${known.next})`)
@@ -76,7 +84,7 @@ export class ReplicaLogReader {
     let count = 0
     for (; count < this.#uncommitted.length && this.#uncommitted[count]!.next <= highWatermark; count++) {
       const batch = this.#uncommitted[count]!
-      if (!isLossy && batch.next > start) this.#knownBatches.addCommitted(this.#who, batch)
+      if (!isLossy && batch.next > start) this.#knownBatches.addCommitted(batch)
     }
     if (count > 0) this.#uncommitted.splice(0, count)
   }
@@ -84,12 +92,12 @@ export class ReplicaLogReader {
   #take({ bytes, base, next }: BatchView): void {
     const unsound = this.#isFirst ? checkBatch(bytes, 0, bytes.length) : undefined
     if (unsound !== undefined) this.#fail(`${this.#who}: restarted with a batch at ${base} that is damaged: ${unsound}`)
-    const batch = { base, next, epoch: partitionLeaderEpoch(bytes), sum: crc32c(bytes) }
+    const batch = { base, next, epoch: partitionLeaderEpoch(bytes), sum: crc32c(bytes), from: this.#who }
     if (batch.epoch < this.#epoch) {
       this.#fail(`${this.#who}: the batch at ${base} is of epoch ${batch.epoch}, the one before it of ${this.#epoch}`)
     }
     this.#epoch = batch.epoch
-    this.#knownBatches.addWritten(this.#who, batch)
+    this.#knownBatches.addWritten(batch)
     this.#uncommitted.push(batch)
   }
 

@@ -3,9 +3,12 @@
 
 import { baseOffset, batchBytes, lastOffset } from '../../../src/records/batch.ts'
 import { isPreallocation } from '../../../src/records/preallocation.ts'
+import { allocate } from '../slab.ts'
 import type { DiskView, FileView } from './observed-cluster.ts'
 
 const HEADER_BYTES = 61
+/** Shared by all scanners: none uses it after it has called a visitor. */
+const header = allocate(HEADER_BYTES)
 
 export interface BatchView { readonly bytes: Uint8Array; readonly base: number; readonly next: number }
 
@@ -15,6 +18,7 @@ export class LogScanner {
   readonly #durableOnly: boolean
   #file: FileView | undefined
   #name = ''
+  #path = ''
   #changes = -1
   #position = 0
   /** Offset behind the last batch read. */
@@ -45,7 +49,7 @@ export class LogScanner {
   /** Bytes that were read may have changed, so the next call starts again. */
   get isStale(): boolean {
     return this.#file === undefined || this.#file.changes !== this.#changes
-      || this.#disk.peek(`${this.#dir}/${this.#name}`) !== this.#file
+      || this.#disk.peek(this.#path) !== this.#file
   }
 
   #restart(): void {
@@ -61,11 +65,12 @@ export class LogScanner {
 
   #enter(name: string): void {
     this.#name = name
-    this.#file = this.#disk.peek(`${this.#dir}/${name}`)
+    this.#path = `${this.#dir}/${name}`
+    this.#file = this.#disk.peek(this.#path)
     this.#changes = this.#file?.changes ?? -1
     this.#position = 0
     const base = Number(name.slice(0, -'.log'.length))
-    if (this.#durableOnly && !this.#disk.isNameDurable(`${this.#dir}/${name}`)) {
+    if (this.#durableOnly && !this.#disk.isNameDurable(this.#path)) {
       this.#file = undefined
       return
     }
@@ -83,7 +88,6 @@ export class LogScanner {
   #walkFile(limit: number, visit?: (batch: BatchView) => void): void {
     const file = this.#file!
     const end = this.#durableOnly ? file.durableSize : file.size
-    const header = new Uint8Array(HEADER_BYTES)
     // A batch behind the limit may be torn, and its offset is not covered by the checksum.
     while (this.next < limit && this.#position + HEADER_BYTES <= end) {
       file.read(header, this.#position)
@@ -92,7 +96,7 @@ export class LogScanner {
       const next = lastOffset(header) + 1
       if (next > limit) return
       if (visit !== undefined) {
-        const bytes = new Uint8Array(size)
+        const bytes = allocate(size)
         file.read(bytes, this.#position)
         visit({ bytes, base: baseOffset(header), next })
       }

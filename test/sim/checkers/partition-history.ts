@@ -15,6 +15,8 @@ export interface PartitionHistory {
   /** Brokers that were removed from the replicas. Their logs were deleted, whatever was flushed. */
   readonly gone: Set<number>
   readonly knownBatches: KnownBatches
+  /** By broker id: reads the part of its log that is durable. */
+  readonly durable: Map<number, LogScanner>
   /** Highest high watermark of any leader that the committed metadata names. */
   committedHighWatermark: number
   /** Highest high watermark of any broker that believed to lead: consumers may have read up to it. */
@@ -25,8 +27,8 @@ export interface PartitionHistory {
 
 export class PartitionHistories {
   readonly #cluster: ObservedCluster
-  readonly #histories = new Map<string, PartitionHistory>()
-  readonly #durable = new Map<string, LogScanner>()
+  /** By topic id, then by partition. */
+  readonly #histories = new Map<string, PartitionHistory[]>()
 
   constructor(cluster: ObservedCluster) {
     this.#cluster = cluster
@@ -35,14 +37,15 @@ export class PartitionHistories {
   fail(what: string): void { this.#cluster.world.fail('replication', what) }
 
   of({ topicId, index }: Pick<Replica, 'topicId' | 'index'>): PartitionHistory {
-    const key = `${topicId}-${index}`
-    let history = this.#histories.get(key)
+    let ofTopic = this.#histories.get(topicId)
+    if (ofTopic === undefined) this.#histories.set(topicId, ofTopic = [])
+    let history = ofTopic[index]
     if (history === undefined) {
       const knownBatches = new KnownBatches((what) => { this.fail(what) })
       history = {
-        leaders: new Map(), followed: new Map(), kept: new Map(), gone: new Set(), knownBatches,
+        leaders: new Map(), followed: new Map(), kept: new Map(), gone: new Set(), knownBatches, durable: new Map(),
         committedHighWatermark: 0, visibleHighWatermark: 0, isLossy: false }
-      this.#histories.set(key, history)
+      ofTopic[index] = history
     }
     return history
   }
@@ -50,14 +53,14 @@ export class PartitionHistories {
   /** Checks that the disk has the log up to `offset` durably. Records that were deleted at its start do not matter. */
   checkDurable(
     node: BrokerNode, partition: Pick<Replica, 'topicId' | 'topic' | 'index'>, offset: number, says: string): void {
-    const { topicId, topic, index } = partition
+    const { topic, index } = partition
     // Its files are replaced, and its batches change. `KeyedHistory` says whether records are missing.
     if (node.disk.isFaulty || node.disk.hasLostWrites || topic === COMPACTED_TOPIC) return
-    const key = `${node.name} ${topicId}-${index}`
-    let durable = this.#durable.get(key)
+    const scanners = this.of(partition).durable
+    let durable = scanners.get(node.id)
     if (durable === undefined) {
       durable = new LogScanner(node.disk, logDir(node, partition), true)
-      this.#durable.set(key, durable)
+      scanners.set(node.id, durable)
     }
     durable.advance(offset)
     if (durable.next >= offset) return

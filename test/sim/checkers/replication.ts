@@ -60,7 +60,7 @@ export class Replication implements GroundTruth {
       return
     }
     const { highWatermark, flushedOffset, logEndOffset } = log
-    const { cleanedOffset = 0 } = log.compaction ?? {}
+    const cleanedOffset = log.compaction?.cleanedOffset ?? 0
     if (cleanedOffset > highWatermark) {
       this.#fail(`${nameOf(node, partition)}: the log is compacted up to ${cleanedOffset}, its high watermark is `
         + String(highWatermark))
@@ -88,7 +88,14 @@ export class Replication implements GroundTruth {
     }
     this.#note(partition, seen, frozen)
     history.kept.set(node.id, flushedOffset)
-    Object.assign(seen, { image, config, leaderEpoch, highWatermark, flushedOffset, role, logEndOffset, frozen })
+    seen.image = image
+    seen.config = config
+    seen.leaderEpoch = leaderEpoch
+    seen.highWatermark = highWatermark
+    seen.flushedOffset = flushedOffset
+    seen.role = role
+    seen.logEndOffset = logEndOffset
+    seen.frozen = frozen
   }
 
   /** First check since the broker started: what was flushed before must still be there. */
