@@ -30,12 +30,12 @@ function line({ mutant, killedAfter, seeds, checker, seconds }: MutantResult): s
 
 function table(results: readonly MutantResult[]): string {
   const rows = results.map(({ mutant, killedAfter, seeds, checker, message }) => {
-    const { id, title, breaks, simulator, budget } = mutant
+    const { id, title, breaks, tool, budget } = mutant
     const end = killedAfter === undefined ? `survived ${seeds}` : String(killedAfter)
     const why = killedAfter === undefined ? mutant.equivalent ?? '' : firstWords(message)
-    return `| ${id} | ${title} | ${breaks} | ${simulator} | ${end} | ${budget} | ${checker} | ${why} |`
+    return `| ${id} | ${title} | ${breaks} | ${tool} | ${end} | ${budget} | ${checker} | ${why} |`
   })
-  return ['| # | Mutant | Breaks | Simulator | Seeds to kill | Budget | Killer | How it showed |',
+  return ['| # | Mutant | Breaks | Tool | Seeds to kill | Budget | Killer | How it showed |',
     '|---|---|---|---|---|---|---|---|', ...rows].join('\n')
 }
 

@@ -1,11 +1,11 @@
 // Plants a mutant: copies the build as hard links and compiles the patched sources into the copy.
 
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { transformSync } from '@swc/core'
 
-import type { Edit, Mutant } from './mutants.ts'
+import type { Edit, Mutant } from './mutant.ts'
 
 /** The content of each patched file. Throws when an edit does not match exactly once. */
 export function patched(edits: readonly Edit[], root = '.'): ReadonlyMap<string, string> {
@@ -32,6 +32,7 @@ export function plant(mutant: Mutant): string {
   rmSync(tree, { recursive: true, force: true })
   mkdirSync(tree, { recursive: true })
   execFileSync('cp', ['-al', 'dist', 'package.json', 'proto', tree])
+  for (const shared of ['node_modules', 'test']) symlinkSync(resolve(shared), join(tree, shared))
   for (const [file, source] of patched(mutant.edits)) {
     const target = join(tree, 'dist', file.replace(/[.]ts$/, '.js'))
     mkdirSync(dirname(target), { recursive: true })
@@ -39,5 +40,9 @@ export function plant(mutant: Mutant): string {
     rmSync(target, { force: true })
     writeFileSync(target, compiled(source, file))
   }
+  // A build that cannot even be loaded would count as killed by every seed.
+  const entries = ['broker/server.js', 'controller/server.js', 'src/client/index.js']
+  execFileSync(process.execPath, ['--input-type=module', '--eval',
+    entries.map((entry) => `await import('./dist/${entry}')`).join('\n')], { cwd: tree })
   return tree
 }

@@ -1,12 +1,24 @@
 // Runs seeds against one planted mutant on all cores, until one fails or all have passed.
 
+import { resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
 import { runBatch } from '../support/batch-run.ts'
 import { WorkerPool } from '../support/worker-pool.ts'
-import type { Failure, Outcome, SeedTask } from '../sim/run-seed.ts'
-import type { Mutant } from './mutants.ts'
+import type { Failure } from '../sim/run-seed.ts'
+import type { Mutant } from './mutant.ts'
 
 /** A seed that takes longer in real time hangs, which kills a mutant too, ms. */
 const SEED_LIMIT_MS = 120_000
+
+/** The worker program of each tool, below dist/test. It answers a `MutantTask` with a `MutantOutcome`. */
+const WORKERS: Readonly<Record<Mutant['tool'], string>> = {
+  cluster: 'sim/worker/main.js', raft: 'sim/worker/main.js', differential: 'differential/worker/main.js',
+  fuzz: 'fuzz/worker/main.js' }
+
+/** The worker is started from the build under `tree`, so what it imports has the mutant. */
+export interface MutantTask { readonly simulator: Mutant['tool']; readonly tree: string; readonly seed: number }
+export interface MutantOutcome { readonly failure: Failure | undefined }
 
 export interface MutantResult {
   readonly mutant: Mutant
@@ -20,14 +32,15 @@ export interface MutantResult {
 
 /** Runs seeds 1 to `seeds` in the build under `tree`. */
 export async function runMutant(mutant: Mutant, tree: string, seeds: number): Promise<MutantResult> {
-  const pool = new WorkerPool<SeedTask, Outcome>(new URL('../sim/worker/main.js', import.meta.url), SEED_LIMIT_MS)
+  const worker = pathToFileURL(resolve(tree, 'dist/test', WORKERS[mutant.tool]))
+  const pool = new WorkerPool<MutantTask, MutantOutcome>(worker, SEED_LIMIT_MS)
   let next = 1
   let killer: { readonly seed: number; readonly failure: Failure } | undefined
   try {
     const { seconds } = await runBatch(pool, {
       what: `mutant ${mutant.id}`, total: seeds,
       next: () => (killer !== undefined || next > seeds ? undefined
-        : { simulator: mutant.simulator, tree, seed: next++ }),
+        : { simulator: mutant.tool, tree, seed: next++ }),
       took: ({ seed }, answer) => {
         const failure = 'lost' in answer ? { checker: answer.lost, message: answer.why } : answer.result.failure
         // Seeds that began earlier may fail later; the lowest one counts.

@@ -22,7 +22,7 @@ function numberOf(name: string): number | undefined {
 
 function treeOf(mutant: number | undefined): string {
   if (mutant === undefined) return '.'
-  const found = MUTANTS.find(({ id, simulator }) => id === mutant && simulator === 'cluster')
+  const found = MUTANTS.find(({ id, tool }) => id === mutant && tool === 'cluster')
   if (found === undefined) throw new Error(`there is no mutant ${mutant} for the cluster simulator`)
   return plant(found)
 }

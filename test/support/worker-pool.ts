@@ -1,4 +1,4 @@
-// A pool of worker processes, one for each core. A worker takes one task at a time.
+// A pool of worker processes, one for each core unless JOBS says otherwise. A worker takes one task at a time.
 
 import { fork, type ChildProcess } from 'node:child_process'
 import { availableParallelism } from 'node:os'
@@ -27,7 +27,7 @@ export class WorkerPool<Task, Result> {
   readonly #waiting: ((worker: Worker) => void)[] = []
 
   /** `program` must call `serve`. A task that takes longer than `limitMs` of real time is lost. */
-  constructor(program: URL, limitMs: number, size = availableParallelism()) {
+  constructor(program: URL, limitMs: number, size = Number(process.env['JOBS'] ?? availableParallelism())) {
     this.size = size
     this.#program = fileURLToPath(program)
     this.#limitMs = limitMs
