@@ -3,6 +3,7 @@
 import { stepsText } from './script.ts'
 
 export interface Case {
+  readonly simulator: 'cluster' | 'swarm'
   readonly seed: number
   /** Approximate virtual time, ms. Undefined: the default. */
   readonly ms: number | undefined
@@ -12,8 +13,9 @@ export interface Case {
   readonly steps: readonly string[] | undefined
 }
 
-export function caseText({ seed, ms, mutant, steps }: Case): string {
+export function caseText({ simulator, seed, ms, mutant, steps }: Case): string {
   return [
+    ...(simulator === 'swarm' ? ['SWARM=1'] : []),
     `SEED=${seed}`, ...(ms === undefined ? [] : [`MS=${ms}`]), ...(mutant === undefined ? [] : [`MUTANT=${mutant}`]),
     ...(steps === undefined ? [] : [`STEPS='${stepsText(steps)}'`])].join(' ')
 }

@@ -14,6 +14,8 @@ import { type World } from './world.ts'
 export interface SimClusterOptions {
   readonly controllers?: number
   readonly brokers?: number
+  /** Puts broker n into rack `rn`. */
+  readonly hasRacks?: boolean
   readonly brokerConfig?: Readonly<Record<string, string>>
   readonly controllerConfig?: Readonly<Record<string, string>>
 }
@@ -39,7 +41,9 @@ export class SimCluster {
         flags: { ...flags(`c${id}`, id), ...options.controllerConfig } }) }))
     this.brokers = numbers(options.brokers ?? 3).map((id) => new SimNode(world, this.network, `b${id}`, {
       kind: 'broker', config: loadConfig(BROKER_KEYS, 'broker', {
-        flags: { ...flags(`b${id}`, id), 'kafka.listen': `b${id}:9092`, ...options.brokerConfig } }) }))
+        flags: {
+          ...flags(`b${id}`, id), 'kafka.listen': `b${id}:9092`, ...options.hasRacks === true ? { rack: `r${id}` } : {},
+          ...options.brokerConfig } }) }))
   }
 
   get nodes(): readonly SimNode[] { return [...this.controllers, ...this.brokers] }

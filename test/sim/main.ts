@@ -1,5 +1,5 @@
 // The command line of the cluster simulator. `main.js` runs SEED, or RUNS seeds from SEED on; `main.js shrink` reduces
-// a failing seed. MS, STEPS and MUTANT select what is run: see README.md.
+// a failing seed. SWARM, MS, STEPS and MUTANT select what is run: see README.md.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 
@@ -28,11 +28,11 @@ function treeOf(mutant: number | undefined): string {
 }
 
 async function one(what: Case, tree: string): Promise<boolean> {
-  const { seed, ms, steps } = what
+  const { simulator, seed, ms, steps } = what
   const { failure, hash, summary, trace } = await runSeed({
-    simulator: 'cluster', tree, seed, length: ms, only: steps, traced: true })
+    simulator, tree, seed, length: ms, only: steps, traced: true })
   mkdirSync(DIR, { recursive: true })
-  const file = `${DIR}/seed-${seed}.txt`
+  const file = `${DIR}/${simulator === 'swarm' ? 'swarm' : 'seed'}-${seed}.txt`
   writeFileSync(file, trace)
   const lines = trace.trimEnd().split('\n')
   if (lines.length > LINES_MAX) console.log(`… ${lines.length - LINES_MAX} lines before these are in ${file}`)
@@ -46,6 +46,7 @@ async function one(what: Case, tree: string): Promise<boolean> {
 
 const given = process.env['STEPS'] ?? ''
 const what: Case = {
+  simulator: process.env['SWARM'] === '1' ? 'swarm' : 'cluster',
   seed: numberOf('SEED') ?? 1, ms: numberOf('MS'), mutant: numberOf('MUTANT'),
   steps: given === '' ? undefined : parseSteps(given) }
 const runs = numberOf('RUNS')
@@ -53,7 +54,7 @@ const tree = treeOf(what.mutant)
 const good = process.argv[2] === 'shrink' ? await shrinkCase(what, tree)
   : runs === undefined ? await one(what, tree)
     : await runSeedBatch({
-      simulator: 'cluster', tree, from: what.seed, runs, length: what.ms, keepGoing: process.env['KEEP'] === '1',
+      simulator: what.simulator, tree, from: what.seed, runs, length: what.ms, keepGoing: process.env['KEEP'] === '1',
       json: process.env['FORMAT'] === 'json',
       commands: (seed) => ['sim', 'sim-shrink'].map((target) => `make ${target} ${caseText({ ...what, seed })}`) })
 process.exitCode = good ? 0 : 1

@@ -5,9 +5,11 @@ import { pathToFileURL } from 'node:url'
 
 import type { runRaftSeed } from '../raft-sim/raft-world.ts'
 import type { Report, simulate } from './simulate.ts'
+import type { FeatureUse } from './swarm/features.ts'
+import type { simulateSwarm } from './swarm/simulate-swarm.ts'
 
 export interface SeedTask {
-  readonly simulator: 'cluster' | 'raft'
+  readonly simulator: 'cluster' | 'swarm' | 'raft'
   /** Root of the build: `.`, or the copy with the mutant. */
   readonly tree: string
   readonly seed: number
@@ -31,6 +33,7 @@ export interface Outcome {
   readonly faults: number
   /** How often each rare state was reached. */
   readonly coverage: Readonly<Record<string, number>>
+  readonly featureUse?: FeatureUse | undefined
   /** One line that summarizes the run. */
   readonly summary: string
   readonly failure: Failure | undefined
@@ -40,7 +43,7 @@ export interface Outcome {
 }
 
 export function runSeed(task: SeedTask): Promise<Outcome> {
-  return task.simulator === 'cluster' ? runCluster(task) : runRaft(task)
+  return task.simulator === 'raft' ? runRaft(task) : runCluster(task)
 }
 
 async function load<T>({ tree }: SeedTask, file: string): Promise<T> {
@@ -48,15 +51,17 @@ async function load<T>({ tree }: SeedTask, file: string): Promise<T> {
 }
 
 async function runCluster(task: SeedTask): Promise<Outcome> {
-  const module = await load<{ readonly simulate: typeof simulate }>(task, 'sim/simulate.js')
-  const report = await module.simulate(task.seed, {
+  const run = task.simulator === 'swarm'
+    ? (await load<{ readonly simulateSwarm: typeof simulateSwarm }>(task, 'sim/swarm/simulate-swarm.js')).simulateSwarm
+    : (await load<{ readonly simulate: typeof simulate }>(task, 'sim/simulate.js')).simulate
+  const report = await run(task.seed, {
     ...(task.length === undefined ? {} : { totalMs: task.length }),
     ...(task.only === undefined ? {} : { only: task.only }),
     keepTrace: task.traced === true ? 100_000 : 1 })
   const { acknowledged, faults, hash, diagram, coverage, steps, violation, virtualMs } = report
   const stack = violation?.cause instanceof Error ? `\n${violation.cause.stack ?? ''}` : ''
   return {
-    hash, virtualMs, acknowledged, faults, coverage, summary: summaryOf(report),
+    hash, virtualMs, acknowledged, faults, coverage, featureUse: report.featureUse, summary: summaryOf(report),
     trace: task.traced === true ? diagram : '',
     ...(violation === undefined ? { failure: undefined, steps: [] }
       : { failure: { checker: violation.checker, message: `${violation.message}${stack}` }, steps }) }

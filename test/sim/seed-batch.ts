@@ -4,6 +4,7 @@
 import { runBatch, type Cost } from '../support/batch-run.ts'
 import { WorkerPool, type Answer } from '../support/worker-pool.ts'
 import type { Failure, Outcome, SeedTask } from './run-seed.ts'
+import { FeatureTable } from './swarm/features.ts'
 
 /** A seed that takes longer in real time hangs, ms. */
 const SEED_LIMIT_MS = 120_000
@@ -11,6 +12,8 @@ const SEED_LIMIT_MS = 120_000
 const AGAIN_ONE_IN = 100
 /** After this many seeds every rare state must have been reached. */
 const ENOUGH_RUNS = 1_000
+/** After this many swarm seeds every two features must have met. */
+const ENOUGH_SWARM_RUNS = 200
 
 export interface SeedBatchOptions extends Pick<SeedTask, 'simulator' | 'tree' | 'length'> {
   readonly from: number
@@ -44,6 +47,7 @@ class Tally {
   readonly #options: SeedBatchOptions
   readonly #failed: Failed[] = []
   readonly #coverage = new Map<string, number>()
+  readonly #features = new FeatureTable()
   /** Hashes of the seeds that are run twice; undefined until the first run has ended. */
   readonly #hashes = new Map<number, string | undefined>()
   readonly #again: number[] = []
@@ -60,6 +64,7 @@ class Tally {
   get isGood(): boolean { return this.#failed.length === 0 && this.#neverReached.length === 0 }
 
   get #neverReached(): readonly string[] {
+    if (!this.#features.isEmpty) return this.#passed < ENOUGH_SWARM_RUNS ? [] : this.#features.emptyCells
     if (this.#passed < ENOUGH_RUNS) return []
     return [...this.#coverage].filter(([, times]) => times === 0).map(([state]) => state)
   }
@@ -73,7 +78,7 @@ class Tally {
 
   take({ seed }: SeedTask, answer: Answer<Outcome>): void {
     if ('lost' in answer) return this.#fail(seed, { checker: answer.lost, message: answer.why })
-    const { failure, hash, coverage, virtualMs } = answer.result
+    const { failure, hash, coverage, featureUse, virtualMs } = answer.result
     const before = this.#hashes.get(seed)
     if (before !== undefined) {
       if (before === hash) this.#same++
@@ -85,6 +90,7 @@ class Tally {
       this.#again.push(seed)
     }
     this.#virtualMs += virtualMs
+    if (featureUse !== undefined) this.#features.add(featureUse)
     for (const [state, times] of Object.entries(coverage)) {
       this.#coverage.set(state, (this.#coverage.get(state) ?? 0) + times)
     }
@@ -104,7 +110,7 @@ class Tally {
       runs, passed: this.#passed, failed: this.#failed, ranTwice: this.#same,
       seconds, seedsPerCoreMinute: perCoreMinute,
       virtualSecondsPerSeed: this.#virtualMs / 1000 / Math.max(1, runs), coverage: Object.fromEntries(this.#coverage),
-      neverReached: this.#neverReached }
+      neverReached: this.#neverReached, ...this.#features.isEmpty ? {} : { features: this.#features } }
   }
 
   text(cost: Cost): string {
@@ -112,7 +118,8 @@ class Tally {
     const rows = [...this.#coverage].sort(([, one], [, other]) => other - one)
       .map(([state, times]) => `${String(times).padStart(9)}  ${state}${times === 0 ? '  ← NEVER' : ''}`)
     return [
-      ...rows, `${passed} passed, ${failed.length} failed; ${ranTwice} run twice with the same trace`,
+      ...rows, ...this.#features.isEmpty ? [] : [String(this.#features)],
+      `${passed} passed, ${failed.length} failed; ${ranTwice} run twice with the same trace`,
       `${seconds.toFixed(1)} s, ${seedsPerCoreMinute.toFixed(0)} seeds a minute of one core`
         + (virtualSecondsPerSeed > 0 ? `, ${virtualSecondsPerSeed.toFixed(1)} virtual s each` : '')].join('\n')
   }

@@ -74,9 +74,9 @@ class Shrinker {
   }
 
   /** Undefined: the worker process crashed or hung. */
-  async #try({ ms, seed, steps }: Case): Promise<Outcome | undefined> {
+  async #try({ ms, seed, simulator, steps }: Case): Promise<Outcome | undefined> {
     this.#runs++
-    const answer = await this.#pool.do({ simulator: 'cluster', tree: this.#tree, seed, length: ms, only: steps })
+    const answer = await this.#pool.do({ simulator, tree: this.#tree, seed, length: ms, only: steps })
     return 'lost' in answer ? undefined : answer.result
   }
 }

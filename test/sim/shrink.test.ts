@@ -26,7 +26,8 @@ describe('scripts', () => {
     expect(stepsText(steps)).to.equal('client pa tail, pa 0 20, fault 3')
     expect(parseSteps(stepsText(steps))).to.deep.equal(steps)
     expect(parseSteps(stepsText([]))).to.deep.equal([])
-    expect(caseText({ seed: 7, ms: undefined, mutant: 14, steps: ['pa 0'] })).to.equal("SEED=7 MUTANT=14 STEPS='pa 0'")
+    expect(caseText({ simulator: 'cluster', seed: 7, ms: undefined, mutant: 14, steps: ['pa 0'] }))
+      .to.equal("SEED=7 MUTANT=14 STEPS='pa 0'")
   })
 
   it('a run limited to the steps that it took is the same run', async () => {

@@ -28,7 +28,7 @@ export class SimDisk {
   #stalledUntilMs = 0
   /** Free bytes on the volume. Unlimited until another program fills it. */
   #freeBytes = Infinity
-  readonly #openFilesMax: number
+  openFilesMax: number
   /** Operations that have begun and not ended. */
   readonly #pending = new Set<PendingOperation>()
   /** Typical time of a sync, ms. */
@@ -45,7 +45,7 @@ export class SimDisk {
     this.#random = world.random.fork(`disk ${name}`)
     this.syncMs = 0.2 + 4 * power(unit(this.#random), 3)
     // With the low limit a broker has to close files of its segments all the time.
-    this.#openFilesMax = this.#random.fork('files').below(4) === 0 ? 100 : Infinity
+    this.openFilesMax = this.#random.fork('files').below(4) === 0 ? 100 : Infinity
   }
 
   /** The port of one process. */
@@ -92,7 +92,7 @@ export class SimDisk {
       },
       space: (dir) => this.#later(lifetime, 'space', dir, () => ({
         totalBytes: DISK_BYTES, usableBytes: Math.min(DISK_BYTES, this.#freeBytes) })),
-      openFilesMax: () => this.#openFilesMax,
+      openFilesMax: () => this.openFilesMax,
       lock: (path) => this.#later(lifetime, 'lock', path, () => this.#lock(lifetime, path))
     }
   }

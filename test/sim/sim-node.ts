@@ -10,6 +10,7 @@ import type { BrokerConfig, ControllerConfig } from '../../src/config/keys.ts'
 import type { Logger, Ports } from '../../src/ports.ts'
 import type { SimNetwork } from './sim-network.ts'
 import { noMetrics, SimClock, timePorts, traceLogger } from './sim-ports.ts'
+import { simRecompression } from './sim-recompression.ts'
 import { SimDisk } from './sim-disk.ts'
 import { tcpPort } from './sim-tcp.ts'
 import { SimStores } from './sim-kv.ts'
@@ -200,7 +201,9 @@ export class SimNode {
     }
     const program = this.#program
     if (program.kind === 'broker') {
-      return startBroker(program.config, ports, { observe: (inside) => { if (lifetime.alive) this.broker = inside } })
+      return startBroker(program.config, ports, {
+        recompress: simRecompression(world, lifetime),
+        observe: (inside) => { if (lifetime.alive) this.broker = inside } })
     }
     return startController(program.config, ports, {
       observe: (inside) => { if (lifetime.alive) this.controller = inside } })

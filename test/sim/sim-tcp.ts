@@ -1,6 +1,6 @@
 // Plain TCP between simulated hosts, for the Kafka listener and its clients.
 
-import { ANONYMOUS } from '../../src/base/principal.ts'
+import { ANONYMOUS, userPrincipal, type Principal } from '../../src/base/principal.ts'
 import {
   NetworkError, type Connection as Socket, type ConnectionHandlers, type Tcp, type TcpListener
 } from '../../src/ports.ts'
@@ -39,7 +39,7 @@ export function dialTcp(
 }
 
 class SimSocket implements Socket {
-  readonly principal = ANONYMOUS
+  readonly principal: Principal
   readonly peer: string
   readonly dialled: string
   readonly #network: SimNetwork
@@ -59,6 +59,7 @@ class SimSocket implements Socket {
     this.#connection = connection
     this.#end = end
     this.peer = connection.other(end).host
+    this.principal = userPrincipal(ANONYMOUS.name, this.peer)
     this.dialled = connection.server.host
   }
 

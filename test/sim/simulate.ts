@@ -8,6 +8,7 @@ import { unrepaired } from './disk-damage.ts'
 import { Nemesis } from './nemesis.ts'
 import { drawPlan, type Plan } from './plan.ts'
 import { Script } from './script.ts'
+import type { FeatureUse } from './swarm/features.ts'
 import { Workload } from './workload.ts'
 import { Violation, World } from './world.ts'
 
@@ -37,6 +38,8 @@ export interface Report {
   readonly errors: Readonly<Record<string, number>>
   /** How often each rare state was reached, for all rare states. */
   readonly coverage: Readonly<Record<string, number>>
+  /** Only of a swarm seed. */
+  readonly featureUse?: FeatureUse
   readonly violation: Violation | undefined
   /** Names of the steps taken, in order: faults, clients and their operations. */
   readonly steps: readonly string[]
@@ -113,7 +116,7 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   checkers.checkAtEnd()
 }
 
-async function expectSoon(cluster: SimCluster, what: string, holds: () => boolean, limitMs: number,
+export async function expectSoon(cluster: SimCluster, what: string, holds: () => boolean, limitMs: number,
   why: () => string | undefined = () => undefined): Promise<void> {
   if (await cluster.world.until(holds, limitMs)) return
   cluster.world.fail('liveness', `not within ${limitMs} ms: ${what}: ${why() ?? ''} (${cluster.detail})`)
@@ -121,7 +124,7 @@ async function expectSoon(cluster: SimCluster, what: string, holds: () => boolea
 }
 
 /** A drain may have been carried out although its response was lost, so that its resume was never sent. */
-async function resumeAll(cluster: SimCluster): Promise<void> {
+export async function resumeAll(cluster: SimCluster): Promise<void> {
   const weir = await cluster.connect({ name: 'operator' })
   for (const { id } of cluster.brokers) await weir.admin.resumeBroker(id)
   await weir.close()
@@ -171,7 +174,7 @@ async function readBack(cluster: SimCluster, plan: Plan, workload: Workload): Pr
   await weir.close()
 }
 
-function outOfSync(cluster: SimCluster): string | undefined {
+export function outOfSync(cluster: SimCluster): string | undefined {
   const { image } = cluster
   if (image === undefined) return 'no image'
   for (const topic of image.topics.values()) {

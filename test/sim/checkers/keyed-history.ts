@@ -2,6 +2,9 @@
 
 export const COMPACTED_TOPIC = 'kept'
 
+/** The name of every topic of the simulator that is ever compacted begins with `COMPACTED_TOPIC`. */
+export function mayBeCompacted(topic: string): boolean { return topic.startsWith(COMPACTED_TOPIC) }
+
 /** One write of a key. Each key has one write at a time, with a number that grows. */
 export interface Write {
   readonly key: string

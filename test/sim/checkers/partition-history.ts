@@ -1,6 +1,6 @@
 // What is known of one partition over all replicas and restarts, and what is durable on their disks.
 
-import { COMPACTED_TOPIC } from './keyed-history.ts'
+import { mayBeCompacted } from './keyed-history.ts'
 import { KnownBatches } from './known-batches.ts'
 import { LogScanner } from './log-scanner.ts'
 import type { BrokerNode, Replica, ObservedCluster } from './observed-cluster.ts'
@@ -55,7 +55,7 @@ export class PartitionHistories {
     node: BrokerNode, partition: Pick<Replica, 'topicId' | 'topic' | 'index'>, offset: number, says: string): void {
     const { topic, index } = partition
     // Its files are replaced, and its batches change. `KeyedHistory` says whether records are missing.
-    if (node.disk.isFaulty || node.disk.hasLostWrites || topic === COMPACTED_TOPIC) return
+    if (node.disk.isFaulty || node.disk.hasLostWrites || mayBeCompacted(topic)) return
     const scanners = this.of(partition).durable
     let durable = scanners.get(node.id)
     if (durable === undefined) {

@@ -1,5 +1,5 @@
 // Works out from the batches of one log what its broker must know of producers and transactions, and checks the order
-// of their epochs and sequences on the way. Every transaction in the simulator has an epoch of its own.
+// of their epochs and sequences on the way.
 
 import type { PartitionLog } from '../../../broker/log/partition-log.ts'
 

@@ -5,7 +5,7 @@ import { transactionCodec } from '../../../broker/transaction/record-codec.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { baseSequence, isControl, isTransactional, producerEpoch, producerId } from '../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../src/records/record.ts'
-import { COMPACTED_TOPIC } from './keyed-history.ts'
+import { mayBeCompacted } from './keyed-history.ts'
 import { LogScanner, type BatchView } from './log-scanner.ts'
 import type { BrokerNode, ObservedCluster } from './observed-cluster.ts'
 import { logDir } from './partition-history.ts'
@@ -36,7 +36,7 @@ export class ProducerLogs {
     for (const partition of partitions) {
       const { log, role, topic } = partition
       // A broker rightly knows more than what is left after a deletion or a compaction.
-      if (role === 'leader' && !log.offline && log.logStartOffset === 0 && topic !== COMPACTED_TOPIC) {
+      if (role === 'leader' && !log.offline && log.logStartOffset === 0 && !mayBeCompacted(topic)) {
         this.#read(node, partition)
       }
     }

@@ -37,6 +37,23 @@ const beside = (states: string, text: string, log = 't-0') => broken((fail) => {
   decisions.checkAtEnd()
 })
 
+describe('transactions of the old protocol', () => {
+  /** `states`: status and start time of the decisions of the coordinator, all in epoch 0. */
+  const sharing = (states: string, text: string) => broken((fail) => {
+    const decisions = new TransactionDecisions(fail)
+    for (const batch of batchesOf(text)) decisions.appended('t-0', batch)
+    for (const [status, startMs] of states.split(' ')) {
+      decisions.replicated({ producerId: 7, producerEpoch: 0, raisesEpoch: false, startMs: Number(startMs),
+        status: STATUSES[status as keyof typeof STATUSES], partitions: new Map() })
+    }
+    decisions.checkAtEnd()
+  })
+
+  it('may share an epoch, but each has one decision, and each marker needs one', () => {
+    expect([sharing('c1 a2', 'c0 a0'), sharing('c1 a1', 'c0'), sharing('c1', 'a0')]).to.deep.equal(['', 'T4', 'T4'])
+  })
+})
+
 describe('the checkers of producers', () => {
   const LOG = 't00 a1 t10 c2 t20'
   const producer = { producerId: 7, producerEpoch: 2, lastSequence: 0, currentTxnStartOffset: 4 }

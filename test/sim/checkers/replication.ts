@@ -4,7 +4,7 @@
 
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroundTruth } from '../history.ts'
-import { COMPACTED_TOPIC } from './keyed-history.ts'
+import { mayBeCompacted } from './keyed-history.ts'
 import { ReplicaLogReader } from './known-batches.ts'
 import { logDir, PartitionHistories, type PartitionHistory } from './partition-history.ts'
 import type { BrokerNode, Replica, ObservedCluster } from './observed-cluster.ts'
@@ -82,7 +82,7 @@ export class Replication implements GroundTruth {
       this.#histories.checkDurable(node, partition, flushedOffset, 'says that it flushed')
     }
     if (isMoved && role === 'leader') this.#checkHighWatermark(node, partition, highWatermark, history)
-    if ((isMoved || logEndOffset > seen.logEndOffset) && partition.topic !== COMPACTED_TOPIC) {
+    if ((isMoved || logEndOffset > seen.logEndOffset) && !mayBeCompacted(partition.topic)) {
       seen.reader.advance(
         { start: partition.log.logStartOffset, end: logEndOffset, highWatermark }, history.isLossy)
     }
@@ -128,7 +128,7 @@ export class Replication implements GroundTruth {
       this.#fail(`${name}: the log begins at ${logStartOffset}, its high watermark is ${highWatermark}`)
     }
     // `#checkCandidate` makes sure that such a replica is not in the ISR.
-    const isCleared = role === 'follower' && partition.topic === COMPACTED_TOPIC && logEndOffset === logStartOffset
+    const isCleared = role === 'follower' && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
     if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(CUT))) {
       this.#fail(`${name}: the log was truncated to ${logEndOffset}, its high watermark was ${seen.highWatermark}`

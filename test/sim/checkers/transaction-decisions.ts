@@ -9,6 +9,8 @@ export class TransactionDecisions {
   readonly #fail: (what: string) => void
   readonly #registered = new Set<string>()
   readonly #decided = new Map<string, string>()
+  /** Epochs with their decisions, for transactions of the old protocol, which share an epoch. */
+  readonly #sharedDecisions = new Set<string>()
   /** Checked at the end: a batch may be looked at before the record that has allowed it. */
   readonly #batches: { readonly log: string; readonly batch: ProducerBatch }[] = []
 
@@ -17,14 +19,18 @@ export class TransactionDecisions {
   }
 
   /** A record below the high watermark of a coordinator's log. */
-  replicated(state: Pick<TransactionState, 'producerId' | 'producerEpoch' | 'status' | 'partitions'>): void {
+  replicated(state: Pick<TransactionState, 'producerId' | 'producerEpoch' | 'status' | 'partitions'>
+    & Partial<Pick<TransactionState, 'raisesEpoch' | 'startMs'>>): void {
     const name = nameOf(state.producerId, state.producerEpoch)
     if (state.status === 'Ongoing') {
       for (const [topic, ids] of state.partitions) for (const id of ids) this.#registered.add(`${name} ${topic}-${id}`)
     } else if (state.status === 'PrepareCommit' || state.status === 'PrepareAbort') {
       const decision = state.status === 'PrepareCommit' ? 'COMMIT' : 'ABORT'
-      if ((this.#decided.get(name) ?? decision) !== decision) this.#fail(`T4: ${name} is committed and aborted`)
-      this.#decided.set(name, decision)
+      const sharesEpoch = state.raisesEpoch === false
+      const key = sharesEpoch ? `${name} since ${state.startMs}` : name
+      if ((this.#decided.get(key) ?? decision) !== decision) this.#fail(`T4: ${key} is committed and aborted`)
+      this.#decided.set(key, decision)
+      if (sharesEpoch) this.#sharedDecisions.add(`${name} ${decision}`)
     }
   }
 
@@ -39,7 +45,7 @@ export class TransactionDecisions {
       if (kind === 'transactional') {
         if (this.#registered.has(`${name} ${log}`)) continue
         this.#fail(`T10: ${log} at ${base} is in no transaction of ${name}`)
-      } else if (this.#decided.get(name) !== kind) {
+      } else if (this.#decided.get(name) !== kind && !this.#sharedDecisions.has(`${name} ${kind}`)) {
         this.#fail(`T4: ${log} has ${kind} of ${name} at ${base}, decided is ${this.#decided.get(name) ?? 'nothing'}`)
       }
     }

@@ -1,0 +1,81 @@
+// The complete history of a partition: every record that was ever below its high watermark, including those that
+// compaction, retention or the deletion of the topic have removed since. Readers and writers are checked against it.
+
+export interface LoggedTransaction { outcome: 'open' | 'COMMIT' | 'ABORT' }
+
+export interface LoggedRecord {
+  readonly offset: number
+  /** Unique for each write of a client. */
+  readonly id: string
+  readonly key: string
+  /** Null in a tombstone. */
+  readonly value: string | null
+  readonly transaction: LoggedTransaction | undefined
+}
+
+export interface LogIdentity {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  readonly mayBeCompacted: boolean
+}
+
+export function isCommitted({ transaction }: LoggedRecord): boolean {
+  return transaction === undefined || transaction.outcome === 'COMMIT'
+}
+
+export class CommittedLog {
+  readonly identity: LogIdentity
+  readonly name: string
+  /** By offset, in ascending order. */
+  readonly records = new Map<number, LoggedRecord>()
+  readonly #byKey = new Map<string, LoggedRecord[]>()
+  /** By producer id. */
+  readonly #open = new Map<number, LoggedTransaction>()
+  /** The highest log start offset of any replica. Each applies retention by itself. */
+  startOffset = 0
+  endOffset = 0
+  isDeleted = false
+
+  constructor(identity: LogIdentity) {
+    this.identity = identity
+    this.name = `${identity.topic}-${identity.partition}`
+  }
+
+  get hasOpenTransaction(): boolean { return this.#open.size > 0 }
+
+  /** `producerId` is given for a record of a transaction. */
+  append(content: Pick<LoggedRecord, 'id' | 'key' | 'value'>, producerId?: number): void {
+    if (producerId !== undefined && !this.#open.has(producerId)) this.#open.set(producerId, { outcome: 'open' })
+    const transaction = producerId === undefined ? undefined : this.#open.get(producerId)
+    const record = { ...content, offset: this.endOffset++, transaction }
+    this.records.set(record.offset, record)
+    const ofKey = this.#byKey.get(record.key)
+    if (ofKey === undefined) this.#byKey.set(record.key, [record])
+    else ofKey.push(record)
+  }
+
+  appendMarker(producerId: number, outcome: 'COMMIT' | 'ABORT'): void {
+    const transaction = this.#open.get(producerId)
+    if (transaction !== undefined) transaction.outcome = outcome
+    this.#open.delete(producerId)
+    this.endOffset++
+  }
+
+  latestCommitted(key: string): LoggedRecord | undefined { return this.#byKey.get(key)?.findLast(isCommitted) }
+
+  /** Whether every reader must get the record: it is committed, and nothing was allowed to remove it. */
+  isRequired(record: LoggedRecord): boolean {
+    if (!isCommitted(record) || record.offset < this.startOffset) return false
+    return !this.identity.mayBeCompacted || (record.value !== null && this.latestCommitted(record.key) === record)
+  }
+
+  /** The first required record in [from, end). */
+  firstRequired(from: number, end = this.endOffset): LoggedRecord | undefined {
+    for (let offset = Math.max(from, this.startOffset); offset < end; offset++) {
+      const record = this.records.get(offset)
+      if (record !== undefined && this.isRequired(record)) return record
+    }
+    return undefined
+  }
+}

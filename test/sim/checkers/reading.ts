@@ -1,0 +1,100 @@
+// Checks what one reader, or one consumer group as a whole, is given against the history of the partitions.
+
+import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
+
+export interface ReadRecord extends Pick<LoggedRecord, 'offset' | 'id' | 'key' | 'value'> {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface ReadingRules {
+  readonly isolation: 'read_committed' | 'read_uncommitted'
+  readonly delivery: 'exactly-once' | 'at-least-once' | 'at-most-once'
+}
+
+/** A reading begins at the start of every partition, also in topics and partitions that are created later. */
+export class Reading {
+  readonly #name: string
+  readonly #logs: readonly CommittedLog[]
+  readonly #rules: ReadingRules
+  readonly #fail: (what: string) => void
+  readonly #positions = new Map<CommittedLog, number>()
+  readonly #delivered = new Set<LoggedRecord>()
+
+  /** `logs` grows as partitions are created. */
+  constructor(name: string, logs: readonly CommittedLog[], rules: ReadingRules, fail: (what: string) => void) {
+    this.#name = name
+    this.#logs = logs
+    this.#rules = rules
+    this.#fail = fail
+  }
+
+  see(read: ReadRecord): void {
+    const { id, key, offset, partition, topic, value } = read
+    // A retry may have written the record to a deleted topic and to its successor, at the same offset.
+    const candidates = this.#logs.filter(({ identity, records }) => {
+      const record = identity.topic === topic && identity.partition === partition ? records.get(offset) : undefined
+      return record?.id === id && record.key === key && record.value === value
+    })
+    if (candidates.length === 0) {
+      return this.#fail(`W3: ${this.#name} got a record that was never replicated: ${id} at ${topic}-${partition}@`
+        + String(offset))
+    }
+    const problems = candidates.map((log) => this.#take(log, log.records.get(offset)!, candidates.length > 1))
+    if (!problems.includes(undefined)) this.#fail(problems.at(-1)!)
+  }
+
+  #take(log: CommittedLog, record: LoggedRecord, mayRepeat: boolean): string | undefined {
+    const { delivery, isolation } = this.#rules
+    const what = `${record.id} at ${log.name}@${record.offset}`
+    if (isolation === 'read_committed' && !isCommitted(record)) {
+      return `W3: ${this.#name} got a record whose transaction is ${record.transaction!.outcome}: ${what}`
+    }
+    const isRepeated = delivery === 'at-most-once' ? this.#delivered.has(record)
+      : delivery === 'exactly-once' && record.offset < this.#position(log)
+    if (isRepeated && !mayRepeat) return `W5: ${this.#name} got a record twice or out of order: ${what}`
+    if (delivery === 'at-most-once') this.#delivered.add(record)
+    return this.#moveTo(log, record.offset, record.offset + 1)
+  }
+
+  /** The reader has moved past everything before `offset`, for example past batches that it has discarded. */
+  reach(log: CommittedLog, offset: number): void {
+    const problem = this.#moveTo(log, offset, offset)
+    if (problem !== undefined) this.#fail(problem)
+  }
+
+  #moveTo(log: CommittedLog, skippedEnd: number, position: number): string | undefined {
+    const skipped = this.#firstUnread(log, skippedEnd)
+    if (skipped !== undefined) {
+      return `W4: ${this.#name} skipped a committed record: ${skipped.id} at ${log.name}@${skipped.offset}`
+    }
+    this.#positions.set(log, Math.max(this.#position(log), position))
+    return undefined
+  }
+
+  #position(log: CommittedLog): number { return this.#positions.get(log) ?? 0 }
+
+  #firstUnread(log: CommittedLog, end?: number): LoggedRecord | undefined {
+    return this.#rules.delivery === 'at-most-once' ? undefined : log.firstRequired(this.#position(log), end)
+  }
+
+  /** Describes a record of these topics that the reader has yet to get; undefined when there is none. */
+  unread(topics: readonly string[]): string | undefined {
+    for (const log of this.#logs) {
+      const record = log.isDeleted || !topics.includes(log.identity.topic) ? undefined : this.#firstUnread(log)
+      if (record !== undefined) return `${this.#name} lacks ${record.id} at ${log.name}@${record.offset}`
+    }
+    return undefined
+  }
+}
+
+/** Describes a deleted key that is present for somebody who has read exactly `records` from the whole log. */
+export function revivedKey(log: CommittedLog, records: readonly ReadRecord[]): string | undefined {
+  for (const [key, { offset, value }] of new Map(records.map((record) => [record.key, record]))) {
+    const latest = log.latestCommitted(key)
+    if (value !== null && latest?.value === null) {
+      return `key ${key} of ${log.name} has its value from offset ${offset}, but was deleted at ${latest.offset}`
+    }
+  }
+  return undefined
+}

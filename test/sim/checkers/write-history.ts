@@ -1,0 +1,95 @@
+// Checks what writers were promised against the history of the partitions: acknowledgements, atomic transactions, and
+// exactly one copy of each input record of a consume-transform-produce loop.
+
+import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
+
+/** A transaction as its producer sees it. It is `committing` from the request to commit until that has succeeded. */
+export interface Attempt { state: 'uncommitted' | 'committing' | 'committed' }
+
+interface Write {
+  readonly attempt: Attempt | undefined
+  /** Id of the record of which this is a copy. */
+  readonly source: string | undefined
+}
+
+export class WriteHistory {
+  readonly #logs: readonly CommittedLog[]
+  readonly #fail: (what: string) => void
+  readonly #writes = new Map<string, Write>()
+  acknowledgements = 0
+
+  constructor(logs: readonly CommittedLog[], fail: (what: string) => void) {
+    this.#logs = logs
+    this.#fail = fail
+  }
+
+  get size(): number { return this.#writes.size }
+
+  /** Returns the id for a new record. */
+  add(writer: string, attempt?: Attempt, source?: string): string {
+    const id = `${writer}#${this.#writes.size}`
+    this.#writes.set(id, { attempt, source })
+    return id
+  }
+
+  /** `offset` is -1 when the broker has recognized a retry but no longer knows its offset. */
+  acknowledged(id: string, to: { readonly topic: string; readonly partition: number; readonly offset: number }): void {
+    const { offset, partition, topic } = to
+    this.acknowledgements++
+    const isThere = this.#logs.some(({ name, records }) => name === `${topic}-${partition}`
+      && (offset < 0 ? [...records.values()].some((record) => record.id === id) : records.get(offset)?.id === id))
+    if (!isThere) this.#fail(`W1: an acknowledged record is not replicated: ${id} at ${topic}-${partition}@${offset}`)
+  }
+
+  /** Checks the rules that hold at any time. */
+  check(): void {
+    const outcomes = new Map<Attempt, string>()
+    for (const log of this.#logs) {
+      const ids = new Set<string>()
+      for (const { id, offset, transaction } of log.records.values()) {
+        const what = `${id} at ${log.name}@${offset}`
+        if (ids.has(id)) this.#fail(`W1: a record is in its log twice: ${what}`)
+        ids.add(id)
+        const attempt = this.#writes.get(id)?.attempt
+        const outcome = transaction?.outcome ?? 'COMMIT'
+        if (attempt === undefined || outcome === 'open') continue
+        if (attempt.state === (outcome === 'COMMIT' ? 'uncommitted' : 'committed')) {
+          this.#fail(`W2: a record of a transaction that is ${attempt.state} ends with ${outcome}: ${what}`)
+        }
+        if ((outcomes.get(attempt) ?? outcome) !== outcome) this.#fail(`W2: a transaction is partly committed: ${what}`)
+        outcomes.set(attempt, outcome)
+      }
+    }
+    this.#checkCopies()
+  }
+
+  #checkCopies(): void {
+    // A retry may have written an input record to a deleted topic and to its successor.
+    const inputs = countBy(this.#records(isCommitted), ({ id }) => id)
+    const copies = new Map(this.#records(isCommitted).map((record) => [record.id, record]))
+    for (const [source, count] of countBy([...copies.values()], ({ id }) => this.#writes.get(id)?.source)) {
+      if (count > (inputs.get(source) ?? 0)) this.#fail(`W6: an input record has ${count} committed copies: ${source}`)
+    }
+  }
+
+  /** Describes a record of `topic` that has yet to be copied; undefined when there is none. */
+  uncopied(topic: string): string | undefined {
+    // A deleted topic gets no marker, so the producer's view is all that is known.
+    const copies = this.#records((record, { isDeleted }) => isCommitted(record) || (isDeleted
+      && record.transaction?.outcome === 'open' && this.#writes.get(record.id)?.attempt?.state !== 'uncommitted'))
+    const copied = new Set(copies.map(({ id }) => this.#writes.get(id)?.source))
+    const [missing] = this.#records((record, log) => (
+      log.identity.topic === topic && !log.isDeleted && !copied.has(record.id) && log.isRequired(record)))
+    return missing && `W6: an input record has no committed copy: ${missing.id} at offset ${missing.offset}`
+  }
+
+  #records(matches: (record: LoggedRecord, log: CommittedLog) => boolean): readonly LoggedRecord[] {
+    return this.#logs.flatMap((log) => [...log.records.values()].filter((record) => matches(record, log)))
+  }
+}
+
+function countBy(records: readonly LoggedRecord[], keyOf: (record: LoggedRecord) => string | undefined) {
+  const counts = new Map<string, number>()
+  for (const key of records.map(keyOf)) if (key !== undefined) counts.set(key, (counts.get(key) ?? 0) + 1)
+  return counts
+}

@@ -1,0 +1,77 @@
+// Histories that keep or break the rules for progress during a fault.
+
+import { expect } from 'chai'
+
+import { WriteProgress, type PartitionState, type Topology } from './write-progress.ts'
+
+const WITHIN_MS = 10_000
+const IN_SYNC: PartitionState = { replicas: ['b1', 'b2', 'b3'], isr: ['b1', 'b2', 'b3'], minIsr: 2 }
+
+/** A cut is written `b1|b2`; a name alone is a node that is down. */
+function topologyWith(...faults: readonly string[]): Topology {
+  return {
+    controllers: ['c1', 'c2', 'c3'],
+    canTalk: (one, other) => ![one, other, `${one}|${other}`, `${other}|${one}`].some((name) => faults.includes(name)) }
+}
+
+describe('the checker of progress during a fault', () => {
+  let failures: string[]
+  let progress: WriteProgress
+
+  function failWrites(fromMs: number, toMs: number, topology?: Topology, state = IN_SYNC): void {
+    for (let beganMs = fromMs; beganMs < toMs; beganMs += 500) {
+      progress.failed({ beganMs, endedMs: beganMs + 500 }, state, topology && { topology, withinMs: WITHIN_MS })
+    }
+  }
+
+  function report(atMs: number, isHealthy: boolean): void {
+    progress.reported({ beganMs: atMs, endedMs: atMs, isHealthy })
+  }
+
+  beforeEach(() => {
+    failures = []
+    progress = new WriteProgress('t-0', (what) => { failures.push(what) })
+    progress.succeeded(IN_SYNC)
+  })
+
+  it('reports an isolated leader that stays, although it has shrunk the ISR to itself', () => {
+    const [topology, state] = [topologyWith('b1|b2', 'b1|b3', 'c1'), { ...IN_SYNC, isr: ['b1'] }]
+    failWrites(0, WITHIN_MS, topology, state)
+    expect(failures).to.deep.equal([])
+    failWrites(WITHIN_MS, WITHIN_MS + 500, topology, state)
+    expect(failures[0]).to.match(/^L6: .* c2, c3, b2, b3 reach each other/)
+  })
+
+  it('expects no write without a majority of controllers or enough connected brokers', () => {
+    for (const faults of [['c1', 'c2'], ['b1', 'b2|b3'], ['b1', 'b2|c1', 'b2|c2']]) {
+      failWrites(0, 3 * WITHIN_MS, topologyWith(...faults))
+    }
+    expect(failures).to.deep.equal([])
+  })
+
+  it('expects no write when only brokers that lack records are left', () => {
+    progress.succeeded({ ...IN_SYNC, isr: ['b1'] })
+    failWrites(0, 3 * WITHIN_MS, topologyWith('b1'))
+    expect(failures).to.deep.equal([])
+  })
+
+  it('reports a cluster that is healthy after 5 s without a write', () => {
+    failWrites(0, 5_000)
+    report(5_000, true)
+    failWrites(5_000, 5_500)
+    report(5_500, true)
+    expect(failures[0]).to.match(/^L8/)
+  })
+
+  it('accepts a healthy report early in an outage, at its end, or next to an unhealthy one', () => {
+    for (const [atMs, isHealthy] of [[4_000, true], [4_500, true], [5_000, false], [5_500, true]] as const) {
+      failWrites(atMs === 4_000 ? 0 : atMs - 500, atMs)
+      report(atMs, isHealthy)
+    }
+    report(5_600, true)
+    progress.succeeded(IN_SYNC)
+    failWrites(6_000, 6_500)
+    report(6_500, true)
+    expect(failures).to.deep.equal([])
+  })
+})

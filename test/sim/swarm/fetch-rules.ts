@@ -1,0 +1,33 @@
+// Turns the bytes of one partition in a Fetch response into records by the rules of Kafka's Java consumer. It knows
+// only what the response says: the list of aborted transactions, and the markers among the batches.
+
+import {
+  BATCH_HEADER_BYTES, batchBytes, checkBatch, isControl, isTransactional, lastOffset, producerId, recordCount
+} from '../../../src/records/batch.ts'
+import { markerAt, recordsOf, type StoredRecord } from '../../../src/records/record.ts'
+
+export interface AbortedEntry { readonly producerId: number; readonly firstOffset: number }
+
+/** `aborted` is undefined for a `read_uncommitted` consumer. Throws when a batch is corrupt. */
+export function applyFetchRules(bytes: Uint8Array, fetchOffset: number, aborted: readonly AbortedEntry[] | undefined):
+  { readonly records: readonly StoredRecord[]; readonly nextOffset: number } {
+  const upcoming = (aborted ?? []).toSorted((one, other) => one.firstOffset - other.firstOffset)
+  const abortedProducers = new Set<number>()
+  const records: StoredRecord[] = []
+  let nextOffset = fetchOffset
+  // A response may end with a part of a batch.
+  const isWhole = (at: number) => at + BATCH_HEADER_BYTES <= bytes.length && at + batchBytes(bytes, at) <= bytes.length
+  for (let at = 0; isWhole(at); at += batchBytes(bytes, at)) {
+    const corruption = checkBatch(bytes, at, bytes.length)
+    if (corruption !== undefined) throw new Error(`a fetched batch is corrupt: ${corruption}`)
+    const [producer, last] = [producerId(bytes, at), lastOffset(bytes, at)]
+    while ((upcoming[0]?.firstOffset ?? Infinity) <= last) abortedProducers.add(upcoming.shift()!.producerId)
+    if (isControl(bytes, at)) {
+      if (recordCount(bytes, at) > 0 && markerAt(bytes, at)?.type === 'ABORT') abortedProducers.delete(producer)
+    } else if (!isTransactional(bytes, at) || !abortedProducers.has(producer)) {
+      for (const record of recordsOf(bytes, at)) if (record.offset >= nextOffset) records.push(record)
+    }
+    nextOffset = Math.max(nextOffset, last + 1)
+  }
+  return { records, nextOffset }
+}

@@ -1,0 +1,52 @@
+// The connections of one Kafka client of a swarm seed to the brokers.
+
+import type { Api } from '../../../src/kafka/api.ts'
+import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
+import { NetworkError } from '../../../src/ports.ts'
+import { KafkaClient, type ClientProcess } from '../kafka-client.ts'
+import { ProcessLifetime } from '../process-lifetime.ts'
+import type { Swarm } from './swarm.ts'
+
+export class KafkaConnections {
+  readonly #swarm: Swarm
+  readonly #process: ClientProcess
+  readonly #timeoutMs: number
+  /** By broker id. A request takes its connection out, so that concurrent requests use one each. */
+  readonly #idle = new Map<number, KafkaClient>()
+
+  /** `host` is also the client id. */
+  constructor(swarm: Swarm, host: string, timeoutMs = 3_000) {
+    this.#swarm = swarm
+    this.#process = { host, lifetime: new ProcessLifetime(host) }
+    this.#timeoutMs = timeoutMs
+  }
+
+  /** Rejects with NetworkError. */
+  async ask<Req extends Shape, Res extends Shape>(
+    brokerId: number, api: Api<Req, Res>, request: Sent<Req>, version = api.last): Promise<Received<Res>> {
+    const idle = this.#idle.get(brokerId)
+    this.#idle.delete(brokerId)
+    const client = idle ?? await this.#connect(brokerId)
+    const response = await client.ask(api, request, this.#timeoutMs, version)
+    this.#idle.get(brokerId)?.close()
+    this.#idle.set(brokerId, client)
+    if (((response as { readonly throttleTimeMs?: number }).throttleTimeMs ?? 0) > 0) this.#swarm.used('quotas')
+    return response
+  }
+
+  #connect(brokerId: number): Promise<KafkaClient> {
+    const { cluster: { brokers, network }, world } = this.#swarm
+    const address = brokers.find(({ id }) => id === brokerId)?.kafkaAddress
+    return new Promise((resolve, reject) => {
+      if (address === undefined) return reject(new NetworkError('UNAVAILABLE', 'there is no leader'))
+      const deadline = world.after(this.#timeoutMs, undefined, 'timeout', () => {
+        reject(new NetworkError('TIMEOUT', `${address} did not accept a connection`))
+      })
+      KafkaClient.connect(network, this.#process, address).then((client) => {
+        if (world.nowMs >= deadline.atMs) client.close()
+        deadline.cancelled = true
+        resolve(client)
+      }, reject)
+    })
+  }
+}

@@ -1,0 +1,100 @@
+// Reads one partition over Kafka's protocol as a `read_committed` consumer, from its leader or from a follower.
+
+import { ErrorCode } from '../../../src/base/error-code.ts'
+import { fetch, listOffsets } from '../../../src/kafka/messages/record-messages.ts'
+import type { Random } from '../../../src/ports.ts'
+import type { CommittedLog } from '../checkers/committed-log.ts'
+import type { ReadRecord, Reading } from '../checkers/reading.ts'
+import { expectOk } from '../group-coordinator-client.ts'
+import { applyFetchRules } from './fetch-rules.ts'
+import type { KafkaConnections } from './kafka-connections.ts'
+import { readRecord } from './records.ts'
+import { pick } from './swarm-plan.ts'
+import type { Swarm } from './swarm.ts'
+
+const EARLIEST = -2
+const READ_COMMITTED = 1
+
+export interface FetcherOptions {
+  readonly log: CommittedLog
+  readonly reading: Reading
+  readonly random: Random
+  /** Default: the start of the log. */
+  readonly offset?: number | undefined
+  /** The only broker to read from. Default: the leader, or the replica that it prefers. */
+  readonly brokerId?: number
+}
+
+export class KafkaFetcher {
+  readonly #swarm: Swarm
+  readonly #connections: KafkaConnections
+  readonly #options: FetcherOptions
+  readonly #version: number
+  readonly #rackId: string
+  #preferredReplica: number | undefined
+  /** Undefined until the start of the log is known. */
+  position: number | undefined
+  /** True when the last fetch has reached the last stable offset. */
+  isAtEnd = false
+
+  constructor(swarm: Swarm, connections: KafkaConnections, options: FetcherOptions) {
+    const { offset, random } = options
+    this.#swarm = swarm
+    this.#connections = connections
+    this.#options = options
+    this.position = offset
+    // Versions before 13 have no topic id, and those before 11 cannot read from followers.
+    this.#version = pick(random, swarm.has('re-created topic') ? [13, fetch.last]
+      : options.brokerId === undefined ? [4, 11, 12, fetch.last] : [11, fetch.last])
+    this.#rackId = swarm.has('follower fetch') ? `r${pick(random, swarm.cluster.brokers).id}` : ''
+  }
+
+  /** Sends one Fetch and checks its records. Rejects with Refused or NetworkError. */
+  async fetch(): Promise<readonly ReadRecord[]> {
+    const { brokerId, log, random, reading } = this.#options
+    const { partition, topic, topicId } = log.identity
+    const leader = this.#swarm.stateOf(log)?.leader ?? -1
+    const from = brokerId ?? this.#preferredReplica ?? leader
+    this.#preferredReplica = undefined
+    const fetchOffset = this.position ??= await this.#startOffset(leader)
+    const response = await this.#connections.ask(from, fetch, {
+      maxWaitMs: 0, minBytes: 0, isolationLevel: READ_COMMITTED, forgottenTopicsData: [],
+      rackId: brokerId === undefined ? this.#rackId : '',
+      topics: [{ topic, topicId, partitions: [
+        { partition, fetchOffset, partitionMaxBytes: pick(random, [1, 700, 1_000_000, 1_000_000]) }] }]
+    }, this.#version)
+    expectOk(response)
+    const result = response.responses[0]?.partitions[0]
+    // A throttled response may be empty.
+    if (result === undefined) return []
+    if (result.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
+      // A follower may have deleted more than its leader. A client that can choose asks the leader next.
+      if (from === leader) this.position = undefined
+      else if (from === brokerId) this.position = Math.max(fetchOffset, log.startOffset)
+    }
+    expectOk(result)
+    if (result.preferredReadReplica >= 0) this.#preferredReplica = result.preferredReadReplica
+    else if (from !== leader) this.#preferredReplica = from
+    const { nextOffset, records } = applyFetchRules(
+      result.records ?? new Uint8Array(0), fetchOffset, result.abortedTransactions ?? [])
+    const read = records.map((record) => readRecord({ ...record, topic, partition }))
+    for (const record of read) reading.see(record)
+    reading.reach(log, nextOffset)
+    this.#swarm.reads += read.length
+    if (read.length > 0 && from !== leader && brokerId === undefined) this.#swarm.used('follower fetch', topic)
+    this.position = nextOffset
+    this.isAtEnd = result.preferredReadReplica < 0 && nextOffset >= result.lastStableOffset
+    return read
+  }
+
+  async #startOffset(leader: number): Promise<number> {
+    const { partition: partitionIndex, topic: name } = this.#options.log.identity
+    const { topics } = await this.#connections.ask(leader, listOffsets, {
+      replicaId: -1, isolationLevel: READ_COMMITTED,
+      topics: [{ name, partitions: [{ partitionIndex, timestamp: EARLIEST }] }] })
+    const result = topics[0]!.partitions[0]!
+    expectOk(result)
+    // ListOffsets has no topic id, so the response may be about another topic of this name.
+    return Math.min(result.offset, this.#options.log.startOffset)
+  }
+}

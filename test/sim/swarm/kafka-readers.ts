@@ -1,0 +1,198 @@
+// The Kafka consumers of a swarm seed: one that reads partitions from their start, group members of both protocols, and
+// one to which an ACL denies everything.
+
+import { ErrorCode } from '../../../src/base/error-code.ts'
+import { offsetCommit, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Random } from '../../../src/ports.ts'
+import type { CommittedLog } from '../checkers/committed-log.ts'
+import { GroupHistory } from '../checkers/group-history.ts'
+import { revivedKey, type ReadRecord, type Reading } from '../checkers/reading.ts'
+import { CoordinatorClient, expectOk, Refused } from '../group-coordinator-client.ts'
+import { ClassicMembership, ConsumerMembership, type Membership } from '../group-memberships.ts'
+import { KafkaConnections } from './kafka-connections.ts'
+import { KafkaFetcher } from './kafka-fetcher.ts'
+import { produceBatch } from './kafka-writers.ts'
+import { pick } from './swarm-plan.ts'
+import type { Swarm } from './swarm.ts'
+
+/** The host that may neither read nor write in seeds with ACLs. */
+export const OUTSIDER = 'outsider'
+const WHOLE_READING = { isolation: 'read_committed', delivery: 'exactly-once' } as const
+const FETCHES_MAX = 30
+const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
+
+/** Reads one partition after the other from its start, which is where compaction and retention work. */
+export function rereadPartitions(swarm: Swarm): Promise<void> {
+  const connections = new KafkaConnections(swarm, 'rereader')
+  return swarm.repeat('rereader', 1_200, async (random) => {
+    const reading = swarm.reading('rereader', WHOLE_READING)
+    const log = pick(random, swarm.recorder.liveLogs)
+    const fetcher = new KafkaFetcher(swarm, connections, { log, reading, random })
+    for (let fetches = 0; fetches < FETCHES_MAX && !fetcher.isAtEnd; fetches++) await fetcher.fetch()
+  })
+}
+
+/** Reads every replica of the cluster at rest. Describes the first that is unreadable or has a deleted key. */
+export async function readReplicas(swarm: Swarm, connections: KafkaConnections): Promise<string | undefined> {
+  const random = swarm.plan.script.randomFor('last reader')
+  for (const log of swarm.recorder.liveLogs) {
+    for (const brokerId of swarm.stateOf(log)!.replicas) {
+      const reading = swarm.reading(`the reader of b${brokerId}`, WHOLE_READING)
+      const fetcher = new KafkaFetcher(swarm, connections, { log, reading, random, brokerId })
+      const records: ReadRecord[] = []
+      for (let fetches = 0; !fetcher.isAtEnd && fetches <= log.endOffset + FETCHES_MAX; fetches++) {
+        await fetcher.fetch().then((read) => records.push(...read), swarm.note)
+      }
+      const problem = (fetcher.position ?? 0) < log.endOffset
+        ? `${log.name} is readable up to ${fetcher.position} of ${log.endOffset}` : revivedKey(log, records)
+      if (problem !== undefined) return `on b${brokerId} ${problem}`
+    }
+  }
+  return undefined
+}
+
+/** Tries to read and write on any replica. */
+export function trespass(swarm: Swarm): Promise<void> {
+  const connections = new KafkaConnections(swarm, OUTSIDER)
+  return swarm.repeat(OUTSIDER, 1_500, async (random) => {
+    const log = pick(random, swarm.recorder.liveLogs)
+    const brokerId = pick(random, swarm.stateOf(log)!.replicas)
+    const reading = swarm.reading(OUTSIDER, WHOLE_READING)
+    try {
+      if (random.below(2) === 0) await produceBatch(swarm, connections, { writer: OUTSIDER, log, random })
+      else {
+        const offset = log.startOffset
+        const fetcher = new KafkaFetcher(swarm, connections, { log, reading, random, brokerId, offset })
+        if ((await fetcher.fetch()).length === 0) return
+      }
+      swarm.fail(`W7: a client that an ACL denies has used ${log.name}`)
+    } catch (error) {
+      if (!(error instanceof Refused) || error.code !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) throw error
+      swarm.used('ACLs', log.identity.topic)
+    }
+  })
+}
+
+interface Group {
+  readonly groupId: 'classic' | 'consumer'
+  readonly history: GroupHistory
+  readonly reading: Reading
+}
+
+/** Two members that read all topics, and commit what they have read. */
+export async function runKafkaGroup(swarm: Swarm, groupId: Group['groupId']): Promise<void> {
+  const history = new GroupHistory((rule, what) => {
+    // It identifies partitions by name, so a partition of a deleted topic and its successor would count as one.
+    if (!swarm.has('re-created topic')) swarm.world.fail('group', `${rule}: ${what}`)
+  })
+  const reading = swarm.reading(`group ${groupId}`, { isolation: 'read_committed', delivery: 'at-least-once' })
+  swarm.goals.set(groupId, () => reading.unread(swarm.topics))
+  const group = { groupId, history, reading }
+  await Promise.all([1, 2].map((number) => new Member(swarm, `${groupId}${number}`, group).run()))
+}
+
+class Member {
+  readonly #swarm: Swarm
+  readonly #name: string
+  readonly #group: Group
+  readonly #random: Random
+  readonly #coordinator: CoordinatorClient
+  readonly #connections: KafkaConnections
+  readonly #membership: Membership
+  readonly #fetchers = new Map<CommittedLog, KafkaFetcher>()
+  /** The metadata with which it has joined. It joins again when the partitions change. */
+  #logs: readonly CommittedLog[] = []
+  #image: MetadataImage | undefined
+
+  constructor(swarm: Swarm, name: string, group: Group) {
+    this.#swarm = swarm
+    this.#name = name
+    this.#group = group
+    this.#random = swarm.plan.script.randomFor(name)
+    this.#coordinator = new CoordinatorClient(swarm.cluster, name, group.groupId, () => this.#random)
+    this.#connections = new KafkaConnections(swarm, name, 1_000)
+    const partitions = () => this.#logs.map(({ identity }) => identity)
+    const needs = {
+      ...group, coordinator: this.#coordinator, get partitions() { return partitions() },
+      image: () => ({ ...this.#image!, topics: swarm.recorder.topics }) }
+    let ids = 0
+    this.#membership = group.groupId === 'classic' ? new ClassicMembership(needs)
+      : new ConsumerMembership(needs, () => `${name}-${++ids}`)
+  }
+
+  async run(): Promise<void> {
+    while (!this.#swarm.isStopping) {
+      try {
+        await this.#consume()
+      } catch (error) {
+        this.#swarm.note(error)
+        if (!(error instanceof Refused)) this.#coordinator.disconnect()
+        else if (GONE.has(error.code)) this.#membership.forget()
+        else this.#coordinator.lookAgainAfter(error)
+      }
+      await this.#swarm.world.sleep(200)
+    }
+  }
+
+  get #isMetadataCurrent(): boolean {
+    const { liveLogs } = this.#swarm.recorder
+    return liveLogs.length === this.#logs.length && liveLogs.every((log) => this.#logs.includes(log))
+  }
+
+  async #consume(): Promise<void> {
+    const swarm = this.#swarm
+    if (!this.#isMetadataCurrent && this.#membership.memberId !== '') await this.#membership.leave()
+    this.#logs = swarm.recorder.liveLogs
+    this.#image = swarm.cluster.image
+    this.#fetchers.clear()
+    let owned = await this.#membership.join()
+    while (!swarm.isStopping && this.#isMetadataCurrent) {
+      for (const log of this.#fetchers.keys()) if (!owned.includes(log.name)) this.#fetchers.delete(log)
+      await Promise.all([swarm.world.sleep(500), this.#readAll(this.#logs.filter(({ name }) => owned.includes(name)))])
+      if (swarm.isRunning && this.#random.below(30) === 0) {
+        this.#coordinator.crash()
+        return this.#membership.forget()
+      }
+      if (this.#isMetadataCurrent) owned = await this.#membership.heartbeat()
+    }
+  }
+
+  async #readAll(logs: readonly CommittedLog[]): Promise<void> {
+    for (const log of logs) if (!this.#fetchers.has(log)) this.#fetchers.set(log, await this.#resume(log))
+    const moved = await Promise.all([...this.#fetchers].map(async ([{ identity }, fetcher]) => {
+      const before = fetcher.position
+      await fetcher.fetch().catch(this.#swarm.note)
+      const { position } = fetcher
+      return position === undefined || position === before ? [] : [{ ...identity, position }]
+    }))
+    await this.#commit(moved.flat())
+  }
+
+  async #resume(log: CommittedLog): Promise<KafkaFetcher> {
+    const { groupId, reading } = this.#group
+    const { partition, topicId } = log.identity
+    const { groups: [group] } = await this.#coordinator.ask(offsetFetch, {
+      groups: [{ groupId, memberId: null, topics: [{ topicId, partitionIndexes: [partition] }] }],
+      requireStable: true })
+    expectOk(group!)
+    const found = group!.topics[0]!.partitions[0]!
+    expectOk(found)
+    this.#swarm.plan.script.tell(`${this.#name} resumes`, `${log.name}@${found.committedOffset}`)
+    return new KafkaFetcher(this.#swarm, this.#connections, {
+      log, reading, random: this.#random, offset: found.committedOffset < 0 ? undefined : found.committedOffset })
+  }
+
+  async #commit(offsets: readonly (CommittedLog['identity'] & { readonly position: number })[]): Promise<void> {
+    if (offsets.length === 0) return
+    const { groupId } = this.#group
+    const { epoch, memberId } = this.#membership
+    const { topics } = await this.#coordinator.ask(offsetCommit, {
+      groupId, generationIdOrMemberEpoch: epoch, memberId, groupInstanceId: null,
+      topics: [...new Set(offsets.map(({ topicId }) => topicId))].map((topicId) => ({
+        topicId, partitions: offsets.filter((one) => one.topicId === topicId).map(({ partition, position }) => (
+          { partitionIndex: partition, committedOffset: position, committedMetadata: null })) })) })
+    for (const { partitions } of topics) for (const result of partitions) expectOk(result)
+    for (const { topic } of offsets) this.#swarm.used(`${groupId} group`, topic)
+  }
+}

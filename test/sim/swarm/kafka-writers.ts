@@ -1,0 +1,150 @@
+// Writes to the topics of a swarm seed over Kafka's protocol, with transactions of the old protocol and of KIP-890.
+
+import { ErrorCode } from '../../../src/base/error-code.ts'
+import { findCoordinator } from '../../../src/kafka/messages/group-messages.ts'
+import { initProducerId, produce } from '../../../src/kafka/messages/record-messages.ts'
+import { addPartitionsToTxn, endTxn } from '../../../src/kafka/messages/transaction-messages.ts'
+import type { Random } from '../../../src/ports.ts'
+import { buildBatch } from '../../../src/records/builder.ts'
+import type { CommittedLog } from '../checkers/committed-log.ts'
+import type { Attempt } from '../checkers/write-history.ts'
+import { expectOk } from '../group-coordinator-client.ts'
+import { WALL_EPOCH_MS } from '../sim-ports.ts'
+import { KafkaConnections } from './kafka-connections.ts'
+import { drawContent } from './records.ts'
+import { pick } from './swarm-plan.ts'
+import type { Swarm } from './swarm.ts'
+
+const PRODUCE_TIMEOUT_MS = 800
+const TRANSACTION_TIMEOUT_MS = 3_000
+const TRANSACTION_KEY = 1
+const VERSIONS = { old: { produce: 9, endTxn: 3 }, new: { produce: 12, endTxn: 5 } } as const
+
+interface Producer { readonly producerId: number; readonly producerEpoch: number }
+
+interface BatchToWrite {
+  /** Also the transactional id. */
+  readonly writer: string
+  readonly log: CommittedLog
+  readonly random: Random
+  readonly count?: number
+  readonly transaction?: Producer & { readonly baseSequence: number; readonly attempt: Attempt }
+  readonly version?: number
+}
+
+/** Sends one batch with acks=all, without retries. Rejects with Refused or NetworkError. */
+export async function produceBatch(swarm: Swarm, connections: KafkaConnections, what: BatchToWrite): Promise<void> {
+  const { count = 1, log, random, transaction, version, writer } = what
+  const { partition, topic } = log.identity
+  const { nowMs } = swarm.world
+  const ids = Array.from({ length: count }, () => swarm.writes.add(writer, transaction?.attempt))
+  const records = buildBatch(
+    ids.map((id) => ({ ...drawContent(id, nowMs, random), timestamp: WALL_EPOCH_MS + Math.floor(nowMs) })),
+    transaction === undefined ? {} : { ...transaction, transactional: true })
+  const { responses } = await connections.ask(swarm.stateOf(log)?.leader ?? -1, produce, {
+    transactionalId: transaction === undefined ? null : writer, acks: -1, timeoutMs: PRODUCE_TIMEOUT_MS,
+    topicData: [{ name: topic, partitionData: [{ index: partition, records }] }] }, version)
+  const result = responses[0]!.partitionResponses[0]!
+  expectOk(result)
+  for (const [at, id] of ids.entries()) {
+    swarm.writes.acknowledged(id, { topic, partition, offset: result.baseOffset + at })
+  }
+}
+
+/** Commits, aborts, aborts with batches in flight, or exceeds its timeout. After any error it asks for a new epoch. */
+export class KafkaTransactions {
+  readonly #swarm: Swarm
+  readonly #protocol: 'old' | 'new'
+  readonly #id: string
+  readonly #connections: KafkaConnections
+  /** By `topic-partition`: the next sequence in this epoch. */
+  readonly #sequences = new Map<string, number>()
+  #coordinator = -1
+  #producer: Producer | undefined
+
+  constructor(swarm: Swarm, protocol: 'old' | 'new') {
+    this.#swarm = swarm
+    this.#protocol = protocol
+    this.#id = `${protocol}tx`
+    this.#connections = new KafkaConnections(swarm, this.#id)
+  }
+
+  run(): Promise<void> {
+    return this.#swarm.repeat(this.#id, 400, async (random, step) => {
+      const producer = this.#producer ?? await this.#initialize(random)
+      this.#producer = undefined
+      this.#producer = await this.#transact(producer, random, step)
+    })
+  }
+
+  async #initialize(random: Random): Promise<Producer> {
+    const { coordinators: [found] } = await this.#connections.ask(
+      pick(random, this.#swarm.cluster.brokers).id, findCoordinator,
+      { keyType: TRANSACTION_KEY, coordinatorKeys: [this.#id] })
+    expectOk(found!)
+    this.#coordinator = found!.nodeId
+    const { producerEpoch, producerId } = await this.#untilAccepted(() => this.#connections.ask(
+      this.#coordinator, initProducerId, { transactionalId: this.#id, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS }))
+    this.#sequences.clear()
+    return { producerId, producerEpoch }
+  }
+
+  /** Resolves with the producer of the next transaction. */
+  async #transact(producer: Producer, random: Random, step: string): Promise<Producer> {
+    const { plan: { script }, recorder: { liveLogs }, world } = this.#swarm
+    const logs = [...new Set([pick(random, liveLogs), pick(random, liveLogs)])]
+    const attempt: Attempt = { state: 'uncommitted' }
+    const ending = pick(random, ['commit', 'commit', 'commit', 'abort', 'abort early'] as const)
+    script.tell(step, `writes to ${logs.map(({ name }) => name).join()} in epoch ${producer.producerEpoch}, ${ending}`)
+    if (this.#protocol === 'old') for (const log of logs) await this.#addPartition(producer, log)
+    const writeAll = () => Promise.allSettled(logs.map((log) => this.#write(producer, attempt, log, random)))
+    if (random.below(2) === 0) throwFirst(await writeAll())
+    const writing = writeAll()
+    if (ending === 'abort early') await world.sleep(random.below(10))
+    else throwFirst(await writing)
+    if (random.below(25) === 0) await world.sleep(random.below(1.5 * TRANSACTION_TIMEOUT_MS))
+    const committed = ending === 'commit'
+    if (committed) attempt.state = 'committing'
+    const next = await this.#untilAccepted(() => this.#connections.ask(this.#coordinator, endTxn,
+      { transactionalId: this.#id, ...producer, committed }, VERSIONS[this.#protocol].endTxn))
+    if (committed) attempt.state = 'committed'
+    for (const { identity } of logs) this.#swarm.used(`${this.#protocol} transactions`, identity.topic)
+    // Under the old protocol a batch that is still in flight could become a part of the next transaction.
+    throwFirst(await writing)
+    if (this.#protocol === 'old') return producer
+    this.#sequences.clear()
+    return { producerId: next.producerId, producerEpoch: next.producerEpoch }
+  }
+
+  async #addPartition({ producerEpoch, producerId }: Producer, { identity }: CommittedLog): Promise<void> {
+    await this.#untilAccepted(async () => {
+      const { resultsByTopicV3AndBelow: [topic] } = await this.#connections.ask(this.#coordinator, addPartitionsToTxn, {
+        v3AndBelowTransactionalId: this.#id, v3AndBelowProducerId: producerId, v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: [{ name: identity.topic, partitions: [identity.partition] }] })
+      return { errorCode: topic!.resultsByPartition[0]!.partitionErrorCode }
+    })
+  }
+
+  #write(producer: Producer, attempt: Attempt, log: CommittedLog, random: Random): Promise<void> {
+    const [baseSequence, count] = [this.#sequences.get(log.name) ?? 0, 1 + random.below(2)]
+    this.#sequences.set(log.name, baseSequence + count)
+    return produceBatch(this.#swarm, this.#connections, {
+      writer: this.#id, log, random, count, transaction: { ...producer, baseSequence, attempt },
+      version: VERSIONS[this.#protocol].produce })
+  }
+
+  /** Retries for a while as long as the markers of the previous transaction are being written. */
+  async #untilAccepted<T extends { readonly errorCode: number }>(ask: () => Promise<T>): Promise<T> {
+    let response = await ask()
+    for (let tries = 0; response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && tries < 10; tries++) {
+      await this.#swarm.world.sleep(100)
+      response = await ask()
+    }
+    expectOk(response)
+    return response
+  }
+}
+
+function throwFirst(results: readonly PromiseSettledResult<void>[]): void {
+  for (const result of results) if (result.status === 'rejected') throw result.reason
+}

@@ -1,0 +1,178 @@
+// What the administrator of a swarm seed does to its topics while clients use them.
+
+import { WeirError } from '../../../src/base/error-code.ts'
+import type { Admin, NewAcl } from '../../../src/client/types.ts'
+import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
+import type { Random } from '../../../src/ports.ts'
+import type { TopicPlan } from '../plan.ts'
+import type { Feature } from './features.ts'
+import { OUTSIDER } from './kafka-readers.ts'
+import { UNCOMPRESSED_WRITER } from './records.ts'
+import { drawExtremeSetting, drawSettings, pick } from './swarm-plan.ts'
+import type { Swarm } from './swarm.ts'
+
+const PARTITIONS_MAX = 3
+const ALL_CLIENTS = { clientId: null }
+const RETRIES_WITHIN_MS = 60_000
+
+interface Step { readonly topic: TopicPlan; readonly random: Random; readonly tell: (what: string) => void }
+
+export class Operations {
+  readonly #swarm: Swarm
+  readonly #admin: Admin
+  /** Each feature with an operation, and the mean time between two of them, ms. */
+  readonly #operations: readonly (readonly [Feature, number, (step: Step) => Promise<void>])[] = [
+    ['trim', 4_000, (step) => this.#trim(step)],
+    ['quotas', 6_000, ({ random }) => this.#setQuotas(random)],
+    ['ACLs', 8_000, (step) => this.#denyBriefly(step)],
+    ['extreme settings', 1_000, (step) => this.#setExtremeBriefly(step)],
+    ['changed settings', 3_000, (step) => this.#changeSettings(step)],
+    ['re-created topic', 8_000, (step) => this.#recreate(step)],
+    ['added partitions', 7_000, (step) => this.#addPartition(step)],
+    ['added broker', 5_000, () => this.#addBroker()],
+    ['moved replicas', 4_000, (step) => this.#move('moved replicas', step)],
+    ['moved internal replicas', 4_000, (step) => this.#move('moved internal replicas', step)]]
+  #hasAddedBroker = false
+
+  constructor(swarm: Swarm, admin: Admin) {
+    this.#swarm = swarm
+    this.#admin = admin
+  }
+
+  async setUp(): Promise<void> {
+    const swarm = this.#swarm
+    if (swarm.has('ACLs')) {
+      await this.#admin.addAcls(swarm.topics.flatMap((topic) => [
+        aclOn(topic, { operation: 'ALL' }), aclOn(topic, { operation: 'ALL', permission: 'DENY', host: OUTSIDER })]))
+    }
+    if (swarm.has('quotas')) {
+      await this.#admin.setQuota({ clientId: UNCOMPRESSED_WRITER }, { producer_byte_rate: 2 ** 30 })
+      await this.#setQuotas(swarm.plan.script.randomFor('first quotas'))
+    }
+    for (const topic of swarm.plan.topics) {
+      await this.#admin.createTopic(topic)
+      await this.#admin.waitForTopic(topic.name, 10_000)
+    }
+  }
+
+  /** Runs the operations of all features concurrently. Resolves when nothing hinders the clients any more. */
+  async run(): Promise<void> {
+    const swarm = this.#swarm
+    const { topics } = swarm.plan
+    await Promise.all(this.#operations.filter(([feature]) => swarm.has(feature)).map(([feature, meanMs, operate]) => (
+      swarm.repeat(feature.replaceAll(' ', '-'), meanMs, (random, step) => operate({
+        topic: pick(random, topics), random, tell: (what) => { swarm.world.note('admin', step, what) } })))))
+    if (!swarm.has('quotas')) return
+    await this.#insist(() => this.#admin.setQuota(ALL_CLIENTS, { producer_byte_rate: null, consumer_byte_rate: null }))
+  }
+
+  /** Retries a command that the rest of the run depends on. */
+  async #insist(command: () => Promise<unknown>): Promise<void> {
+    const { note, world } = this.#swarm
+    let failure: unknown
+    const succeeds = () => command().then(() => true, (error: unknown) => {
+      note(failure = error)
+      return false
+    })
+    if (await world.until(succeeds, RETRIES_WITHIN_MS, 500)) return
+    world.fail('liveness', `an admin command keeps failing: ${String(failure)}`)
+  }
+
+  async #trim({ random, tell }: Step): Promise<void> {
+    const { liveLogs, trimmed } = this.#swarm.recorder
+    const { endOffset, identity: { partition, topic }, name, startOffset } = pick(random, liveLogs)
+    const offset = startOffset + random.below(endOffset - startOffset + 1)
+    trimmed.set(name, Math.max(trimmed.get(name) ?? 0, offset))
+    tell(`${name}@${offset}`)
+    await this.#admin.trimPartition({ topic, partition }, offset)
+    if (offset > startOffset) this.#swarm.used('trim', topic)
+  }
+
+  #setQuotas(random: Random): Promise<void> {
+    return this.#admin.setQuota(ALL_CLIENTS, {
+      producer_byte_rate: pick(random, [300, 2_000]), consumer_byte_rate: pick(random, [500, 3_000]) })
+  }
+
+  async #denyBriefly({ random, tell, topic }: Step): Promise<void> {
+    const acl = aclOn(topic.name, { operation: pick(random, ['READ', 'WRITE']), permission: 'DENY', host: '*' })
+    tell(`${acl.operation} ${topic.name}`)
+    await this.#admin.addAcls([acl]).catch(this.#swarm.note)
+    await this.#swarm.world.sleep(random.below(1_500))
+    await this.#insist(() => this.#admin.removeAcls(acl))
+  }
+
+  /** The value does not stay, since some, such as max.message.bytes=0, reject every record. */
+  async #setExtremeBriefly({ random, tell, topic: { configs, name } }: Step): Promise<void> {
+    const settings = Object.fromEntries([1, 2, 3].map(() => drawExtremeSetting(this.#swarm.plan.features, random)))
+    const keys = Object.keys(settings)
+    tell(`${name} ${JSON.stringify(settings)}`)
+    await this.#admin.alterConfigs({ scope: 'topic', name }, { set: settings })
+      .then(() => { this.#swarm.used('extreme settings', name) }, this.#swarm.note)
+    await this.#swarm.world.sleep(random.below(4_000))
+    await this.#insist(() => this.#admin.alterConfigs({ scope: 'topic', name }, {
+      set: Object.fromEntries(Object.entries(configs).filter(([key]) => keys.includes(key))),
+      unset: keys.filter((key) => !(key in configs)) }))
+  }
+
+  async #changeSettings({ random, tell, topic: { name } }: Step): Promise<void> {
+    const set = drawSettings(name, this.#swarm.plan.features, random)
+    tell(`${name} ${JSON.stringify(set)}`)
+    await this.#admin.alterConfigs({ scope: 'topic', name }, { set })
+    this.#swarm.used('changed settings', name)
+  }
+
+  async #recreate({ random, tell, topic }: Step): Promise<void> {
+    tell(topic.name)
+    await this.#insist(() => this.#admin.deleteTopic(topic.name).catch((error: unknown) => {
+      if (!(error instanceof WeirError) || error.name !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+    }))
+    await this.#swarm.world.sleep(pick(random, [0, 0, 1_000]))
+    await this.#insist(() => this.#admin.createTopic({ ...topic, partitions: 1 + random.below(2), ifNotExists: true }))
+    this.#swarm.used('re-created topic', topic.name)
+  }
+
+  async #addPartition({ tell, topic: { name } }: Step): Promise<void> {
+    const total = this.#swarm.recorder.liveLogs.filter(({ identity }) => identity.topic === name).length + 1
+    if (total > PARTITIONS_MAX) return
+    tell(`${name} ${total}`)
+    await this.#admin.addPartitions(name, total)
+    this.#swarm.used('added partitions', name)
+  }
+
+  /** Starts the last broker, and makes it the preferred leader of the first partition of each topic. */
+  async #addBroker(): Promise<void> {
+    if (this.#hasAddedBroker) return
+    const { cluster, topics, world } = this.#swarm
+    const node = cluster.brokers.at(-1)!
+    if (node.startCount === 0) node.start()
+    if (!await world.until(() => node.isServing, 3_000, 200)) return
+    const firsts = topics.map((topic) => ({ topic, partition: 0 }))
+    const outcomes = await this.#admin.movePartitions(firsts.map((one) => ({ ...one, replicas: [node.id, 1, 2] })))
+    for (const { error, topic } of outcomes) if (error === undefined) this.#swarm.used('added broker', topic)
+    this.#hasAddedBroker = true
+    await world.sleep(1_000)
+    await this.#admin.electLeaders(firsts)
+  }
+
+  async #move(feature: 'moved replicas' | 'moved internal replicas', { random, tell, topic }: Step): Promise<void> {
+    const { brokers, image } = this.#swarm.cluster
+    const isInternal = feature === 'moved internal replicas'
+    const moves = [...image!.topics.values()]
+      .filter(({ name }) => (isInternal ? isInternalTopic(name) : name === topic.name))
+      .flatMap(({ name, partitions }) => partitions.map((_, partition) => {
+        const left = brokers.map(({ id }) => id).filter((id) => image!.brokers.has(id))
+        const replicas = Array.from({ length: pick(random, [1, 2, 3, 3]) }, () => (
+          left.splice(random.below(left.length), 1)[0]!))
+        return { topic: name, partition, replicas }
+      }))
+    if (moves.length === 0) return
+    tell(moves.map((move) => `${move.topic}-${move.partition}→${move.replicas.join()}`).join(' '))
+    const outcomes = await this.#admin.movePartitions(moves)
+    if (outcomes.every(({ error }) => error !== undefined)) return
+    this.#swarm.used(feature, isInternal ? undefined : topic.name)
+  }
+}
+
+function aclOn(topic: string, rule: Pick<NewAcl, 'operation' | 'permission' | 'host'>): NewAcl {
+  return { resourceType: 'TOPIC', resourceName: topic, principal: 'User:*', ...rule }
+}

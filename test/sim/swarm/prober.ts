@@ -1,0 +1,94 @@
+// Writes to every partition of a swarm seed twice a second, asks for the cluster's health when one takes no writes, and
+// reports both to the checker of progress. No fault cuts the prober off from the cluster.
+
+import { ErrorCode } from '../../../src/base/error-code.ts'
+import { topicSetting } from '../../../src/config/keys.ts'
+import { NO_CONFIGS } from '../../../src/metadata/image.ts'
+import { replicationFactor } from '../../../src/metadata/reassignment.ts'
+import type { CommittedLog } from '../checkers/committed-log.ts'
+import { WriteProgress, type PartitionState, type Topology } from '../checkers/write-progress.ts'
+import { Refused } from '../group-coordinator-client.ts'
+import { ProcessLifetime } from '../process-lifetime.ts'
+import { KafkaConnections } from './kafka-connections.ts'
+import { produceBatch } from './kafka-writers.ts'
+import { UNCOMPRESSED_WRITER } from './records.ts'
+import { connectProcess } from './sdk-process.ts'
+import type { Swarm } from './swarm.ts'
+
+const PROBE_EVERY_MS = 500
+const PROBE_TIMEOUT_MS = 1_000
+/** Writes must resume within this time plus replica.lag.time.max.ms, which a silent follower may use up, ms. */
+const RESUME_WITHIN_MS = 8_000
+/** The partition works, and rejects the record because its administrator wants that. */
+const INTENDED_REJECTIONS: ReadonlySet<number> = new Set([
+  ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE, ErrorCode.INVALID_TIMESTAMP,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED])
+
+export class Prober {
+  readonly #swarm: Swarm
+  readonly #withinMs: number
+  readonly #progress = new Map<CommittedLog, WriteProgress>()
+  /** Set while the faults stay as they are. */
+  topology: Topology | undefined
+
+  constructor(swarm: Swarm) {
+    this.#swarm = swarm
+    this.#withinMs = RESUME_WITHIN_MS + Number(swarm.plan.brokerConfig['replica.lag.time.max.ms'])
+  }
+
+  /** True while a partition takes no writes although it could. */
+  get isWaiting(): boolean { return [...this.#progress.values()].some(({ isOverdue }) => isOverdue) }
+
+  async run(): Promise<void> {
+    const swarm = this.#swarm
+    const { note, recorder, world } = swarm
+    const weir = await connectProcess(swarm, new ProcessLifetime('monitor'), 2_000)
+    const probing: Promise<void>[] = []
+    while (swarm.isRunning) {
+      for (const log of recorder.liveLogs) if (!this.#progress.has(log)) probing.push(this.#probe(log))
+      const beganMs = world.nowMs
+      if ([...this.#progress.values()].some((progress) => progress.needsHealthReport(beganMs))) {
+        const report = await weir.admin.describeHealth().catch(note)
+        world.note('monitor', 'health', report?.problems.map(({ code }) => code).join() ?? 'unknown')
+        const outcome = { beganMs, endedMs: world.nowMs, isHealthy: report?.healthy === true }
+        for (const progress of this.#progress.values()) progress.reported(outcome)
+      }
+      await world.sleep(PROBE_EVERY_MS)
+    }
+    await Promise.all([...probing, weir.close()])
+  }
+
+  async #probe(log: CommittedLog): Promise<void> {
+    const swarm = this.#swarm
+    const { plan: { script }, world } = swarm
+    const progress = new WriteProgress(log.name, (what) => { world.fail('progress', what) })
+    const connections = new KafkaConnections(swarm, UNCOMPRESSED_WRITER, PROBE_TIMEOUT_MS)
+    const random = script.randomFor(`probe ${log.name}`)
+    this.#progress.set(log, progress)
+    while (swarm.isRunning) {
+      const beganMs = world.nowMs
+      const isTaken = await produceBatch(swarm, connections, { writer: UNCOMPRESSED_WRITER, log, random }).then(
+        () => true, (error: unknown) => {
+          swarm.note(error)
+          script.tell(`prober ${log.name}`, String(error))
+          return error instanceof Refused && INTENDED_REJECTIONS.has(error.code)
+        })
+      const state = this.#stateOf(log)
+      if (state === undefined) break
+      const { topology } = this
+      if (isTaken) progress.succeeded(state)
+      else progress.failed({ beganMs, endedMs: world.nowMs }, state, topology && { topology, withinMs: this.#withinMs })
+      await world.sleep(Math.max(0, beganMs + PROBE_EVERY_MS - world.nowMs))
+    }
+    this.#progress.delete(log)
+  }
+
+  #stateOf(log: CommittedLog): PartitionState | undefined {
+    const state = this.#swarm.stateOf(log)
+    if (state === undefined) return undefined
+    const configs = this.#swarm.cluster.image!.configs.topics.get(log.identity.topicId) ?? NO_CONFIGS
+    return {
+      replicas: state.replicas.map((id) => `b${id}`), isr: state.isr.map((id) => `b${id}`),
+      minIsr: Math.min(topicSetting(configs, 'min.insync.replicas'), replicationFactor(state)) }
+  }
+}

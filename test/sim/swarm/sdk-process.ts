@@ -1,0 +1,76 @@
+// Runs an SDK program of a swarm seed again and again, each time as a new process that may be slow, block its event
+// loop, and be told to close at any moment.
+
+import { connect } from '../../../src/client/index.ts'
+import type { Weir } from '../../../src/client/types.ts'
+import type { Random } from '../../../src/ports.ts'
+import { ProcessLifetime } from '../process-lifetime.ts'
+import { SimClock, timePorts } from '../sim-ports.ts'
+import { pick } from './swarm-plan.ts'
+import type { Swarm } from './swarm.ts'
+
+/** The shortest that the SDK allows, ms. */
+export const SESSION_TIMEOUT_MS = 6_000
+
+export interface SdkProcess {
+  readonly weir: Weir
+  readonly random: Random
+  /** True once it has begun to close. */
+  readonly isClosing: boolean
+  /** Something that a signal handler may close before the connection. */
+  own<T extends { close(): Promise<void> }>(resource: T): T
+  /** Processes records: mostly at once, sometimes slowly or with the event loop blocked. */
+  work(): Promise<void>
+}
+
+/** Connects without contacting a node. */
+export function connectProcess(swarm: Swarm, lifetime: ProcessLifetime, timeoutMs = 8_000): Promise<Weir> {
+  const { cluster: { network, nodes }, world } = swarm
+  const random = world.random.fork(`client ${lifetime.node}`)
+  const time = timePorts(world, lifetime, new SimClock(world, random))
+  return connect({
+    bootstrap: nodes.map(({ address }) => address).toReversed(), timeoutMs, lazy: true,
+    ports: { ...time, random, network: network.port(lifetime.node, lifetime) } })
+}
+
+export async function runProcesses(
+  swarm: Swarm, name: string, program: (process: SdkProcess) => Promise<void>): Promise<void> {
+  const { plan: { script }, world } = swarm
+  for (let life = 0; !swarm.isStopping; life++) {
+    const step = `${name} ${life}`
+    const random = script.randomFor(step)
+    const lifetime = new ProcessLifetime(`${name}.${life}`)
+    const weir = await connectProcess(swarm, lifetime)
+    const resources: { close(): Promise<void> }[] = [weir]
+    let closing: Promise<void> | undefined
+    const close = () => closing ??= pick(random, resources).close().catch(swarm.note)
+    const signal = world.after(pick(random, [2_000, 8_000, 40_000]) * (1 + random.below(100)) / 100, lifetime, 'signal',
+      () => {
+        if (!swarm.isRunning) return
+        script.tell(step, 'closes')
+        void close()
+      })
+    await program({
+      weir, random, get isClosing() { return closing !== undefined || swarm.isStopping },
+      own: (resource) => {
+        resources.push(resource)
+        return resource
+      },
+      work: async () => {
+        if (!swarm.isRunning || random.below(12) > 0) return
+        const ms = random.below(pick(random, [300, 300, 2_000, 1.3 * SESSION_TIMEOUT_MS]))
+        const isBlocking = random.below(2) === 0
+        script.tell(step, `${isBlocking ? 'blocks' : 'works'} for ${ms} ms`)
+        if (isBlocking) lifetime.pausedUntilMs = world.nowMs + ms
+        await world.sleep(ms)
+      }
+    }).catch((error: unknown) => {
+      script.tell(step, `fails: ${String(error)}`)
+      swarm.note(error)
+    })
+    signal.cancelled = true
+    await closing
+    await weir.close().catch(swarm.note)
+    await world.sleep(300)
+  }
+}

@@ -1,0 +1,154 @@
+// The SDK programs of a swarm seed. Each process draws one of the shapes that the API allows.
+
+import type {
+  ConsumedRecord, Consumer, GroupConsumer, GroupConsumerOptions, Transaction
+} from '../../../src/client/types.ts'
+import type { Reading } from '../checkers/reading.ts'
+import type { Attempt } from '../checkers/write-history.ts'
+import { drawContent, readRecord } from './records.ts'
+import { runProcesses, SESSION_TIMEOUT_MS, type SdkProcess } from './sdk-process.ts'
+import { CODEC_NAMES, pick } from './swarm-plan.ts'
+import type { Swarm } from './swarm.ts'
+
+const POLL_MS = 400
+
+function memberOptions(swarm: Swarm): Partial<GroupConsumerOptions> {
+  return {
+    sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: 3_000, onCommitError: swarm.note,
+    onCoordinatorTimeout: swarm.note }
+}
+
+/** An idempotent producer that leaves the choice of partitions to the SDK. */
+export function produceRecords(swarm: Swarm): Promise<void> {
+  const { topics, world, writes } = swarm
+  return runProcesses(swarm, 'writer', async (process) => {
+    const { random, weir } = process
+    const producer = process.own(weir.producer({
+      compression: pick(random, ['none', 'none', ...CODEC_NAMES] as const), lingerMs: pick(random, [0, 20]),
+      batchBytes: 1_024, deliveryTimeoutMs: 8_000, maxBlockMs: 4_000, metadataMaxAgeMs: 2_000 }))
+    while (!process.isClosing) {
+      for (let left = swarm.isRunning ? 1 + random.below(3) : 0; left > 0; left--) {
+        const id = writes.add('writer')
+        producer.send({ topic: pick(random, topics), ...drawContent(id, world.nowMs, random) })
+          .then((delivery) => { writes.acknowledged(id, delivery) }, swarm.note)
+      }
+      await world.sleep(50 + random.below(600))
+    }
+  })
+}
+
+/** A consumer without a group. Each process reads all topics from their start. */
+export function consumeAlone(swarm: Swarm): Promise<void> {
+  return runProcesses(swarm, 'reader', (process) => {
+    const isolation = pick(process.random, ['read_committed', 'read_committed', 'read_uncommitted'] as const)
+    const reading = swarm.reading('reader', { isolation, delivery: 'exactly-once' })
+    swarm.goals.set('reader', () => reading.unread(swarm.topics))
+    const consumer = process.own(process.weir.consumer({ topics: swarm.topics, from: 'start', isolation }))
+    return consume(swarm, process, consumer, (record) => { reading.see(readRecord(record)) })
+  })
+}
+
+/** Two members of a group that commit automatically or by hand. */
+export async function consumeInGroup(swarm: Swarm): Promise<void> {
+  const delivery = swarm.plan.script.randomFor('delivery').below(3) === 0 ? 'at-most-once' : 'at-least-once'
+  const reading = swarm.reading('group sdk', { isolation: 'read_committed', delivery })
+  swarm.goals.set('group sdk', () => reading.unread(swarm.topics))
+  await Promise.all(['member1', 'member2'].map((name) => runProcesses(swarm, name, (process) => {
+    const autoCommit = delivery === 'at-most-once' || process.random.below(3) > 0
+    const consumer = process.own(process.weir.consumer({
+      ...memberOptions(swarm), group: 'sdk', topics: swarm.topics, delivery, autoCommit }))
+    return consume(swarm, process, consumer, (record) => {
+      reading.see(readRecord(record))
+      swarm.used('SDK group', record.topic)
+    }, autoCommit ? undefined : () => consumer.commit())
+  })))
+}
+
+/** Iterates or polls. A process that is closing drops the records that it has not handled yet. */
+async function consume(swarm: Swarm, process: SdkProcess, consumer: Consumer, handle: (record: ConsumedRecord) => void,
+  commit?: () => Promise<void>): Promise<void> {
+  const handleAll = async (records: readonly ConsumedRecord[]) => {
+    if (records.length === 0) return
+    await process.work()
+    if (process.isClosing) return
+    for (const record of records) handle(record)
+    swarm.reads += records.length
+    await commit?.()
+  }
+  if (process.random.below(2) === 0) {
+    while (!process.isClosing) await handleAll(await consumer.poll(POLL_MS))
+    return
+  }
+  let isDone = false
+  const closing = swarm.world.until(() => isDone || swarm.isStopping, Infinity, 1_000).then(() => consumer.close())
+    .catch(swarm.note)
+  try {
+    for await (const record of consumer) {
+      await handleAll([record])
+      if (process.isClosing) break
+    }
+  } finally {
+    isDone = true
+    await closing
+  }
+}
+
+/** What the program throws to abort a transaction. */
+class GivenUp extends Error {}
+
+/** Two members of a group that copy each record of the first topic to the second one, exactly once. */
+export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
+  const input = swarm.topics[0]!
+  const reading = swarm.reading('group copy', { isolation: 'read_committed', delivery: 'at-least-once' })
+  swarm.goals.set('group copy', () => swarm.writes.uncopied(input))
+  await Promise.all(['copier1', 'copier2'].map((name) => runProcesses(swarm, name, async (process) => {
+    const { random, weir } = process
+    const producer = process.own(weir.producer({
+      transactionalId: name, transactionTimeoutMs: 5_000, deliveryTimeoutMs: 5_000, maxBlockMs: 4_000 }))
+    const consumer = process.own(weir.consumer({
+      ...memberOptions(swarm), group: 'copy', topics: [input], autoCommit: false }))
+    const copier = { name, process, consumer, reading }
+    while (!process.isClosing) {
+      const attempt: Attempt = { state: 'uncommitted' }
+      try {
+        const count = await producer.transaction((transaction) => copyPolls(swarm, copier, transaction, attempt))
+        attempt.state = 'committed'
+        swarm.plan.script.tell(`${name} commits`, `${count} records`)
+        if (count > 0) swarm.used('SDK exactly-once')
+      } catch (error) {
+        swarm.plan.script.tell(`${name} aborts`, String(error))
+        if (error instanceof GivenUp) continue
+        // The API allows both: to continue with the next transaction, and to start again.
+        if (random.below(4) === 0) throw error
+        swarm.note(error)
+        await swarm.world.sleep(200)
+      }
+    }
+  })))
+}
+
+/** The body of one transaction: up to four polls, with `commitOffsets` after each or only after the last. */
+async function copyPolls(swarm: Swarm, copier: {
+  readonly name: string; readonly process: SdkProcess; readonly consumer: GroupConsumer; readonly reading: Reading
+}, transaction: Transaction, attempt: Attempt): Promise<number> {
+  const { consumer, name, process, reading } = copier
+  const { random } = process
+  const commitsEachPoll = random.below(3) === 0
+  let count = 0
+  for (let polls = 1 + random.below(4); polls > 0; polls--) {
+    const records = (await consumer.poll(POLL_MS)).map(readRecord)
+    for (const record of records) {
+      reading.see(record)
+      const id = swarm.writes.add(name, attempt, record.id)
+      swarm.plan.script.tell(`${name} copies`, `${record.id} at ${record.partition}@${record.offset} as ${id}`)
+      transaction.send({ topic: swarm.topics[1]!, ...drawContent(id, swarm.world.nowMs, random) })
+        .then((delivery) => { swarm.writes.acknowledged(id, delivery) }, swarm.note)
+    }
+    count += records.length
+    if (records.length > 0) await process.work()
+    if (commitsEachPoll || polls === 1) transaction.commitOffsets(consumer)
+    if (swarm.isRunning && random.below(25) === 0) throw new GivenUp()
+  }
+  attempt.state = 'committing'
+  return count
+}

@@ -1,0 +1,140 @@
+// Runs one swarm seed: clients and operations of a random subset of features share two topics, first through a lasting
+// outage and then through the faults of an ordinary seed.
+
+import { codecByName } from '../../../src/records/compression.ts'
+import { ClusterCheckers } from '../checkers/cluster-checkers.ts'
+import { SimCluster } from '../cluster.ts'
+import { Nemesis } from '../nemesis.ts'
+import { Script } from '../script.ts'
+import { expectSoon, outOfSync, resumeAll, type Report, type SimulateOptions } from '../simulate.ts'
+import { Violation, World } from '../world.ts'
+import type { Feature } from './features.ts'
+import { KafkaConnections } from './kafka-connections.ts'
+import { readReplicas, rereadPartitions, runKafkaGroup, trespass } from './kafka-readers.ts'
+import { KafkaTransactions } from './kafka-writers.ts'
+import { Operations } from './operations.ts'
+import { runOutage } from './outage.ts'
+import { Prober } from './prober.ts'
+import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from './sdk-programs.ts'
+import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
+import { Swarm } from './swarm.ts'
+
+const WHOLE_WITHIN_MS = 15_000
+/** Covers a session, a rebalance and a transaction that time out one after the other, ms. */
+const CAUGHT_UP_WITHIN_MS = 40_000
+const CLOSED_WITHIN_MS = 40_000
+const READABLE_WITHIN_MS = 5_000
+
+/** The clients, each with the feature that it needs. */
+const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) => Promise<void>])[] = [
+  ['writer', undefined, produceRecords],
+  ['reader', undefined, consumeAlone],
+  ['rereader', undefined, rereadPartitions],
+  ['oldtx', 'old transactions', (swarm) => new KafkaTransactions(swarm, 'old').run()],
+  ['newtx', 'new transactions', (swarm) => new KafkaTransactions(swarm, 'new').run()],
+  ['classic', 'classic group', (swarm) => runKafkaGroup(swarm, 'classic')],
+  ['consumer', 'consumer group', (swarm) => runKafkaGroup(swarm, 'consumer')],
+  ['members', 'SDK group', consumeInGroup],
+  ['copiers', 'SDK exactly-once', copyExactlyOnce],
+  ['outsider', 'ACLs', trespass]]
+
+/** `totalMs` defaults to 30000. */
+export async function simulateSwarm(seed: number, options: Omit<SimulateOptions, 'plan'> = {}): Promise<Report> {
+  // Loading a library reads files, which simulated code may not do.
+  for (const name of CODEC_NAMES) codecByName(name)!.compress(new Uint8Array(1))
+  const world = new World(seed, { keepTrace: options.keepTrace ?? 2_000 })
+  world.trace.onEvent = options.onEvent
+  const note = options.only && ((client: string, what: string) => { world.note(client, what) })
+  const plan = drawSwarmPlan(seed, new Script(seed, options.only, note), options.totalMs ?? 30_000)
+  const cluster = new SimCluster(world, {
+    ...plan, brokers: plan.features.has('added broker') ? 4 : 3, hasRacks: plan.features.has('follower fetch') })
+  cluster.network.highWaterBytes = plan.highWaterBytes
+  cluster.network.links.baseMs = plan.latencyMs
+  // With a low limit a broker accepts only a few Kafka connections.
+  for (const { disk } of cluster.brokers) disk.openFilesMax = Infinity
+  const nemesis = new Nemesis(cluster, plan)
+  const swarm = new Swarm(cluster, plan)
+  let violation: Violation | undefined
+  try {
+    await world.run(() => runPhases(swarm, nemesis))
+  } catch (error) {
+    violation = error instanceof Violation ? error : new Violation('crashed', String(error), world.nowMs, error)
+  }
+  return {
+    seed, hash: world.trace.hash, events: world.events, virtualMs: world.nowMs, faults: nemesis.faults,
+    acknowledged: swarm.writes.acknowledgements, sent: swarm.writes.size, reads: swarm.reads,
+    errors: Object.fromEntries(swarm.errors), coverage: {}, featureUse: swarm.featureUse, violation,
+    steps: plan.script.taken, diagram: world.trace.diagram() }
+}
+
+async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
+  const { cluster, plan, world } = swarm
+  const { script } = plan
+  const checkers = new ClusterCheckers(cluster)
+  recordLogs(swarm)
+  world.note('swarm', 'features', [...plan.features].join(', '))
+  const first = [...cluster.controllers, ...cluster.brokers.slice(0, 3)]
+  for (const node of first) node.start()
+  await expectSoon(cluster, 'every node serves', () => first.every(({ isServing }) => isServing), WHOLE_WITHIN_MS)
+  const operations = new Operations(swarm, (await cluster.connect({ name: 'operator1', timeoutMs: 5_000 })).admin)
+  await operations.setUp()
+  const prober = new Prober(swarm)
+  const running = new Set<string>()
+  const start = (name: string, run: () => Promise<void>) => {
+    if (!script.take(`client ${name}`)) return
+    running.add(name)
+    void run().then(() => running.delete(name))
+  }
+  start('admin', () => operations.run())
+  start('prober', () => prober.run())
+  for (const [name, feature, run] of CLIENTS) {
+    if (feature === undefined || swarm.has(feature)) start(name, () => run(swarm))
+  }
+  await world.sleep(plan.warmupMs)
+  if (script.take('outage 0')) await runOutage(swarm, prober, script.randomFor('outage'))
+  await nemesis.run()
+  nemesis.heal()
+  await expectSoon(cluster, 'every node serves after the healing', () => cluster.isWhole, WHOLE_WITHIN_MS)
+  await resumeAll(cluster)
+  swarm.phase = 'draining'
+  swarm.writes.check()
+  await expectNo(swarm, 'the administrator finishes', CAUGHT_UP_WITHIN_MS,
+    () => (running.has('admin') ? '' : undefined))
+  await expectNo(swarm, 'every replica is in sync', WHOLE_WITHIN_MS, () => outOfSync(cluster))
+  await expectNo(swarm, 'every client catches up', CAUGHT_UP_WITHIN_MS, () => openTransaction(swarm)
+    ?? [...swarm.goals.values()].map((goal) => goal()).find((left) => left !== undefined))
+  swarm.phase = 'stopping'
+  await expectNo(swarm, 'every client closes', CLOSED_WITHIN_MS,
+    () => (running.size > 0 ? [...running].join() : undefined))
+  await expectNo(swarm, 'every transaction ends', CLOSED_WITHIN_MS, () => openTransaction(swarm))
+  swarm.writes.check()
+  // A reading that overlaps with a compaction may miss a tombstone, so only a lasting problem counts.
+  const connections = new KafkaConnections(swarm, 'last')
+  await expectNo(swarm, 'every replica has the same content', READABLE_WITHIN_MS,
+    () => readReplicas(swarm, connections))
+  checkers.checkAtEnd()
+}
+
+function recordLogs({ cluster, recorder, world }: Swarm): void {
+  const check = world.onSettled
+  const nodes = new Map(cluster.nodes.map((node) => [node.name, node]))
+  world.onSettled = (name) => {
+    check?.(name)
+    const node = nodes.get(name)
+    if (node !== undefined) recorder.observe(node)
+  }
+}
+
+function openTransaction({ recorder }: Swarm): string | undefined {
+  const log = recorder.liveLogs.find(({ hasOpenTransaction }) => hasOpenTransaction)
+  return log && `${log.name} has an open transaction`
+}
+
+/** Waits until `findProblem` returns undefined. */
+async function expectNo({ cluster, world }: Swarm, goal: string, limitMs: number,
+  findProblem: () => string | undefined | Promise<string | undefined>): Promise<void> {
+  let problem: string | undefined
+  if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
+  world.fail('liveness', `not within ${limitMs} ms: ${goal}: ${problem} (${cluster.detail})`)
+  await world.sleep(0)
+}

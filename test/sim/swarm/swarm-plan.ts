@@ -1,0 +1,71 @@
+// What a swarm seed determines in addition to an ordinary one: its features, and the settings that they need.
+
+import { TOPIC_KEYS, type Key } from '../../../src/config/keys.ts'
+import type { Random } from '../../../src/ports.ts'
+import { COMPACTED_TOPIC } from '../checkers/keyed-history.ts'
+import { drawPlan, type FaultName, type Plan, type TopicPlan } from '../plan.ts'
+import type { Script } from '../script.ts'
+import { FEATURES, type Feature } from './features.ts'
+
+/**
+ * Left to ordinary seeds. The first two alter records on disk, from which the history of each partition is read.
+ * Replicas move only as a feature.
+ */
+const OMITTED_FAULTS: ReadonlySet<FaultName> = new Set(['lostWrites', 'bitRot', 'movePartitions'])
+/** The bytes that gzip produces depend on the release of Node.js, and a seed must replay on all. */
+export const CODEC_NAMES = ['snappy', 'lz4', 'zstd'] as const
+
+/** Settings that only their feature may touch. */
+const OWNERS: Readonly<Record<string, Feature>> = {
+  'cleanup.policy': 'compaction', 'retention.ms': 'retention', 'retention.bytes': 'retention',
+  'compression.type': 'recompression' }
+/** Their other value allows the loss of acknowledged records. */
+const LOSSY_SETTINGS: ReadonlySet<string> = new Set(['flush.mode', 'unclean.leader.election.enable'])
+
+export interface SwarmPlan extends Plan { readonly features: ReadonlySet<Feature> }
+
+export function pick<T>(random: Random, choices: readonly T[]): T { return choices[random.below(choices.length)]! }
+
+export function drawSwarmPlan(seed: number, script: Script, totalMs: number): SwarmPlan {
+  const base = drawPlan(seed, script, totalMs)
+  const features = new Set(FEATURES.filter((feature) => script.randomFor(`feature ${feature}`).below(2) === 0))
+  const access = features.has('ACLs') ? { 'super.users': 'User:admin', 'allow.everyone.if.no.acl.found': 'true' } : {}
+  const weights = base.weights.filter(([fault]) => !OMITTED_FAULTS.has(fault))
+  const prefix = features.has('compaction') ? COMPACTED_TOPIC : 'mixed'
+  return {
+    ...base, features, warmupMs: totalMs / 10, faultsMs: totalMs * 0.4,
+    weights: weights.length > 0 ? weights : [['kill', 1]], faultEveryMs: Math.max(base.faultEveryMs, 800),
+    brokerConfig: {
+      ...base.brokerConfig, ...access, 'log.retention.check.interval.ms': '700', 'log.scrub.bytes.per.second': '0' },
+    controllerConfig: { ...base.controllerConfig, ...access },
+    topics: ['a', 'b'].map((suffix) => drawTopic(`${prefix}.${suffix}`, features, script.randomFor(`topic ${suffix}`)))
+  }
+}
+
+function drawTopic(name: string, features: ReadonlySet<Feature>, random: Random): TopicPlan {
+  const configs: Record<string, string> = {
+    'min.insync.replicas': pick(random, ['1', '2', '2']), 'segment.bytes': pick(random, ['1024', '2048', '8192']),
+    'segment.ms': pick(random, ['700', '2000']), 'delete.retention.ms': pick(random, ['0', '500', '2000']),
+    'min.cleanable.dirty.ratio': '0.01', 'file.delete.delay.ms': pick(random, ['0', '1000']) }
+  if (features.has('compaction')) configs['cleanup.policy'] = features.has('retention') ? 'compact,delete' : 'compact'
+  if (features.has('retention')) {
+    Object.assign(configs, pick(random, [{ 'retention.ms': '3000' }, { 'retention.ms': '8000' },
+      { 'retention.bytes': '3000' }]))
+  }
+  if (features.has('recompression')) configs['compression.type'] = pick(random, CODEC_NAMES)
+  return { name, partitions: 1 + random.below(2), configs }
+}
+
+/** A value at one end of the range of any numeric topic setting, or any value of another one. */
+export function drawExtremeSetting(features: ReadonlySet<Feature>, random: Random): readonly [string, string] {
+  const [name, key] = pick(random, Object.entries<Key>(TOPIC_KEYS).filter(([one]) => (
+    !LOSSY_SETTINGS.has(one) && (OWNERS[one] === undefined || features.has(OWNERS[one])))))
+  const values = 'min' in key ? [key.min, key.max] : 'values' in key ? key.values : [true, false]
+  return [name, String(pick<unknown>(random, values.filter((value) => value !== 'gzip')))]
+}
+
+/** An everyday change of a topic's settings. */
+export function drawSettings(name: string, features: ReadonlySet<Feature>, random: Random): Record<string, string> {
+  const { configs } = drawTopic(name, features, random)
+  return Object.fromEntries(Object.entries(configs).filter(() => random.below(2) === 0))
+}
