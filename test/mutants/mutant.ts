@@ -8,8 +8,8 @@ export interface Mutant {
   readonly title: string
   /** Invariants that it breaks, as numbered in test/sim/INVARIANTS.md, or the rule in a few words. */
   readonly breaks: string
-  /** The tool that must kill it: one of the two simulators, `make differential` or `make fuzz`. */
-  readonly tool: 'cluster' | 'raft' | 'differential' | 'fuzz'
+  /** The tool that must kill it: a simulator, `make differential` or `make fuzz`. */
+  readonly tool: 'cluster' | 'swarm' | 'raft' | 'differential' | 'fuzz'
   /** Number of seeds within which it should be killed. */
   readonly budget: number
   readonly edits: readonly Edit[]

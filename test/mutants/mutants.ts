@@ -1,6 +1,7 @@
 // All mutants. Those of Raft, replication, groups and transactions are defined here.
 
 import type { Mutant } from './mutant.ts'
+import { SWARM_MUTANTS } from './swarm-mutants.ts'
 
 const RAFT = 'controller/raft'
 const REPLICA = 'broker/replica'
@@ -215,5 +216,6 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
 ]
 
 export const MUTANTS: readonly Mutant[] = [
-  ...SIMULATOR_MUTANTS
+  ...SIMULATOR_MUTANTS,
+  ...SWARM_MUTANTS
 ]

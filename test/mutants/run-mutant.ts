@@ -13,8 +13,8 @@ const SEED_LIMIT_MS = 120_000
 
 /** The worker program of each tool, below dist/test. It answers a `MutantTask` with a `MutantOutcome`. */
 const WORKERS: Readonly<Record<Mutant['tool'], string>> = {
-  cluster: 'sim/worker/main.js', raft: 'sim/worker/main.js', differential: 'differential/worker/main.js',
-  fuzz: 'fuzz/worker/main.js' }
+  cluster: 'sim/worker/main.js', swarm: 'sim/worker/main.js', raft: 'sim/worker/main.js',
+  differential: 'differential/worker/main.js', fuzz: 'fuzz/worker/main.js' }
 
 /** The worker is started from the build under `tree`, so what it imports has the mutant. */
 export interface MutantTask { readonly simulator: Mutant['tool']; readonly tree: string; readonly seed: number }

@@ -20,10 +20,10 @@ function numberOf(name: string): number | undefined {
   return text === undefined || text === '' ? undefined : Number(text)
 }
 
-function treeOf(mutant: number | undefined): string {
+function treeOf({ mutant, simulator }: Case): string {
   if (mutant === undefined) return '.'
-  const found = MUTANTS.find(({ id, tool }) => id === mutant && tool === 'cluster')
-  if (found === undefined) throw new Error(`there is no mutant ${mutant} for the cluster simulator`)
+  const found = MUTANTS.find(({ id, tool }) => id === mutant && tool === simulator)
+  if (found === undefined) throw new Error(`there is no mutant ${mutant} for ${simulator} seeds`)
   return plant(found)
 }
 
@@ -50,7 +50,7 @@ const what: Case = {
   seed: numberOf('SEED') ?? 1, ms: numberOf('MS'), mutant: numberOf('MUTANT'),
   steps: given === '' ? undefined : parseSteps(given) }
 const runs = numberOf('RUNS')
-const tree = treeOf(what.mutant)
+const tree = treeOf(what)
 const good = process.argv[2] === 'shrink' ? await shrinkCase(what, tree)
   : runs === undefined ? await one(what, tree)
     : await runSeedBatch({
