@@ -110,3 +110,28 @@ describe('an OffsetCommit by topic id', () => {
     expect(response).to.have.nested.property('topics[0].partitions[0].errorCode', ErrorCode.UNKNOWN_TOPIC_ID)
   })
 })
+
+describe('an OffsetFetch by topic id', () => {
+  for (const isRecreated of [false, true]) {
+    it(`fails for a topic that is ${isRecreated ? 're-created' : 'deleted'} while the request waits`, async () => {
+      const bench = await new CoordinatorBench().start()
+      bench.setTopic(TOPIC, 1)
+      const [images, topicId] = [[bench.image], bench.topicId(TOPIC)]
+      bench.deleteTopic(TOPIC)
+      if (isRecreated) bench.setTopic(TOPIC, 1)
+      const image = () => images.shift() ?? bench.image
+      const { run } = offsetHandlers({ groups: bench.groups, timers: bench.time, image })
+        .find(({ api }) => api.key === offsetFetch.key)!
+      const response = await run({
+        groups: [{
+          groupId: 'g', memberId: null, memberEpoch: -1, topics: [{ name: '', topicId, partitionIndexes: [0] }] }],
+        requireStable: false
+      } as never, { version: IDS_FROM, client: { principal: NODE } } as Call)
+      bench.close()
+      expect(response).to.have.nested.property('groups[0].topics').with.length(1)
+      expect(response).to.nested.include({
+        'groups[0].topics[0].topicId': topicId,
+        'groups[0].topics[0].partitions[0].errorCode': ErrorCode.UNKNOWN_TOPIC_ID })
+    })
+  }
+})

@@ -114,12 +114,16 @@ async function fetchOffsets(
     const failed = version >= GROUP_ERROR_FROM ? [] : topics ?? []
     return { groupId, errorCode, topics: failed.map((topic) => failedTopic(topic, errorCode)) }
   }
-  const { topicIdByName } = needs.image()
-  const missing = (requested ?? []).filter(({ known }) => known === undefined)
+  // A topic may have been deleted, or replaced by another one of its name, while the request waited.
+  const image = needs.image()
+  const current = topics === null ? [] : withNames(image, topics, version)
+  const isAnswered = (index: number) => requested![index]!.known !== undefined && current[index]!.known !== undefined
+  const missing = current.filter((_, index) => !isAnswered(index))
+  const answered = new Set(current.filter((_, index) => isAnswered(index)).map(({ known }) => known))
   return {
     groupId, errorCode: 0, topics: [
-      ...byTopic(found.value, fetchedPartition)
-        .map((one) => ({ ...one, topicId: topicIdByName.get(one.name) ?? NO_UUID }))
+      ...byTopic(found.value, fetchedPartition).filter(({ name }) => topics === null || answered.has(name))
+        .map((one) => ({ ...one, topicId: image.topicIdByName.get(one.name) ?? NO_UUID }))
         .filter(({ topicId }) => version < TOPIC_IDS_FROM || topicId !== NO_UUID),
       ...missing.map((topic) => failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID))]
   }
