@@ -1,6 +1,6 @@
 // Composition root of a controller: makes its parts, connects them, and starts and stops them in order.
 
-import { weirError } from '../src/base/error-code.ts'
+import { WeirError, weirError } from '../src/base/error-code.ts'
 import { formatValue, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
 import { authorizerBy, openAccess } from '../src/access/access.ts'
 import { Audit } from '../src/access/audit.ts'
@@ -12,9 +12,10 @@ import { forKnownCallers } from '../src/login/callers.ts'
 import { loginsBy } from '../src/login/login-settings.ts'
 import { visitorFault, type VisitorFault } from '../src/login/visitors.ts'
 import type { Logins } from '../src/login/logins.ts'
-import type { Clock, Handler, Listener, Ports } from '../src/ports.ts'
+import { NetworkError, type Clock, type Handler, type Listener, type Ports } from '../src/ports.ts'
 import type { RaftEnvelope, WatchRequest } from '../src/rpc/messages.ts'
 import { forNodesOnly } from '../src/rpc/node-callers.ts'
+import { methods } from '../src/rpc/protos.ts'
 import { ActiveController } from './active-controller.ts'
 import type { BrokerSessions } from './broker-sessions.ts'
 import { MetadataFeed } from './metadata-feed.ts'
@@ -34,10 +35,12 @@ import { raftService } from './service/raft-service.ts'
 import { topicService } from './service/topic-service.ts'
 import { userService } from './service/user-service.ts'
 import { RaftStore } from './store/raft-store.ts'
+import { StrandedBrokers } from './stranded-brokers.ts'
 import { Maintenance } from './maintenance.ts'
 
 const CLOSE_GRACE_MS = 300
 const HANDOVER_WAIT_MS = 500
+const TAKEOVER_TIMEOUT_MS = 3_000
 const POLL_MS = 5
 
 export interface ControllerStatus {
@@ -224,9 +227,11 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
   const { clock, network, random } = ports
   const { access, config, controller, controllers, delays, driver, forwarder, logins, sessions, transport } = of
   const nodeId = config['node.id']
+  const stranded = strandedBrokers(ports, of)
   return [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
-    ...forNodesOnly('broker', ({ brokerId }: WatchRequest) => brokerId, brokerService({ ...ports, ...of, nodeId })),
+    ...forNodesOnly('broker', ({ brokerId }: WatchRequest) => brokerId,
+      brokerService({ ...ports, ...of, nodeId, stranded })),
     ...forKnownCallers(ports, logins, [
       ...topicService({ ...of, random }),
       ...configService({ ...of, network }),
@@ -241,6 +246,23 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
         lastHeardMs: (id) => transport.lastHeardMs(id), isNearlyFull: (id) => transport.isNearlyFull(id) })
     ])
   ]
+}
+
+function strandedBrokers(ports: Ports, { config, controller, controllers }: Services): StrandedBrokers {
+  const { clock, logger, network } = ports
+  const boundary = new ErrorBoundary(ports, { task: 'controller takeover' })
+  const takeOver = async (leaderId: number) => {
+    const peer = network.dial(controllers().find(({ id }) => id === leaderId)!.address)
+    try {
+      await peer.call(methods.admin.transferLeadership, { to: config['node.id'] }, TAKEOVER_TIMEOUT_MS)
+    } catch (error) {
+      if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
+      logger.warn('failed to take over from the active controller', { leaderId, error: error.message })
+    } finally {
+      peer.close()
+    }
+  }
+  return new StrandedBrokers({ clock, logger, controller, takeOver: (id) => { boundary.spawn(takeOver(id)) } })
 }
 
 function dataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore): DataDirectory {

@@ -15,6 +15,7 @@ import type { BrokerSessions } from '../broker-sessions.ts'
 import { LogEndElections } from '../log-end-elections.ts'
 import { PART_BYTES, type FeedPart, type FeedReader, type MetadataFeed } from '../metadata-feed.ts'
 import { canTransferAny } from '../state/commands.ts'
+import type { StrandedBrokers } from '../stranded-brokers.ts'
 
 /** Most partitions in one request. */
 const PARTITIONS_MAX = 10_000
@@ -24,6 +25,7 @@ const DRAIN_WAIT_MS = 2_000
 export interface BrokerServiceNeeds extends BoundaryNeeds {
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
+  readonly stranded: StrandedBrokers
   readonly feed: MetadataFeed
   readonly nodeId: number
   readonly logger: Logger
@@ -60,6 +62,7 @@ export function brokerService(needs: BrokerServiceNeeds): readonly Handler[] {
 async function register(
   needs: BrokerServiceNeeds, request: RegisterBrokerRequest): Promise<RegisterBrokerResponse> {
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = request
+  if (!needs.controller.isActive) needs.stranded.redirected(brokerId)
   const { brokerEpoch } = await needs.controller.submit({
     kind: 'registerBroker', clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack,
     directoryId, hasState: request.hasState, topicIds: request.topicIds })
@@ -120,8 +123,11 @@ export class BrokerStream {
 
   #open(message: WatchRequest): void {
     const { controller, sessions, feed } = this.#needs
-    if (!controller.isActive) return this.#refuse(controller.notController())
     const { brokerId, brokerEpoch, metadataOffset } = message
+    if (!controller.isActive) {
+      this.#needs.stranded.redirected(brokerId)
+      return this.redirect()
+    }
     // A running broker would delete the replicas that the new quorum does not know. One that starts sets them aside.
     if (metadataOffset >= 0 && metadataOffset < this.#needs.recovery.epoch) {
       return this.#refuse(fault('INCONSISTENT_CLUSTER_ID',

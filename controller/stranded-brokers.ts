@@ -1,0 +1,71 @@
+// Lets a standby take over from an active controller that brokers cannot reach. Raft does not notice that fault while
+// the controllers reach each other, and the fenced brokers would stay fenced for as long as it lasts.
+//
+// Such a broker keeps asking the standbys for the active controller, so they can tell it from one that is down.
+
+import type { BrokerImage, MetadataImage } from '../src/metadata/image.ts'
+import type { Clock, Logger } from '../src/ports.ts'
+
+/** A fenced broker is stranded when it was redirected this often and for this long to the same active controller. */
+const REDIRECTS_MIN = 3
+const STRANDED_AFTER_MS = 2_000
+/** A broker that has not asked for this long no longer counts, ms. */
+const FORGET_AFTER_MS = 10_000
+/** Least time between two requests to take over while more brokers are stranded than served, ms. */
+const URGENT_INTERVAL_MS = 3_000
+/** The same for fewer. The others may not reach this controller, and leadership must not go back and forth. */
+const INTERVAL_MS = 300_000
+
+export interface StrandedBrokersNeeds {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly controller: {
+    readonly image: MetadataImage
+    readonly leadership: { readonly leaderId: number; readonly term: number }
+  }
+  /** Asks the active controller to transfer its leadership to this one. */
+  takeOver(leaderId: number): void
+}
+
+interface Redirects {
+  /** The registration and the term in which they were counted. */
+  readonly broker: BrokerImage
+  readonly term: number
+  readonly firstMs: number
+  readonly lastMs: number
+  readonly count: number
+}
+
+export class StrandedBrokers {
+  readonly #needs: StrandedBrokersNeeds
+  /** By the id of a registered broker. */
+  readonly #redirects = new Map<number, Redirects>()
+  #requestedMs = -Infinity
+
+  constructor(needs: StrandedBrokersNeeds) {
+    this.#needs = needs
+  }
+
+  /** Called when this standby sends a broker to the active controller. */
+  redirected(brokerId: number): void {
+    const { clock, controller: { image, leadership: { leaderId, term } }, logger } = this.#needs
+    const broker = image.brokers.get(brokerId)
+    if (broker?.fenced !== true || leaderId === -1) return
+    const nowMs = clock.monotonicMs()
+    for (const [id, one] of this.#redirects) {
+      const isCurrent = one.broker === image.brokers.get(id) && one.term === term
+      if (!isCurrent || nowMs - one.lastMs > FORGET_AFTER_MS) this.#redirects.delete(id)
+    }
+    const { count = 0, firstMs = nowMs } = this.#redirects.get(brokerId) ?? {}
+    this.#redirects.set(brokerId, { broker, term, firstMs, lastMs: nowMs, count: count + 1 })
+    const stranded = [...this.#redirects.values()]
+      .filter((one) => one.count >= REDIRECTS_MIN && one.lastMs - one.firstMs >= STRANDED_AFTER_MS)
+    if (stranded.length === 0) return
+    const served = [...image.brokers.values()].filter(({ fenced }) => !fenced).length
+    if (nowMs - this.#requestedMs < (stranded.length > served ? URGENT_INTERVAL_MS : INTERVAL_MS)) return
+    this.#requestedMs = nowMs
+    logger.warn('brokers cannot reach the active controller, taking over', {
+      leaderId, brokers: stranded.map((one) => one.broker.id).join() })
+    this.#needs.takeOver(leaderId)
+  }
+}

@@ -1,0 +1,54 @@
+// Scenarios in which brokers reach the standby controllers, but not the active one.
+
+import { expect } from 'chai'
+
+import { scenario, type Scenario } from './scenario.ts'
+
+const RECOVERY_MS = 8_000
+
+function termOf({ cluster }: Scenario): number {
+  return Math.max(...cluster.controllers.map(({ controller }) => controller?.driver.raft.term ?? 0))
+}
+
+describe('an active controller that brokers cannot reach', function () {
+  this.timeout(300_000)
+
+  for (const [seed, way] of (['both', 'in', 'out'] as const).entries()) {
+    it(`is replaced, and writes resume (cut: ${way})`, () => scenario(70 + seed, 2, async (stage) => {
+      const { cluster, leader, weir, world } = stage
+      cluster.split([cluster.activeController!.name], cluster.brokers.map(({ name }) => name), way)
+      const oldLeader = leader()
+      await world.sleep(300)
+      oldLeader.kill()
+      await world.sleep(100)
+      oldLeader.start()
+      await world.sleep(RECOVERY_MS)
+      await weir.producer({ deliveryTimeoutMs: 3_000 }).send({ topic: 't', value: 'after' })
+      expect(cluster.isWhole).to.equal(true)
+    }))
+  }
+
+  it('is replaced for the sake of a single broker', () => scenario(73, 2, async ({ cluster, world }) => {
+    cluster.split([cluster.activeController!.name], ['b1'])
+    await world.sleep(RECOVERY_MS)
+    expect(cluster.isWhole).to.equal(true)
+  }))
+
+  it('does not change again and again when each controller misses one broker', () => scenario(74, 2, async (stage) => {
+    const { cluster, world } = stage
+    for (const id of [1, 2, 3]) cluster.split([`c${id}`], [`b${id}`])
+    await world.sleep(4 * RECOVERY_MS)
+    const term = termOf(stage)
+    await world.sleep(2 * RECOVERY_MS)
+    expect(termOf(stage)).to.equal(term)
+  }))
+
+  it('stays when a broker is down or reaches no controller', () => scenario(75, 2, async (stage) => {
+    const { cluster, world } = stage
+    const term = termOf(stage)
+    cluster.node('b1').kill()
+    cluster.split(['b2'], cluster.controllers.map(({ name }) => name))
+    await world.sleep(RECOVERY_MS)
+    expect(termOf(stage)).to.equal(term)
+  }))
+})
