@@ -1,16 +1,17 @@
 // Lets a standby take over from an active controller that brokers cannot reach. Raft does not notice that fault while
-// the controllers reach each other, and the fenced brokers would stay fenced for as long as it lasts.
+// the controllers reach each other, and those brokers would not serve for as long as it lasts.
 //
 // Such a broker keeps asking the standbys for the active controller, so they can tell it from one that is down.
+// Whether it is fenced does not matter: if only the responses are lost, it is fenced and unfenced again and again.
 
-import type { BrokerImage, MetadataImage } from '../src/metadata/image.ts'
+import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Logger } from '../src/ports.ts'
 
-/** A fenced broker is stranded when it was redirected this often and for this long to the same active controller. */
+/** A broker is stranded when one process was redirected this often and for this long to the same active controller. */
 const REDIRECTS_MIN = 3
 const STRANDED_AFTER_MS = 2_000
 /** A broker that has not asked for this long no longer counts, ms. */
-const FORGET_AFTER_MS = 10_000
+const FORGET_AFTER_MS = 5_000
 /** Least time between two requests to take over while more brokers are stranded than served, ms. */
 const URGENT_INTERVAL_MS = 3_000
 /** The same for fewer. The others may not reach this controller, and leadership must not go back and forth. */
@@ -28,8 +29,7 @@ export interface StrandedBrokersNeeds {
 }
 
 interface Redirects {
-  /** The registration and the term in which they were counted. */
-  readonly broker: BrokerImage
+  readonly incarnationId: string | undefined
   readonly term: number
   readonly firstMs: number
   readonly lastMs: number
@@ -47,25 +47,24 @@ export class StrandedBrokers {
   }
 
   /** Called when this standby sends a broker to the active controller. */
-  redirected(brokerId: number): void {
+  redirected(brokerId: number, incarnationId: string | undefined): void {
     const { clock, controller: { image, leadership: { leaderId, term } }, logger } = this.#needs
-    const broker = image.brokers.get(brokerId)
-    if (broker?.fenced !== true || leaderId === -1) return
+    if (!image.brokers.has(brokerId) || leaderId === -1) return
     const nowMs = clock.monotonicMs()
     for (const [id, one] of this.#redirects) {
-      const isCurrent = one.broker === image.brokers.get(id) && one.term === term
+      const isCurrent = one.term === term && (id !== brokerId || one.incarnationId === incarnationId)
       if (!isCurrent || nowMs - one.lastMs > FORGET_AFTER_MS) this.#redirects.delete(id)
     }
     const { count = 0, firstMs = nowMs } = this.#redirects.get(brokerId) ?? {}
-    this.#redirects.set(brokerId, { broker, term, firstMs, lastMs: nowMs, count: count + 1 })
-    const stranded = [...this.#redirects.values()]
-      .filter((one) => one.count >= REDIRECTS_MIN && one.lastMs - one.firstMs >= STRANDED_AFTER_MS)
+    this.#redirects.set(brokerId, { incarnationId, term, firstMs, lastMs: nowMs, count: count + 1 })
+    const stranded = [...this.#redirects]
+      .filter(([, one]) => one.count >= REDIRECTS_MIN && one.lastMs - one.firstMs >= STRANDED_AFTER_MS)
+      .map(([id]) => id)
     if (stranded.length === 0) return
-    const served = [...image.brokers.values()].filter(({ fenced }) => !fenced).length
+    const served = [...image.brokers.values()].filter(({ fenced, id }) => !fenced && !stranded.includes(id)).length
     if (nowMs - this.#requestedMs < (stranded.length > served ? URGENT_INTERVAL_MS : INTERVAL_MS)) return
     this.#requestedMs = nowMs
-    logger.warn('brokers cannot reach the active controller, taking over', {
-      leaderId, brokers: stranded.map((one) => one.broker.id).join() })
+    logger.warn('brokers cannot reach the active controller, taking over', { leaderId, brokers: stranded.join() })
     this.#needs.takeOver(leaderId)
   }
 }

@@ -62,7 +62,7 @@ export function brokerService(needs: BrokerServiceNeeds): readonly Handler[] {
 async function register(
   needs: BrokerServiceNeeds, request: RegisterBrokerRequest): Promise<RegisterBrokerResponse> {
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = request
-  if (!needs.controller.isActive) needs.stranded.redirected(brokerId)
+  if (!needs.controller.isActive) needs.stranded.redirected(brokerId, incarnationId)
   const { brokerEpoch } = await needs.controller.submit({
     kind: 'registerBroker', clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack,
     directoryId, hasState: request.hasState, topicIds: request.topicIds })
@@ -125,7 +125,7 @@ export class BrokerStream {
     const { controller, sessions, feed } = this.#needs
     const { brokerId, brokerEpoch, metadataOffset } = message
     if (!controller.isActive) {
-      this.#needs.stranded.redirected(brokerId)
+      this.#needs.stranded.redirected(brokerId, message.incarnationId)
       return this.redirect()
     }
     // A running broker would delete the replicas that the new quorum does not know. One that starts sets them aside.

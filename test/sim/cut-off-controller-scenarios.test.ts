@@ -34,6 +34,15 @@ describe('an active controller that brokers cannot reach', function () {
     expect(cluster.isWhole).to.equal(true)
   }))
 
+  it('is replaced when only its responses are lost, so that it unfences the brokers again and again', () => (
+    scenario(76, 2, async ({ cluster, world }) => {
+      const old = cluster.activeController!
+      cluster.split([old.name], cluster.brokers.map(({ name }) => name), 'out')
+      await world.sleep(RECOVERY_MS)
+      expect(cluster.activeController?.name).to.not.equal(old.name)
+      expect(cluster.isWhole).to.equal(true)
+    })))
+
   it('does not change again and again when each controller misses one broker', () => scenario(74, 2, async (stage) => {
     const { cluster, world } = stage
     for (const id of [1, 2, 3]) cluster.split([`c${id}`], [`b${id}`])
@@ -43,12 +52,15 @@ describe('an active controller that brokers cannot reach', function () {
     expect(termOf(stage)).to.equal(term)
   }))
 
-  it('stays when a broker is down or reaches no controller', () => scenario(75, 2, async (stage) => {
+  it('stays when a broker keeps restarting or reaches no controller', () => scenario(75, 2, async (stage) => {
     const { cluster, world } = stage
     const term = termOf(stage)
-    cluster.node('b1').kill()
     cluster.split(['b2'], cluster.controllers.map(({ name }) => name))
-    await world.sleep(RECOVERY_MS)
+    for (let restarts = 0; restarts < 8; restarts++) {
+      cluster.node('b1').kill()
+      cluster.node('b1').start()
+      await world.sleep(1_000)
+    }
     expect(termOf(stage)).to.equal(term)
   }))
 })
