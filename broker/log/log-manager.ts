@@ -404,5 +404,6 @@ function durableOffsets(log: PartitionLog): LoadHints {
   const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : log.highWatermark
   return {
     clean: false, recoveryPoint: log.recoveryPoint, logStartOffset: log.savedLogStart,
-    highWatermark, cleanedOffset: log.compaction.cleanedOffset, purgedOffset: log.compaction.purgedOffset }
+    highWatermark, cleanedOffset: Math.min(log.compaction.cleanedOffset, highWatermark),
+    purgedOffset: log.compaction.purgedOffset }
 }

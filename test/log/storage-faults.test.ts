@@ -224,6 +224,26 @@ describe('partition log, storage faults', () => {
     expect([again.logStartOffset, again.highWatermark, again.logEndOffset]).to.deep.equal([0, 0, 3])
   })
 
+  it('does not take such records for compacted either', async () => {
+    const bench = dirBench()
+    const compaction = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 0 }
+    const of = orders({ flushMode: 'sync', compaction })
+    const first = await bench.open()
+    const filled = await first.open(of)
+    for (let number = 0; number < 3; number++) append(filled)
+    await first.close(1)
+    bench.disk.put('/data/cleaner-offset-checkpoint', Buffer.from('0\n1\norders 0 2\n'))
+    const manager = await bench.open()
+    const failed = await manager.open(of)
+    append(failed)
+    failed.deleteRecordsBefore(4)
+    bench.disk.failNext('sync', /\.log$/, 'EIO')
+    await bench.time.settle()
+    expect([failed.offline, failed.compaction.cleanedOffset]).to.deep.equal([true, 2])
+    const again = await manager.open(of)
+    expect([again.highWatermark, again.compaction.cleanedOffset]).to.deep.equal([0, 0])
+  })
+
   it('a start that cannot be saved leaves the log as it is, and is saved later', async () => {
     const bench = dirBench()
     const manager = await bench.open()
