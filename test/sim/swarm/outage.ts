@@ -9,8 +9,10 @@ import type { Swarm } from './swarm.ts'
 const KINDS = [
   'kill', 'powerLoss', 'isolate', 'cutFromBrokers', 'cutFromBrokers', 'cutFromControllers', 'cutPair', 'diskStall'
 ] as const
-/** Longer than delete.retention.ms of the topics, and than health may take to report an outage, ms. */
+/** Longer than health may take to report an outage, ms. */
 const OUTAGE_MS = 7_500
+/** Enough for two passes of compaction, with delete.retention.ms between them, ms. */
+const ABSENCE_MS = 7_000
 
 interface Fault {
   readonly kind: typeof KINDS[number]
@@ -20,11 +22,8 @@ interface Fault {
 }
 
 export async function runOutage(swarm: Swarm, prober: Prober, random: Random): Promise<void> {
-  const { cluster, recorder, world } = swarm
-  const running = cluster.nodes.filter(({ isUp }) => isUp)
-  const brokers = running.filter(({ kind }) => kind === 'broker')
-  let faults = Array.from({ length: pick(random, [1, 1, 2]) }, () => drawFault(running, random))
-  if (swarm.has('absent replica')) faults[0] = { ...faults[0]!, kind: 'kill', node: pick(random, brokers) }
+  const { cluster, world } = swarm
+  let faults = Array.from({ length: pick(random, [1, 1, 2]) }, () => drawFault(swarm, random))
   // Not tested, because it is known to fail: see "Known gap" in ../README.md.
   if (faults.some(cutsOneControllerFromBrokers)) faults = faults.slice(0, 1)
   const undo = faults.map((fault) => startFault(swarm, fault, random))
@@ -37,17 +36,30 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
   // The checker of progress ends the run when this takes too long.
   await world.until(() => !prober.isWaiting, Infinity, 250)
   prober.topology = undefined
-  for (const log of recorder.liveLogs) {
-    const hasAbsentReplica = brokers.some(({ id, isUp }) => !isUp && swarm.stateOf(log)!.replicas.includes(id))
-    if (hasAbsentReplica) swarm.used('absent replica', log.identity.topic)
-  }
   world.note('nemesis', 'outage ends')
   for (const end of undo) end()
 }
 
-function drawFault(nodes: readonly SimNode[], random: Random): Fault {
-  const targets = random.below(4) === 0 ? nodes : nodes.filter(({ kind }) => kind === 'broker')
-  return { kind: pick(random, KINDS), node: pick(random, targets), peer: pick(random, nodes) }
+/** Keeps a broker down for longer than delete.retention.ms, unless the end of another fault starts it earlier. */
+export async function keepReplicaAway(swarm: Swarm, random: Random): Promise<void> {
+  const { cluster, recorder, world } = swarm
+  const node = pick(random, cluster.brokers.filter(({ isUp }) => isUp))
+  node.kill()
+  await world.sleep(ABSENCE_MS)
+  for (const log of node.isUp ? [] : recorder.liveLogs) {
+    if (swarm.stateOf(log)!.replicas.includes(node.id)) swarm.used('absent replica', log.identity.topic)
+  }
+  node.start()
+}
+
+/** Most faults strike the leader of a partition or the active controller. */
+function drawFault(swarm: Swarm, random: Random): Fault {
+  const { activeController, brokers, nodes } = swarm.cluster
+  const running = nodes.filter(({ isUp }) => isUp)
+  const leaderId = swarm.stateOf(pick(random, swarm.recorder.liveLogs))?.leader
+  const leader = brokers.find(({ id }) => id === leaderId)
+  const node = pick(random, [leader, leader, leader, activeController, undefined]) ?? pick(random, running)
+  return { kind: pick(random, KINDS), node, peer: pick(random, running) }
 }
 
 function cutsOneControllerFromBrokers({ kind, node, peer }: Fault): boolean {

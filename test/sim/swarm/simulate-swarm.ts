@@ -13,7 +13,7 @@ import { KafkaConnections } from './kafka-connections.ts'
 import { readReplicas, rereadPartitions, runKafkaGroup, trespass } from './kafka-readers.ts'
 import { KafkaTransactions } from './kafka-writers.ts'
 import { Operations } from './operations.ts'
-import { runOutage } from './outage.ts'
+import { keepReplicaAway, runOutage } from './outage.ts'
 import { Prober } from './prober.ts'
 import { consumeAlone, consumeInGroup, copyExactlyOnce, produceRecords } from './sdk-programs.ts'
 import { CODEC_NAMES, drawSwarmPlan } from './swarm-plan.ts'
@@ -92,6 +92,7 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   }
   await world.sleep(plan.warmupMs)
   if (script.take('outage 0')) await runOutage(swarm, prober, script.randomFor('outage'))
+  if (swarm.has('absent replica')) start('absence', () => keepReplicaAway(swarm, script.randomFor('absence')))
   await nemesis.run()
   nemesis.heal()
   await expectSoon(cluster, 'every node serves after the healing', () => cluster.isWhole, WHOLE_WITHIN_MS)
