@@ -23,6 +23,8 @@ const RESUME_WITHIN_MS = 8_000
 const INTENDED_REJECTIONS: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE, ErrorCode.INVALID_TIMESTAMP,
   ErrorCode.TOPIC_AUTHORIZATION_FAILED])
+/** These do not tell an operator that writes fail. */
+const MINOR_PROBLEMS: ReadonlySet<string> = new Set(['under-replicated', 'controller-behind', 'controller-down'])
 
 export class Prober {
   readonly #swarm: Swarm
@@ -50,7 +52,8 @@ export class Prober {
       if ([...this.#progress.values()].some((progress) => progress.needsHealthReport(beganMs))) {
         const report = await weir.admin.describeHealth().catch(note)
         world.note('monitor', 'health', report?.problems.map(({ code }) => code).join() ?? 'unknown')
-        const outcome = { beganMs, endedMs: world.nowMs, isHealthy: report?.healthy === true }
+        const isHealthy = report?.problems.every(({ code }) => MINOR_PROBLEMS.has(code)) === true
+        const outcome = { beganMs, endedMs: world.nowMs, isHealthy }
         for (const progress of this.#progress.values()) progress.reported(outcome)
       }
       await world.sleep(PROBE_EVERY_MS)
