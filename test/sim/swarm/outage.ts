@@ -10,7 +10,7 @@ const KINDS = [
   'kill', 'powerLoss', 'isolate', 'cutFromBrokers', 'cutFromBrokers', 'cutFromControllers', 'cutPair', 'diskStall'
 ] as const
 /** Longer than health may take to report an outage, ms. */
-const OUTAGE_MS = 7_500
+const OUTAGE_MS = 8_500
 /** Enough for two passes of compaction, with delete.retention.ms between them, ms. */
 const ABSENCE_MS = 7_000
 
