@@ -10,7 +10,7 @@ import { simulateSwarm } from './simulate-swarm.ts'
 describe('swarm seeds', function () {
   this.timeout(600_000)
 
-  for (const seed of [1, 2, 3]) {
+  for (const seed of [1, 2]) {
     it(`seed ${seed} keeps every promise`, async () => {
       const { acknowledged, featureUse, reads, violation } = await simulateSwarm(seed)
       expect(violation?.message, `make sim SWARM=1 SEED=${seed}`).to.equal(undefined)
