@@ -11,6 +11,8 @@ import { CODEC_NAMES, pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
 
 const POLL_MS = 400
+/** A batch must fit into the smallest segment. */
+const BATCH_BYTES = 1_024
 
 function memberOptions(swarm: Swarm): Partial<GroupConsumerOptions> {
   return {
@@ -25,7 +27,7 @@ export function produceRecords(swarm: Swarm): Promise<void> {
     const { random, weir } = process
     const producer = process.own(weir.producer({
       compression: pick(random, ['none', 'none', ...CODEC_NAMES] as const), lingerMs: pick(random, [0, 20]),
-      batchBytes: 1_024, deliveryTimeoutMs: 8_000, maxBlockMs: 4_000, metadataMaxAgeMs: 2_000 }))
+      batchBytes: BATCH_BYTES, deliveryTimeoutMs: 8_000, maxBlockMs: 4_000, metadataMaxAgeMs: 2_000 }))
     while (!process.isClosing) {
       for (let left = swarm.isRunning ? 1 + random.below(3) : 0; left > 0; left--) {
         const id = writes.add('writer')
@@ -104,7 +106,8 @@ export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
   await Promise.all(['copier1', 'copier2'].map((name) => runProcesses(swarm, name, async (process) => {
     const { random, weir } = process
     const producer = process.own(weir.producer({
-      transactionalId: name, transactionTimeoutMs: 5_000, deliveryTimeoutMs: 5_000, maxBlockMs: 4_000 }))
+      transactionalId: name, transactionTimeoutMs: 5_000, deliveryTimeoutMs: 5_000, maxBlockMs: 4_000,
+      batchBytes: BATCH_BYTES }))
     const consumer = process.own(weir.consumer({
       ...memberOptions(swarm), group: 'copy', topics: [input], autoCommit: false }))
     const copier = { name, process, consumer, reading }
