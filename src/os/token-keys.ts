@@ -48,7 +48,8 @@ async function verify(token: string, keys: JWTVerifyGetKey | undefined, rules: T
       requiredClaims: ['exp', rules.nameClaim] })
     const user = payload[rules.nameClaim]
     if (typeof user !== 'string' || user === '') return { refused: `its claim ${rules.nameClaim} is no name` }
-    return { user, expiresMs: payload.exp! * 1000 }
+    // The claim may be any number, but clients are told the remaining time as an int64.
+    return { user, expiresMs: Math.min(Math.floor(payload.exp! * 1000), Number.MAX_SAFE_INTEGER) }
   } catch (error) {
     return error instanceof errors.JWKSNoMatchingKey ? UNKNOWN_KEY : { refused: (error as Error).message }
   }

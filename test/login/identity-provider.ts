@@ -11,7 +11,7 @@ export const AUDIENCE = 'weir'
 export interface IdentityProvider {
   /** The keys as an identity provider publishes them. */
   readonly jwks: { readonly keys: readonly object[] }
-  token(claims: JWTPayload, expires?: string): Promise<string>
+  token(claims: JWTPayload, expires?: string | number): Promise<string>
   /** Writes the keys to a file, and returns its URL. */
   publish(file: string): string
 }

@@ -32,6 +32,12 @@ describe('a token', () => {
     expect((checked as { expiresMs: number }).expiresMs).to.be.within(Date.now() + 3.5e6, Date.now() + 3.7e6)
   })
 
+  it('expires at a whole, safe number of milliseconds, whatever number its claim has', async () => {
+    for (const [seconds, expiresMs] of [[4_102_444_800.0005, 4_102_444_800_000], [1e300, Number.MAX_SAFE_INTEGER]]) {
+      expect(await check(await provider.token({ sub: 'alice' }, seconds))).to.deep.equal({ user: 'alice', expiresMs })
+    }
+  })
+
   it('is refused when it is false, over, or for somebody else, and the reason has nothing of it', async () => {
     const other = await identityProvider()
     const claims = { sub: 'alice', iss: ISSUER, aud: AUDIENCE }
