@@ -10,6 +10,8 @@ const ITERATIONS_MIN = 4_096
 const ITERATIONS_MAX = 16_384
 const NAME_BYTES_MAX = 255
 const USERS_MAX = 10_000
+/** The size of a salt or key whose base64 form still fits in a metadata record. */
+const SECRET_BYTES_MAX = 24_573
 
 export interface UserAlteration {
   readonly user: string
@@ -66,6 +68,12 @@ function alterationFault(image: MetadataImage, { remove, set, user }: UserAltera
   if (bad !== undefined) {
     return fault('UNACCEPTABLE_CREDENTIAL',
       `${bad.iterations} iterations: ${ITERATIONS_MIN} to ${ITERATIONS_MAX} are accepted`)
+  }
+  const longest = Math.max(...set.flatMap(({ salt, serverKey, storedKey }) => [salt, serverKey, storedKey])
+    .map((text) => Buffer.byteLength(text, 'base64')))
+  if (longest > SECRET_BYTES_MAX) {
+    return fault('UNACCEPTABLE_CREDENTIAL',
+      `a salt or key of user ${user} has ${longest} bytes, the limit is ${SECRET_BYTES_MAX}`)
   }
   return set.some(({ salt, serverKey, storedKey }) => salt === '' || serverKey === '' || storedKey === '')
     ? fault('UNACCEPTABLE_CREDENTIAL', `the credential of user ${user} is not whole`) : undefined

@@ -49,7 +49,7 @@ export function isProof(mechanism: ScramName, storedKey: Uint8Array, exchanged: 
   const signature = hmac(mechanism, storedKey, exchanged)
   if (proof.length !== signature.length) return false
   const clientKey = signature.map((byte, index) => byte ^ proof[index]!)
-  return timingSafeEqual(hash(mechanism, clientKey), storedKey)
+  return isSameKey(hash(mechanism, clientKey), storedKey)
 }
 
 /** Shows the client that the server knows the password. */
