@@ -45,7 +45,7 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: Coordi
   const leadership = { timers, epochKnownBy: epochKnownBy(brokerCalls) }
   return {
     groupShards, transactionShards, joinTransaction, onMarker,
-    groups: new GroupCoordinator(groupShards, access, admissionOf),
+    groups: new GroupCoordinator(groupShards, access, admissionOf, timers),
     transactions: new TransactionCoordinator(transactionShards, access, image),
     /** This broker leads the partition from now on. */
     onLead: (led: Partition): void => {

@@ -3,8 +3,10 @@
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { answersFor } from '../../src/access/for-allowed.ts'
+import { nextTurn } from '../../src/base/async.ts'
 import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
+import type { Timers } from '../../src/ports.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import type { TransactionalProducer } from '../coordinator/shard.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
@@ -21,6 +23,7 @@ import { visibleDescription, type VisibleDescription } from './visible-descripti
 const GROUP_ID_BYTES_MAX = 32_767
 /** The reason that Kafka's admin client gives by default when it removes members. */
 const ADMIN_REASON = 'member was removed by an admin'
+const AUDIT_LINES_PER_TURN = 1_000
 const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
 
 type FoundShard = Result<ShardHandle<GroupShard>>
@@ -45,11 +48,13 @@ export interface GroupAdmission {
 export class GroupCoordinator {
   readonly #runtime: CoordinatorRuntime<GroupRecord, GroupShard>
   readonly #access: Access
+  readonly #timers: Timers
   readonly #admission: (groupId: string) => GroupAdmission | undefined
 
   /** `admission`: that of the partition with the offsets of a group; undefined when it is not on this broker. */
   constructor(runtime: CoordinatorRuntime<GroupRecord, GroupShard>, access: Access,
-    admission: (groupId: string) => GroupAdmission | undefined) {
+    admission: (groupId: string) => GroupAdmission | undefined, timers: Timers) {
+    this.#timers = timers
     this.#runtime = runtime
     this.#access = access
     this.#admission = admission
@@ -185,6 +190,7 @@ export class GroupCoordinator {
     const allowed = partitions.filter((_place, index) => faults[index] === undefined)
     const deleted = await callShardAsync(found, (shard) => shard.deleteOffsets(groupId, allowed), refuseWith)
     for (const [index, { partition, topic }] of allowed.entries()) {
+      if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await nextTurn(this.#timers)
       const failure = deleted.ok ? deleted.value[index]!.fault : deleted.fault
       this.#audit(who, 'DeleteOffsets', groupId, failure, { topic, partition })
     }
@@ -235,6 +241,7 @@ export class GroupCoordinator {
     const committed = await this.commit(request, who)
     if ((!committed.ok && !isCoordinator) || !isLogged(committed)) return committed
     for (const [index, { offset, partition, topic }] of offsets.entries()) {
+      if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await nextTurn(this.#timers)
       const failure = committed.ok ? committed.value[index]!.fault : committed.fault
       this.#audit(who, 'ResetOffsets', groupId, failure, { topic, partition, offset })
     }

@@ -1,5 +1,6 @@
 // Fetches records for every listener: consumers read below the high watermark, and wait for more by long poll.
 
+import { nextTurn } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import type { Quotas, Usage } from '../../src/access/quotas.ts'
 import type { Principal } from '../../src/base/principal.ts'
@@ -77,6 +78,7 @@ export async function fetch(
   for (;;) {
     const move = watchForMove(needs, principal, request)
     try {
+      if (start.length > PARTITIONS_PER_TURN) await nextTurn(needs.timers)
       const outcomes = await readAll(needs, principal, request, progress)
       const faults = outcomes.map(({ fault: found }) => found?.code ?? 0)
       if (firstFaults === undefined) {
@@ -178,9 +180,7 @@ async function readAll(
   let left = request.maxBytes - progress.reduce((sum, { bytes }) => sum + bytes, 0)
   let isFirst = progress.every(({ bytes }) => bytes === 0)
   for (const [index, wanted] of request.partitions.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TURN === 0) {
-      await new Promise<void>((resolve) => { needs.timers.soon(resolve) })
-    }
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
     const { bytes, offset } = progress[index]!
     const outcome = await readPartition(needs, { ...wanted, offset }, {
       reader, scope: request.scope, isolation: request.isolation ?? 'uncommitted',

@@ -71,7 +71,7 @@ export async function forEachYielding<T>(timers: { soon(run: () => void): void }
   const work = async () => {
     while (next < items.length) {
       const item = items[next++]!
-      if (next % TURN_ITEMS === 0) turn = new Promise((resolve) => { timers.soon(resolve) })
+      if (next % TURN_ITEMS === 0) turn = nextTurn(timers)
       if (turn !== undefined) await turn
       await act(item)
     }
@@ -100,6 +100,11 @@ interface After<T> {
 
 export function sleep<T>(timers: After<T>, delayMs: number): Promise<void> {
   return new Promise((resolve) => { timers.after(delayMs, resolve) })
+}
+
+/** Resolves in a later turn of the event loop, after pending I/O. */
+export function nextTurn(timers: { soon(run: () => void): void }): Promise<void> {
+  return new Promise((resolve) => { timers.soon(resolve) })
 }
 
 /** Settles as `promise` does, or rejects with `late()` after `timeoutMs`. `promise` is not cancelled. */

@@ -145,7 +145,8 @@ export class ByteReader {
       return decoder.decode(view)
     } catch (error) {
       if (!(error instanceof TypeError)) throw error
-      return lenientDecoder.decode(view).replaceAll('\uFFFD', '?')
+      // With a string as its pattern, `replaceAll` builds a rope that takes dozens of bytes for each match.
+      return lenientDecoder.decode(view).replace(/\uFFFD/g, '?')
     }
   }
 

@@ -1,9 +1,10 @@
 // One API of Kafka: its key, the versions served, and its messages; and the frames that carry them.
 
 import { ByteReader } from '../base/bytes.ts'
-import { compile, startDecoding, type Codec } from './message-codec.ts'
+import { compile, startDecoding, TOO_LARGE_FOR_ONE_TURN, type Codec, type DecodeState } from './message-codec.ts'
 import { PartsWriter } from './parts-writer.ts'
 import type { Received, Sent, Shape } from './schema.ts'
+import { readSliced, writeSliced, type Sliced } from './sliced-codec.ts'
 
 export interface ApiDescription<Req extends Shape, Res extends Shape> {
   /** As Kafka names and numbers it. */
@@ -70,20 +71,47 @@ export function readRequestHeader(reader: ByteReader): RequestHeader {
  * result are views of the frame. As in Kafka, bytes after the last field are ignored.
  */
 export function readRequest<Req extends Shape>(of: Api<Req>, version: number, reader: ByteReader): Received<Req> {
-  const source = startDecoding(reader)
-  if (version >= of.flexibleFrom) NO_FIELDS.read(source)
-  return of.codec('request', version).read(source) as Received<Req>
+  return of.codec('request', version).read(startRequest(of, version, reader, false)) as Received<Req>
+}
+
+/** As `readRequest`, but undefined for a request that needs `readLargeRequest` and a new reader. */
+export function readSmallRequest(of: Api, version: number, reader: ByteReader): Received<Shape> | undefined {
+  const request = of.codec('request', version).read(startRequest(of, version, reader, true)) as Received<Shape>
+  return reader.fault?.startsWith(TOO_LARGE_FOR_ONE_TURN) === true ? undefined : request
+}
+
+export function readLargeRequest(of: Api, version: number, reader: ByteReader): Sliced<Received<Shape>> {
+  return readSliced(of.codec('request', version), startRequest(of, version, reader, false)) as Sliced<Received<Shape>>
+}
+
+function startRequest({ flexibleFrom }: Api, version: number, reader: ByteReader, isOneSlice: boolean): DecodeState {
+  const source = startDecoding(reader, isOneSlice)
+  if (version >= flexibleFrom) NO_FIELDS.read(source)
+  return source
 }
 
 /** A frame with its length prefix. Long bytes are not copied, so they must not change until it is sent. */
 export function writeResponse<Res extends Shape>(
   of: Api<Shape, Res>, version: number, correlationId: number, response: Sent<Res>): readonly Uint8Array[] {
+  const to = startResponse(of, version, correlationId)
+  of.codec('response', version).write(to, response)
+  return framed(to)
+}
+
+/** As `writeResponse`. The response must not change until it is written. */
+export function* writeLargeResponse(
+  of: Api, version: number, correlationId: number, response: Sent<Shape>): Sliced<readonly Uint8Array[]> {
+  const to = startResponse(of, version, correlationId)
+  yield* writeSliced(of.codec('response', version), to, response)
+  return framed(to)
+}
+
+function startResponse(of: Api, version: number, correlationId: number): PartsWriter {
   const to = new PartsWriter()
   to.small.int32(0)
   to.small.int32(correlationId)
   if (hasFlexibleResponseHeader(of, version)) to.small.uvarint(0)
-  of.codec('response', version).write(to, response)
-  return framed(to)
+  return to
 }
 
 /** The client's side: a request as a frame with its length prefix. */

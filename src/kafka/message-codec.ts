@@ -15,8 +15,23 @@ const STRING_BYTES_MAX = 32_767
 /** Longest text that a field remembers. */
 const REMEMBERED_BYTES_MAX = 255
 const UUID_BYTES = 16
+const encoder = new TextEncoder()
+/** Reused for every string, because allocating a buffer takes longer than encoding. */
+const encodedString = new Uint8Array(STRING_BYTES_MAX)
 
-export interface DecodeState { readonly reader: ByteReader; elementsLeft: number }
+export interface DecodeState {
+  readonly reader: ByteReader
+  elementsLeft: number
+  /** Of the strings read so far. */
+  stringBytes: number
+  /** Whether to fail with TOO_LARGE_FOR_ONE_TURN instead of reading more than one slice. */
+  readonly isOneSlice: boolean
+}
+
+/** What one turn of the event loop reads or writes of a large message: a few milliseconds of work. */
+export const SLICE_ELEMENTS = 5_000
+export const SLICE_BYTES = 256 * 1024
+export const TOO_LARGE_FOR_ONE_TURN = 'too large for one turn'
 
 export interface Codec {
   /** Size of the shortest value, bytes. */
@@ -25,15 +40,28 @@ export interface Codec {
   read(from: DecodeState): unknown
   /** Throws RangeError when the value is out of range for its type. */
   write(to: PartsWriter, value: unknown): void
+  /** The parts of a list, or of a struct that contains one, for sliced-codec.ts. */
+  readonly list?: { readonly element: Codec; readCount(from: DecodeState): number; readonly length: LengthCodec }
+  readonly struct?: StructParts | undefined
+}
+
+export interface StructParts {
+  readonly members: readonly Member[]
+  readonly blank: Readonly<Record<string, unknown>>
+  readTags(from: DecodeState, value: Record<string, unknown>): void
+  writeTags(to: PartsWriter, value: Readonly<Record<string, unknown>>): void
 }
 
 export interface Version { readonly version: number; readonly flexible: boolean }
 
-export function startDecoding(reader: ByteReader): DecodeState { return { reader, elementsLeft: ELEMENTS_MAX } }
+export function startDecoding(reader: ByteReader, isOneSlice = false): DecodeState {
+  return { reader, elementsLeft: ELEMENTS_MAX, stringBytes: 0, isOneSlice }
+}
 
 function chargeElements(from: DecodeState, count: number): void {
   from.elementsLeft -= count
   if (from.elementsLeft < 0) from.reader.fail(`more than ${ELEMENTS_MAX} elements in one message`)
+  if (from.isOneSlice && ELEMENTS_MAX - from.elementsLeft > SLICE_ELEMENTS) from.reader.fail(TOO_LARGE_FOR_ONE_TURN)
 }
 
 const compiled = new WeakMap<Shape, Codec[]>()
@@ -54,7 +82,12 @@ export function compile(shape: Shape, at: Version): Codec {
     .map(([name, field]) => ({ ...memberOf(name, field, at), tag: field.traits.tag })).sort((a, b) => a.tag - b.tag)
   assert(tagged.length === 0 || at.flexible, 'tagged fields in flexible versions only')
   const blank = Object.fromEntries(Object.entries(shape).map(([name, { traits }]) => [name, traits.absent]))
+  const hasList = untagged.some(({ codec }) => (codec.list ?? codec.struct) !== undefined)
   return {
+    struct: !hasList ? undefined : {
+      members: untagged, blank,
+      readTags: (from, value) => { if (at.flexible) readTagged(from, tagged, value) },
+      writeTags: (to, value) => { if (at.flexible) writeTagged(to, tagged, value) } },
     minBytes: untagged.reduce((sum, { codec }) => sum + codec.minBytes, at.flexible ? 1 : 0),
     read: (from) => {
       const value: Record<string, unknown> = { ...blank }
@@ -64,16 +97,13 @@ export function compile(shape: Shape, at: Version): Codec {
     },
     write: (to, value) => {
       const struct = value as Readonly<Record<string, unknown>>
-      for (const { name, codec, absent, nullable } of untagged) {
-        const given = struct[name]
-        codec.write(to, given === undefined || (given === null && !nullable) ? absent : given)
-      }
+      for (const member of untagged) member.codec.write(to, valueToWrite(member, struct))
       if (at.flexible) writeTagged(to, tagged, struct)
     }
   }
 }
 
-interface Member {
+export interface Member {
   readonly name: string
   readonly codec: Codec
   readonly nullable: boolean
@@ -81,6 +111,11 @@ interface Member {
   readonly absent: unknown
 }
 interface TaggedMember extends Member { readonly tag: number }
+
+export function valueToWrite({ absent, name, nullable }: Member, struct: Readonly<Record<string, unknown>>): unknown {
+  const given = struct[name]
+  return given === undefined || (given === null && !nullable) ? absent : given
+}
 
 function memberOf(name: string, { traits }: AnyField, at: Version): Member {
   const nullable = at.version >= traits.nullableFrom
@@ -113,6 +148,7 @@ function readTagged(from: DecodeState, tagged: readonly TaggedMember[], value: R
 }
 
 function writeTagged(to: PartsWriter, tagged: readonly TaggedMember[], value: Readonly<Record<string, unknown>>): void {
+  if (tagged.length === 0) return to.small.int8(0)
   const given = tagged.filter(({ name }) => value[name] !== undefined)
   to.small.uvarint(given.length)
   for (const { name, tag, codec } of given) {
@@ -164,7 +200,7 @@ function writeFloat64({ small }: PartsWriter, value: unknown): void {
 // ---- lengths ----------------------------------------------------------------------------------------------
 
 /** A length, or -1 for null. */
-interface LengthCodec {
+export interface LengthCodec {
   readonly minBytes: number
   read(from: DecodeState): number
   write(to: PartsWriter, length: number): void
@@ -204,7 +240,6 @@ function lengthOf(value: { readonly length: number } | null): number { return va
  * all share one string: comparing is faster than decoding, and it saves memory.
  */
 function stringCodec(length: LengthCodec): Codec {
-  const encoder = new TextEncoder()
   let last = ''
   return {
     minBytes: length.minBytes,
@@ -213,6 +248,8 @@ function stringCodec(length: LengthCodec): Codec {
       const size = length.read(from)
       if (size > STRING_BYTES_MAX) reader.fail(`a string of ${size} bytes`)
       if (size < 0) return null
+      from.stringBytes += size
+      if (from.isOneSlice && from.stringBytes > SLICE_BYTES) reader.fail(TOO_LARGE_FOR_ONE_TURN)
       if (size === last.length && reader.isNext(last)) {
         reader.skip(size)
         return last
@@ -223,12 +260,14 @@ function stringCodec(length: LengthCodec): Codec {
       return text
     },
     write: (to, value) => {
-      const encoded = value === null ? null : encoder.encode(value as string)
-      if (encoded !== null && encoded.length > STRING_BYTES_MAX) {
-        throw new RangeError(`a string of ${encoded.length} bytes, at most ${STRING_BYTES_MAX} can be sent`)
+      if (value === null) return length.write(to, -1)
+      const { read, written } = encoder.encodeInto(value as string, encodedString)
+      if (read < (value as string).length) {
+        const bytes = encoder.encode(value as string).length
+        throw new RangeError(`a string of ${bytes} bytes, at most ${STRING_BYTES_MAX} can be sent`)
       }
-      length.write(to, lengthOf(encoded))
-      if (encoded !== null) to.small.bytes(encoded)
+      length.write(to, written)
+      to.small.bytes(encodedString.subarray(0, written))
     }
   }
 }
@@ -250,13 +289,20 @@ function bytesCodec(length: LengthCodec): Codec {
 }
 
 function listCodec(element: Codec, length: LengthCodec): Codec {
+  /** -1 for null. */
+  const readCount = (from: DecodeState) => {
+    const declared = length.read(from)
+    if (declared < 0) return -1
+    const count = from.reader.count(declared, element.minBytes)
+    chargeElements(from, count)
+    return count
+  }
   return {
+    list: { element, length, readCount },
     minBytes: length.minBytes,
     read: (from) => {
-      const declared = length.read(from)
-      if (declared < 0) return null
-      const count = from.reader.count(declared, element.minBytes)
-      chargeElements(from, count)
+      const count = readCount(from)
+      if (count < 0) return null
       const values: unknown[] = []
       for (let index = 0; index < count && from.reader.fault === undefined; index++) values.push(element.read(from))
       return values

@@ -96,7 +96,7 @@ export class CoordinatorBench {
     this.#access = access
     this.#settings = { ...SETTINGS, ...settings }
     this.#runtime = this.#newRuntime()
-    this.groups = new AskedByNode(this.#runtime, this.#access, () => this.admission)
+    this.groups = new AskedByNode(this.#runtime, this.#access, () => this.admission, this.time)
     this.setTopic(OFFSETS_TOPIC, 1)
   }
 
@@ -114,7 +114,7 @@ export class CoordinatorBench {
     await this.time.settle()
     this.#runtime.close()
     this.#runtime = this.#newRuntime()
-    this.groups = new AskedByNode(this.#runtime, this.#access, () => this.admission)
+    this.groups = new AskedByNode(this.#runtime, this.#access, () => this.admission, this.time)
     await this.start()
   }
 

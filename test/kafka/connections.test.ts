@@ -99,7 +99,8 @@ async function bench(
   const onInternalError = failOnInternalError
   const server = new KafkaListener({
     onInternalError, tcp, clock: time, timers: time, logger, metrics: noMetrics, limits: { ...LIMITS, ...limits },
-    dispatch: new Dispatch(handlers, { onInternalError, clock: time, quotas }), quotas, isRevoked: () => false })
+    dispatch: new Dispatch(handlers, { onInternalError, clock: time, timers: time, quotas }), quotas,
+    isRevoked: () => false })
   await server.listen('127.0.0.1:9092', place)
   server.serve()
   return { time, logger, server, held, connect: (peer = '10.0.0.1') => new Peer(accept!, peer) }
@@ -120,6 +121,20 @@ describe('Kafka connections', () => {
     held[0]!.resolve()
     await time.settle()
     expect([slow.answers, slow.reads]).to.deep.equal([[1, 2], true])
+  })
+
+  it('decodes a large request over several turns, and lets no Produce overtake it', async () => {
+    const { time, held, connect } = await bench({ requestBytes: 1_000_000 })
+    const client = connect()
+    const partitionData = Array.from({ length: 20_000 }, (_, index) => ({ index }))
+    client.send(produce, 1, { ...PRODUCE, topicData: [{ name: 'topic', partitionData }] })
+    client.send(produce, 2, PRODUCE)
+    expect(held).to.have.length(0)
+    await time.advance(1)
+    expect(held).to.have.length(1)
+    held[0]!.resolve()
+    await time.advance(1)
+    expect([held.length, client.answers]).to.deep.equal([2, [1]])
   })
 
   it('lets Produce requests overlap, and nothing else', async () => {

@@ -22,6 +22,7 @@ const client = {
   isCertified: false, listener: '', needsLogin: false, exchange: undefined, onSaslToken: undefined, login: undefined,
   finish: () => { /* it stays open */ },
   throttle: () => { /* it has no quota */ }, hasReturned: () => false,
+  preventOverlap: () => { /* it sends one request at a time */ },
   endAuthentication: () => { /* it has no login */ } }
 
 function failing(error: unknown): Handler[] {
@@ -54,7 +55,7 @@ describe('Kafka error responses', () => {
     it(api.name, async () => {
       const places: object[] = []
       const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), {
-        onInternalError: (_error, place) => { places.push(place) }, clock: time, quotas })
+        onInternalError: (_error, place) => { places.push(place) }, clock: time, timers: time, quotas })
       for (let version = api.first; version <= api.last; version++) {
         const told = new Set<number>()
         for (let sample = 0; sample < SAMPLES; sample++) {
@@ -71,7 +72,7 @@ describe('Kafka error responses', () => {
 
   it('has the error code of a refusal, which is not an internal error', async () => {
     const dispatch = new Dispatch(failing(weirError('UNSUPPORTED_VERSION', 'no transactions')), {
-      onInternalError: failOnInternalError, clock: time, quotas })
+      onInternalError: failOnInternalError, clock: time, timers: time, quotas })
     const response = await ask(dispatch, initProducerId, 4, {
       transactionalId: 'x', transactionTimeoutMs: 0 })
     expect(codesIn(response).map(errorName)).to.deep.equal(['UNSUPPORTED_VERSION'])
@@ -79,7 +80,7 @@ describe('Kafka error responses', () => {
 
   it('closes the connection of a producer that expects no response', async () => {
     const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), {
-      onInternalError: () => undefined, clock: time, quotas })
+      onInternalError: () => undefined, clock: time, timers: time, quotas })
     const answer = await ask(dispatch, produce, 9, {
       transactionalId: null, acks: 0, timeoutMs: 0, topicData: [] })
     expect(answer).to.be.instanceOf(CloseConnection)

@@ -22,4 +22,22 @@ describe('the pacer of a request', () => {
     expect(started).to.deep.equal(numbers)
     expect([...seenByOthers]).to.include.members([2_000, 3_000])
   })
+
+  it('does not even visit the items of later turns, and counts a long name as many items', async () => {
+    const time = new FakeTime()
+    let visited = 0
+    function* names() {
+      for (; visited < 100; visited++) yield 'x'.repeat(32_000)
+    }
+    const done = pacer(time)(names(), (name) => name.length)
+    expect(visited).to.be.below(10)
+    expect(await time.result(done)).to.have.length(100)
+  })
+
+  it('rejects when an early item fails while later ones still wait', async () => {
+    const time = new FakeTime()
+    const done = pacer(time)(new Array<number>(3_000).keys(), (index) => (
+      index === 1 ? Promise.reject(new Error('item 1')) : Promise.resolve(index)))
+    expect(await time.result(done.catch(String))).to.equal('Error: item 1')
+  })
 })

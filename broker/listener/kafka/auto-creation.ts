@@ -5,6 +5,7 @@ import type { Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { createMissingTopics, type TopicCreationNeeds } from '../../cluster/topic-creation.ts'
+import type { MapPaced } from './pacer.ts'
 
 const TOPICS_MAX = 100
 
@@ -27,14 +28,15 @@ export class AutoCreation {
   }
 
   /**
-   * Creates the missing topics among `names`, with the default numbers of partitions and replicas. Kafka does not wait
+   * Creates the missing topics among the distinct `names`, with default partitions and replicas. Kafka does not wait
    * for them and answers "unknown", which some clients report to the application. Internal topics are left to their
    * coordinators.
    */
-  async createMissing(names: readonly string[], principal: Principal): Promise<void> {
-    const missing = [...new Set(names)].filter((name) => (
+  async createMissing(names: readonly string[], principal: Principal, mapPaced: MapPaced): Promise<void> {
+    const isMissing = await mapPaced(names, (name) => (
       !this.#needs.image().topicIdByName.has(name) && topicNameFault(name) === undefined && !isInternalTopic(name)
       && this.#needs.access.may(principal, 'createTopic', name)))
+    const missing = names.filter((_name, index) => isMissing[index]!)
     if (!this.#needs.enabled || missing.length === 0) return
     await createMissingTopics(this.#needs, missing.slice(0, TOPICS_MAX).map((name) => (
       { name, partitions: 0, replicationFactor: 0 })), principal)

@@ -11,10 +11,11 @@ import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { errorFields } from './admin-requests.ts'
+import type { Timers } from '../../../src/ports.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type Handler } from './dispatch.ts'
-import { limitRepeats } from './distinct.ts'
 import { brokerEndpoints } from './endpoints.ts'
+import { pacedHandler, type MapPaced } from './pacer.ts'
 
 type MetadataRequest = Received<typeof metadata.request>
 type Wanted = Pick<NonNullable<MetadataRequest['topics']>[number], 'name' | 'topicId'>
@@ -24,6 +25,7 @@ export interface ClusterNeeds {
   readonly brokerId: number
   readonly autoCreation: AutoCreation
   readonly access: Access
+  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -36,8 +38,8 @@ const IDS_FROM = 12
 
 export function clusterHandlers(needs: ClusterNeeds): readonly Handler[] {
   return [
-    handler(metadata, async (request, { version, client }) => {
-      const topics = await topicsOf(needs, request, version, client.principal)
+    pacedHandler(needs.timers, metadata, async (request, { version, client }, mapPaced) => {
+      const topics = await topicsOf(needs, request, version, client.principal, mapPaced)
       const image = needs.image()
       return {
         brokers: brokerEndpoints(image, client), clusterId: image.clusterId,
@@ -73,10 +75,10 @@ function endpointTypeFault(endpointType: number): Fault | undefined {
 // ---- Metadata ---------------------------------------------------------------------------------------------
 
 async function topicsOf(
-  needs: ClusterNeeds, request: MetadataRequest, version: number, principal: Principal): Promise<TopicMetadata[]> {
+  needs: ClusterNeeds, request: MetadataRequest, version: number, principal: Principal, mapPaced: MapPaced
+): Promise<TopicMetadata[]> {
   const { access, autoCreation } = needs
-  const wanted = request.topics === null ? null : limitRepeats(
-    request.topics.map((one) => toLookup(one, version)), ({ name, topicId }) => `${topicId}${name ?? ''}`)
+  const wanted = request.topics === null ? null : await distinctLookups(request.topics, version, mapPaced)
   const operationsOn = (name: string) => (
     request.includeTopicAuthorizedOperations ? access.operations(principal, 'TOPIC', name) : NOT_ASKED)
   if (wanted === null || (version === 0 && wanted.length === 0)) {
@@ -84,10 +86,10 @@ async function topicsOf(
     return visibleTopics(access, principal, image).map((topic) => topicMetadata(image, topic, operationsOn(topic.name)))
   }
   if (request.allowAutoTopicCreation) {
-    await autoCreation.createMissing(wanted.flatMap(({ name }) => name ?? []), principal)
+    await autoCreation.createMissing(wanted.flatMap(({ name }) => name ?? []), principal, mapPaced)
   }
   const image = needs.image()
-  return wanted.map(({ name, topicId }) => {
+  return mapPaced(wanted, ({ name, topicId }) => {
     const nameOfId = image.topics.get(topicId)?.name
     const found = findTopic(access, principal, image, name ?? nameOfId ?? '')
     if (found.ok) return topicMetadata(image, found.value, operationsOn(found.value.name))
@@ -98,6 +100,20 @@ async function topicsOf(
       name, topicId, partitions: [], topicAuthorizedOperations: operationsOn(name),
       errorCode: topicNameFault(name)?.code ?? notCreated?.code ?? found.fault.code }
   })
+}
+
+async function distinctLookups(topics: readonly Wanted[], version: number, mapPaced: MapPaced): Promise<Wanted[]> {
+  const lookups = await mapPaced(topics, (one) => toLookup(one, version))
+  const [names, ids] = [new Set<string>(), new Set<string>()]
+  const distinct: Wanted[] = []
+  let next = 0
+  await mapPaced(lookups.map(({ name, topicId }) => name ?? topicId), (key) => {
+    const lookup = lookups[next++]!
+    const seen = lookup.name === null ? ids : names
+    if (!seen.has(key)) distinct.push(lookup)
+    seen.add(key)
+  })
+  return distinct
 }
 
 /** By id if the request has one, otherwise by name. Versions 10 and 11 carry an id that Kafka ignores. */

@@ -365,6 +365,8 @@ class ClientConnection implements ConnectionHandlers, Client {
       || (this.#overlapping && this.#hasRoomFor(frame) && this.#listener.needs.dispatch.mayOverlap(frame))
   }
 
+  preventOverlap(): void { this.#overlapping = false }
+
   #hasRoomFor(frame: Uint8Array): boolean {
     if (this.#slots.length < PIPELINE_OF_ANY_SIZE) return true
     return !this.#slots.full && this.#slotBytes + frame.length <= PIPELINE_BYTES

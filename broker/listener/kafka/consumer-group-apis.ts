@@ -5,16 +5,19 @@ import type { Access } from '../../../src/access/authorizer.ts'
 import { fault, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import { consumerGroupDescribe, consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Timers } from '../../../src/ports.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { MemberDescription } from '../../group/requests.ts'
 import type { VisibleDescription } from '../../group/visible-description.ts'
 import { errorFields } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { groupClient, NOT_ASKED } from './group-apis.ts'
+import { distinctNames, pacedHandler } from './pacer.ts'
 
 export interface ConsumerGroupNeeds {
   readonly access: Access
   readonly groups: GroupCoordinator
+  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -37,10 +40,11 @@ export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handl
         ...answered.value, errorCode: 0, errorMessage: null,
         assignment: assignment === null ? null : { topicPartitions: assignment } }
     }),
-    handler(consumerGroupDescribe, ({ groupIds, includeAuthorizedOperations }, { client: { principal } }) => ({
-      groups: [...new Set(groupIds)].map((groupId) => ({
+    pacedHandler(needs.timers, consumerGroupDescribe, async (request, { client: { principal } }, mapPaced) => ({
+      groups: await mapPaced(await distinctNames(request.groupIds, mapPaced), (groupId) => ({
         groupId, ...describe(groups.describe(groupId, principal), groupId, needs.image()),
-        authorizedOperations: includeAuthorizedOperations ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
+        authorizedOperations: request.includeAuthorizedOperations
+          ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
       }))
     }))
   ]

@@ -1,18 +1,21 @@
 // Decodes a request, runs the handler of its API and encodes the response. Knows no sockets.
 
 import type { Quotas } from '../../../src/access/quotas.ts'
+import { nextTurn } from '../../../src/base/async.ts'
 import { ByteReader } from '../../../src/base/bytes.ts'
 import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import {
-  readRequest, readRequestHeader, serves, writeResponse, type Api, type RequestHeader
+  readLargeRequest, readRequest, readRequestHeader, readSmallRequest, serves, writeLargeResponse, writeResponse,
+  type Api, type RequestHeader
 } from '../../../src/kafka/api.ts'
 import { apiVersions } from '../../../src/kafka/messages/cluster-messages.ts'
 import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
+import type { Sliced } from '../../../src/kafka/sliced-codec.ts'
 import type { Login } from '../../../src/login/logins.ts'
 import type { SaslExchange } from '../../../src/login/sasl.ts'
-import type { Clock, Ports } from '../../../src/ports.ts'
+import type { Clock, Ports, Timers } from '../../../src/ports.ts'
 import { translateErrors } from './error-codes.ts'
 import { errorResponse } from './error-responses.ts'
 
@@ -41,6 +44,8 @@ export interface Client {
   throttledSinceMs?: number | undefined
   /** Closes the connection once the requests in progress are answered. */
   finish(): void
+  /** Starts no further request until those in progress are answered, so that no Produce overtakes them. */
+  preventOverlap(): void
   /** Aborts `signal` with AUTHENTICATION_ENDED. The connection is about to be closed for that reason. */
   endAuthentication(): void
   /** Starts no request for so long, because the client is above a quota. */
@@ -54,6 +59,8 @@ export interface Call {
   readonly client: Client
   /** The bytes in the request are views of it. */
   readonly frame: Uint8Array
+  /** The request took several turns to decode. Its handler should not process it in one turn either. */
+  readonly isLarge: boolean
   /** Set by a handler to be called once the response was sent. Never called if the connection breaks before. */
   whenSent?: () => void
 }
@@ -81,8 +88,8 @@ export interface Handler {
 }
 
 /**
- * `run` is called in the turn in which the request arrived, in the order of the connection. When it throws, the
- * response has that error for the whole request: the code of a WeirError, or UNKNOWN_SERVER_ERROR.
+ * `run` is called in the order of the connection: in the turn in which the request arrived, unless it is large. When it
+ * throws, the response has that error for the whole request: the code of a WeirError, or UNKNOWN_SERVER_ERROR.
  */
 export function handler<Req extends Shape, Res extends Shape>(
   api: Api<Req, Res>, run: (request: Received<Req>, call: Call) => HandlerResult<Res> | Promise<HandlerResult<Res>>
@@ -93,6 +100,7 @@ export function handler<Req extends Shape, Res extends Shape>(
 export interface DispatchNeeds {
   readonly onInternalError: Ports['onInternalError']
   readonly clock: Clock
+  readonly timers: Timers
   readonly quotas: Quotas
   /** Why a client may not send a request to `api`; undefined when it may. */
   readonly faultOf?: (api: Api, client: Client) => string | undefined
@@ -152,26 +160,62 @@ export class Dispatch {
     if (headerFault !== undefined) return new CloseConnection(`a request without a whole header: ${headerFault}`)
     const found = this.#handlers.get(header.apiKey)
     if (found === undefined) return closeAfter(header, 'no such API here')
-    const { api, run } = found
+    const { api } = found
     if (!serves(api, header.version)) {
       if (api.key === apiVersions.key) return unsupportedApiVersions(header)
       return closeAfter(header, `${api.name} is served in versions ${api.first} to ${api.last}`)
     }
     const wrong = this.#needs.faultOf?.(api, client)
     if (wrong !== undefined) return closeAfter(header, wrong)
-    const request = readRequest(api, header.version, reader)
-    if (reader.fault !== undefined) return closeAfter(header, `malformed ${api.name}: ${reader.fault}`)
+    const { version } = header
+    const bodyAt = reader.position
+    const request = readSmallRequest(api, version, reader)
+    if (request !== undefined) {
+      return this.#run(found, header, request, reader.fault, { version, client, frame, isLarge: false })
+    }
+    client.preventOverlap()
+    const body = new ByteReader(frame, bodyAt)
+    const large = await this.#inTurns(readLargeRequest(api, version, body))
+    return this.#run(found, header, large, body.fault, { version, client, frame, isLarge: true })
+  }
+
+  async #run(
+    { api, run }: Handler, header: RequestHeader, request: Received<Shape>, malformed: string | undefined, call: Call
+  ): Promise<DispatchResult> {
+    if (malformed !== undefined) return closeAfter(header, `malformed ${api.name}: ${malformed}`)
+    const { client } = call
     client.clientId = header.clientId ?? ''
-    const call: Call = { version: header.version, client, frame }
     const startedMs = this.#needs.clock.monotonicMs()
     try {
       const running = run(request as never, call)
       const tookMs = this.#needs.clock.monotonicMs() - startedMs
       this.#needs.quotas.use(client, 'request_percentage', tookMs / MS_PER_PERCENT)
-      return encodeResult(api, header, this.#throttled(api, client, await running), call.whenSent)
+      const result = this.#throttled(api, client, await running)
+      const encoded = this.#encode(api, header, result, call.isLarge, call.whenSent)
+      return call.isLarge ? await encoded : encoded
     } catch (error) {
       const errorCode = this.#codeOf(error, api, header, client)
-      return encodeResult(api, header, errorResponse(api, request, errorCode) ?? closeAfter(header, String(error)))
+      const response = errorResponse(api, request, errorCode) ?? closeAfter(header, String(error))
+      return this.#encode(api, header, response, call.isLarge)
+    }
+  }
+
+  #encode(
+    api: Api, { version, correlationId }: RequestHeader, result: HandlerResult<Shape>, isLarge: boolean,
+    whenSent?: () => void): DispatchResult | Promise<DispatchResult> {
+    if (result === NO_RESPONSE || result instanceof CloseConnection) return result
+    translateErrors(api, version, result)
+    if (!isLarge) return { parts: writeResponse(api, version, correlationId, result), whenSent }
+    return this.#inTurns(writeLargeResponse(api, version, correlationId, result)).then((parts) => ({ parts, whenSent }))
+  }
+
+  /** Runs each slice in a turn of its own, and resolves in yet another one. */
+  async #inTurns<T>(work: Sliced<T>): Promise<T> {
+    await nextTurn(this.#needs.timers)
+    for (;;) {
+      const step = work.next()
+      await nextTurn(this.#needs.timers)
+      if (step.done === true) return step.value
     }
   }
 
@@ -195,14 +239,6 @@ export class Dispatch {
     this.#needs.onInternalError(error, { request: api.name, version, peer })
     return ErrorCode.UNKNOWN_SERVER_ERROR
   }
-}
-
-function encodeResult(
-  api: Api, { version, correlationId }: RequestHeader, result: HandlerResult<Shape>, whenSent?: () => void
-): DispatchResult {
-  if (result === NO_RESPONSE || result instanceof CloseConnection) return result
-  translateErrors(api, version, result)
-  return { parts: writeResponse(api, version, correlationId, result), whenSent }
 }
 
 /** Kafka, too, closes the connection after a request that it cannot decode. */

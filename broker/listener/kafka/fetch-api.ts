@@ -1,6 +1,9 @@
 // Fetch, for consumers. Our own replicas use the Replica service; a Kafka follower would be answered like a consumer.
 
+import { nextTurn } from '../../../src/base/async.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import { SLICE_ELEMENTS } from '../../../src/kafka/message-codec.ts'
 import { fetch as fetchApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received, Sent } from '../../../src/kafka/schema.ts'
 import type { Random } from '../../../src/ports.ts'
@@ -10,12 +13,12 @@ import { fetch, release, type FetchNeeds, type FetchPartition } from '../../repl
 import { findReplica, type ReadScope } from '../../replica/lookup.ts'
 import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
 import { handler, type Handler } from './dispatch.ts'
-import { partitionsByTopic } from './distinct.ts'
 import { leaderEndpoints } from './endpoints.ts'
 import {
   isFullRequest, neverSent, NOT_SENT, type FetchSessions, type SessionPartition, type SessionRequest,
   type WantedPartition
 } from './fetch-sessions.ts'
+import { pacer } from './pacer.ts'
 
 type FetchRequest = Received<typeof fetchApi.request>
 type FetchResponse = Sent<typeof fetchApi.response>
@@ -43,15 +46,19 @@ export interface KafkaFetchNeeds extends FetchNeeds {
 
 export function fetchHandler(needs: KafkaFetchNeeds): Handler {
   return handler(fetchApi, async (request, call) => {
-    const { version, client } = call
+    const { version, client, isLarge } = call
     const byId = version >= IDS_FROM
-    const sessionRequest = sessionPart(request, byId)
+    const wanted = wantedPartitions(request, byId)
+    const sessionRequest = sessionPart(
+      request, byId, wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(needs, wanted))
     const opened = needs.sessions.open(sessionRequest)
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)
     const partitions = session?.partitions ?? sessionRequest.wanted.map(neverSent)
-    const reads = partitions.map((partition) => toRead(needs, client.principal, partition, byId, request.rackId))
+    const readOf = (partition: SessionPartition) => toRead(needs, client.principal, partition, byId, request.rackId)
+    if (isLarge) await nextTurn(needs.timers)
+    const reads = isLarge ? await pacer(needs.timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
     // librdkafka rotates its partitions with every request. Those whose turn fell on an empty response would starve.
     const first = session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
@@ -65,6 +72,7 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     client.throttledSinceMs = isThrottled ? client.throttledSinceMs ?? needs.clock.monotonicMs() : undefined
     const builder = new FetchResponseBuilder(version, isolation === 'committed')
     for (const [index, outcome] of outcomes.entries()) {
+      if (isLarge && index % SLICE_ELEMENTS === 0) await nextTurn(needs.timers)
       const partition = partitions[index]!
       const { betterReplica } = reads[index]!
       if (isFull || betterReplica !== undefined || hasChanged(partition, outcome)) {
@@ -122,7 +130,7 @@ function limitsOf(needs: KafkaFetchNeeds, request: FetchRequest, reads: readonly
 
 function clamp(value: number, max: number): number { return Math.min(Math.max(value, 0), max) }
 
-function sessionPart(request: FetchRequest, byId: boolean): SessionRequest {
+function wantedPartitions(request: FetchRequest, byId: boolean): WantedPartition[] {
   const wanted: WantedPartition[] = []
   for (const { topic, topicId, partitions } of request.topics) {
     for (const { partition, fetchOffset, currentLeaderEpoch, partitionMaxBytes } of partitions) {
@@ -131,17 +139,27 @@ function sessionPart(request: FetchRequest, byId: boolean): SessionRequest {
         maxBytes: Math.max(partitionMaxBytes, 0) })
     }
   }
+  return wanted
+}
+
+function sessionPart(request: FetchRequest, byId: boolean, wanted: readonly WantedPartition[]): SessionRequest {
   return {
-    sessionId: request.sessionId, sessionEpoch: request.sessionEpoch, byId,
-    wanted: wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : withoutRepeats(wanted),
+    sessionId: request.sessionId, sessionEpoch: request.sessionEpoch, byId, wanted,
     forgotten: request.forgottenTopicsData.map(({ topic, topicId, partitions }) => (
       { topic: byId ? topicId : topic, partitions }))
   }
 }
 
-function withoutRepeats(wanted: readonly WantedPartition[]): readonly WantedPartition[] {
-  const unseen = partitionsByTopic(wanted, ({ partition, topic }) => [topic, [partition]])
-  return wanted.filter(({ partition, topic }) => unseen.get(topic)!.delete(partition))
+async function withoutRepeats({ timers }: FetchNeeds, wanted: readonly WantedPartition[]): Promise<WantedPartition[]> {
+  const seen = new Map<string, Set<number>>()
+  const distinct: WantedPartition[] = []
+  await pacer(timers)(wanted, (one) => {
+    const partitions = getOrCreate(seen, one.topic, () => new Set<number>())
+    if (!partitions.has(one.partition)) distinct.push(one)
+    partitions.add(one.partition)
+  })
+  await nextTurn(timers)
+  return distinct
 }
 
 function hasChanged(

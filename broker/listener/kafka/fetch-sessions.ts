@@ -164,6 +164,7 @@ export class FetchSessions {
 
   /** Undefined when there are too many sessions or partitions. As with Kafka, the consumer continues without one. */
   #create(request: SessionRequest): FetchSession | undefined {
+    if (request.wanted.length > PARTITIONS_MAX) return undefined
     const nowMs = this.#clock.monotonicMs()
     if (this.#sessions.size >= SESSIONS_MAX) {
       const [oldest] = this.#sessions.values()

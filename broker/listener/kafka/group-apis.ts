@@ -18,7 +18,7 @@ import { errorFields } from './admin-requests.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
 import { brokerEndpoints, type Endpoint } from './endpoints.ts'
 import { offsetHandlers } from './offset-apis.ts'
-import { pacedHandler } from './pacer.ts'
+import { distinctNames, pacedHandler } from './pacer.ts'
 
 export interface GroupNeeds {
   readonly groups: GroupCoordinator
@@ -53,7 +53,8 @@ export function groupHandlers(needs: GroupNeeds): readonly Handler[] {
 // ---- FindCoordinator --------------------------------------------------------------------------------------
 
 function findCoordinatorHandler(needs: GroupNeeds): Handler {
-  return handler(findCoordinator, async ({ coordinatorKeys, key, keyType }, { client, version }) => {
+  return pacedHandler(needs.timers, findCoordinator, async (request, { client, version }, mapPaced) => {
+    const { coordinatorKeys, key, keyType } = request
     const kind = KINDS.get(keyType)
     if (kind !== undefined) await needs.internalTopics.ensure(kind.topic)
     const endpoints = new Map(brokerEndpoints(needs.image(), client).map((one) => [one.nodeId, one]))
@@ -64,7 +65,7 @@ function findCoordinatorHandler(needs: GroupNeeds): Handler {
       return 'nodeId' in found ? { key: id, ...found, errorCode: 0, errorMessage: null }
         : { key: id, nodeId: -1, host: '', port: -1, ...errorFields(found) }
     }
-    if (version >= MANY_COORDINATORS_FROM) return { coordinators: coordinatorKeys.map(find) }
+    if (version >= MANY_COORDINATORS_FROM) return { coordinators: await mapPaced(coordinatorKeys, find) }
     const { key: _key, ...coordinator } = find(key)
     return coordinator
   })
@@ -135,10 +136,11 @@ function adminHandlers({ access, groups, timers }: GroupNeeds): readonly Handler
         groups: found.value.filter(({ groupState, groupType }) => hasState(groupState) && hasType(groupType))
       }
     }),
-    handler(describeGroups, ({ groups: ids, includeAuthorizedOperations }, { client: { principal }, version }) => ({
-      groups: [...new Set(ids)].map((groupId) => ({
+    pacedHandler(timers, describeGroups, async (request, { client: { principal }, version }, mapPaced) => ({
+      groups: await mapPaced(await distinctNames(request.groups, mapPaced), (groupId) => ({
         groupId, ...describeGroup(groups.describe(groupId, principal), version),
-        authorizedOperations: includeAuthorizedOperations ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
+        authorizedOperations: request.includeAuthorizedOperations
+          ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
       }))
     })),
     pacedHandler(timers, deleteGroups, async ({ groupsNames }, { client }, mapPaced) => ({

@@ -85,9 +85,9 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
       initProducerIdHandler(producerIds, transactions),
       ...transactionHandlers({ ...data, groups, internalTopics, transactions }),
       ...transactionAdminHandlers({ ...data, onMarker, transactions }),
-      ...clusterHandlers({ brokerId: config['node.id'], autoCreation, access, image }),
+      ...clusterHandlers({ brokerId: config['node.id'], autoCreation, access, image, timers }),
       ...groupHandlers({ access, groups, internalTopics, image, timers }),
-      ...consumerGroupHandlers({ access, groups, image }),
+      ...consumerGroupHandlers({ access, groups, image, timers }),
       ...topicHandlers({ ...admin, access }),
       ...aclHandlers(admin),
       ...quotaHandlers(admin),
@@ -97,6 +97,6 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
       ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),
       ...reassignmentHandlers(admin),
       quorumHandler({ ...admin, clock })
-    ], { onInternalError, clock, quotas, faultOf: (api, client) => loginFault(logins, api, client) })
+    ], { onInternalError, clock, timers, quotas, faultOf: (api, client) => loginFault(logins, api, client) })
   })
 }

@@ -1,17 +1,17 @@
 // The APIs of committed offsets.
 
+import { nextTurn } from '../../../src/base/async.ts'
 import { ErrorCode } from '../../../src/base/error-code.ts'
-import type { Principal } from '../../../src/base/principal.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
 import { offsetCommit, offsetDelete, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
 import { NO_UUID, type Received } from '../../../src/kafka/schema.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset } from '../../group/requests.ts'
-import { handler, type Handler } from './dispatch.ts'
-import { limitRepeats } from './distinct.ts'
+import { handler, type Call, type Handler } from './dispatch.ts'
 import { OffsetResets } from './offset-resets.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler, type MapPaced } from './pacer.ts'
 
 export interface OffsetNeeds {
   readonly groups: GroupCoordinator
@@ -32,8 +32,9 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
   const { groups } = needs
   const resets = new OffsetResets(groups)
   return [
-    handler(offsetCommit, async (request, { client, version }) => {
-      const topics = withNames(needs.image(), request.topics, version)
+    pacedHandler(needs.timers, offsetCommit, async (request, { client, isLarge, version }, mapPaced) => {
+      const topics = isLarge ? await mapPaced(request.topics, (topic) => withName(needs.image(), topic, version))
+        : request.topics.map((topic) => withName(needs.image(), topic, version))
       const commit = {
         ...request, offsets: topics.flatMap(({ known, partitions, topicId }) => (known === undefined ? []
           : partitions.map((one) => ({
@@ -41,7 +42,9 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
             partition: one.partitionIndex, offset: one.committedOffset,
             leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))))
       }
+      if (isLarge) await nextTurn(needs.timers)
       const committed = await resets.commit(client, commit)
+      if (isLarge) await nextTurn(needs.timers)
       let next = 0
       const nextCode = () => (committed.ok ? committed.value[next++]!.fault?.code ?? 0 : committed.fault.code)
       return {
@@ -50,15 +53,15 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
             { partitionIndex, errorCode: known === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : nextCode() })) }))
       }
     }),
-    pacedHandler(needs.timers, offsetFetch, async (request, { client: { principal }, version }, mapPaced) => {
-      if (version >= MANY_GROUPS_FROM) {
-        return { groups: await mapPaced(mergeGroups(request.groups),
-          (group) => fetchOffsets(needs, principal, group, version, request.requireStable)) }
+    pacedHandler(needs.timers, offsetFetch, async (request, call, mapPaced) => {
+      const fetchGroup = (group: RequestedGroup) => fetchOffsets(needs, call, group, request.requireStable, mapPaced)
+      if (call.version >= MANY_GROUPS_FROM) {
+        return { groups: await mapPaced(await mergeGroups(request.groups, mapPaced), fetchGroup) }
       }
       const { groupId, topics } = request
       const group = {
         groupId, memberId: null, memberEpoch: -1, topics: topics?.map((one) => ({ ...one, topicId: NO_UUID })) ?? null }
-      return fetchOffsets(needs, principal, group, version, request.requireStable)
+      return fetchGroup(group)
     }),
     handler(offsetDelete, async ({ groupId, topics }, { client }) => {
       const deleted = await groups.deleteOffsets(groupId, topics.flatMap(({ name, partitions }) => (
@@ -76,38 +79,30 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
 interface RequestedTopic { readonly name: string; readonly topicId: string }
 
 /** `known` is undefined when there is no topic with the id. */
-function withNames<T extends RequestedTopic>(image: MetadataImage, topics: readonly T[], version: number
-): readonly (T & { readonly known: string | undefined })[] {
-  return topics.map((topic) => (
-    { ...topic, known: version < TOPIC_IDS_FROM ? topic.name : image.topics.get(topic.topicId)?.name }))
+function withName<T extends RequestedTopic>(image: MetadataImage, topic: T, version: number
+): T & { readonly known: string | undefined } {
+  return { known: version < TOPIC_IDS_FROM ? topic.name : image.topics.get(topic.topicId)?.name, ...topic }
 }
 
 type RequestedGroup = Received<typeof offsetFetch.request>['groups'][number]
 
 /** One entry for each group, with the topics of all its entries. Null stands for all committed offsets. */
-function mergeGroups(entries: readonly RequestedGroup[]): readonly RequestedGroup[] {
+async function mergeGroups(entries: readonly RequestedGroup[], mapPaced: MapPaced): Promise<RequestedGroup[]> {
   const byId = new Map<string, RequestedGroup[]>()
-  for (const entry of entries) {
-    const same = byId.get(entry.groupId)
-    if (same === undefined) byId.set(entry.groupId, [entry])
-    else same.push(entry)
-  }
-  return Array.from(byId.values(), (same) => (same.length === 1 ? same[0]! : {
+  await mapPaced(entries, (entry) => getOrCreate(byId, entry.groupId, () => []).push(entry))
+  return mapPaced(byId.values(), (same) => (same.length === 1 ? same[0]! : {
     ...same[0]!, topics: same.some(({ topics }) => topics === null) ? null : same.flatMap(({ topics }) => topics!) }))
 }
 
 async function fetchOffsets(
-  needs: OffsetNeeds, who: Principal, { topics, ...group }: RequestedGroup, version: number, requireStable: boolean) {
+  needs: OffsetNeeds, { client, version }: Call, { topics, ...group }: RequestedGroup, requireStable: boolean,
+  mapPaced: MapPaced) {
   const { groupId } = group
-  const requested = topics === null ? null : withNames(needs.image(), topics, version)
+  const requested = topics === null ? null : await mapPaced(topics, (topic) => withName(needs.image(), topic, version))
   const named = requested?.flatMap(({ known, partitionIndexes }) => (
     known === undefined ? [] : partitionIndexes.map((partition) => ({ topic: known, partition }))))
-  // Topic ids keep the keys short, however long the names in the request are.
-  const partitions = named === undefined ? null : limitRepeats(named, ({ partition, topic }, index) => {
-    const topicId = needs.image().topicIdByName.get(topic)
-    return topicId === undefined ? String(index) : `${topicId}-${partition}`
-  }, PARTITION_REPEATS_MAX)
-  const found = await needs.groups.fetchOffsets({ ...group, requireStable, partitions }, who)
+  const partitions = named === undefined ? null : await limitPartitionRepeats(needs.image(), named, mapPaced)
+  const found = await needs.groups.fetchOffsets({ ...group, requireStable, partitions }, client.principal)
   if (!found.ok) {
     const errorCode = found.fault.code
     // Without an error on each partition, a client of version 1 would conclude that nothing is committed.
@@ -123,10 +118,25 @@ async function fetchOffsets(
   return {
     groupId, errorCode: 0, topics: [
       ...byTopic(found.value, fetchedPartition).filter(({ name }) => topics === null || answered.has(name))
-        .map((one) => ({ ...one, topicId: image.topicIdByName.get(one.name) ?? NO_UUID }))
+        .map(({ name, partitions: fetched }) => (
+          { name, partitions: fetched, topicId: image.topicIdByName.get(name) ?? NO_UUID }))
         .filter(({ topicId }) => version < TOPIC_IDS_FROM || topicId !== NO_UUID),
-      ...missing.map((topic) => failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID))]
+      ...await mapPaced(missing, (topic) => failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID))]
   }
+}
+
+/** Partitions of unknown topics are all kept: their answers are short. */
+async function limitPartitionRepeats<T extends { readonly topic: string; readonly partition: number }>(
+  { topicIdByName }: MetadataImage, partitions: readonly T[], mapPaced: MapPaced): Promise<T[]> {
+  const counts = new Map<string, Map<number, number>>()
+  const isKept = await mapPaced(partitions, ({ partition, topic }) => {
+    if (!topicIdByName.has(topic)) return true
+    const ofTopic = getOrCreate(counts, topic, () => new Map<number, number>())
+    const count = (ofTopic.get(partition) ?? 0) + 1
+    ofTopic.set(partition, count)
+    return count <= PARTITION_REPEATS_MAX
+  })
+  return partitions.filter((_partition, index) => isKept[index]!)
 }
 
 function failedTopic({ name, partitionIndexes, topicId }: NonNullable<RequestedGroup['topics']>[number],

@@ -35,6 +35,8 @@ export class OffsetResets {
     let succeeded = this.#succeeded.get(client)
     if (succeeded === undefined) this.#succeeded.set(client, succeeded = new Map<string, boolean>())
     let isFirst = false
+    // Too many to remember: each would push out another.
+    if (offsets.length > PARTITIONS_MAX) return true
     for (const [index, { partition, topic }] of offsets.entries()) {
       const key = `${partition} ${topic} ${groupId}`
       const isSuccess = committed.ok && committed.value[index]!.fault === undefined

@@ -1,27 +1,53 @@
 // Spreads the items of a large request over several turns of the event loop. Started at once, 200,000 of them would
 // hold it for seconds, and the broker would miss its heartbeats.
 
+import { nextTurn, noop } from '../../../src/base/async.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
 import type { Timers } from '../../../src/ports.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
 
 const ITEMS_PER_TURN = 1_000
+const RESULTS_PER_TURN = 10_000
+/** A long name counts as one item for each so many characters. */
+const ITEM_CHARACTERS = 256
 
 /** Like `Promise.all(items.map(work))`, but only the first items of a request start at once. They start in order. */
 export type MapPaced = <T, Out>(items: Iterable<T>, work: (item: T) => Out | Promise<Out>) => Promise<Out[]>
 
-/** One for each request. */
+/** One for each request. Calls that are nested or concurrent share its turns. */
 export function pacer(timers: Timers): MapPaced {
-  let count = 0
+  let startedInTurn = 0
   let turn: Promise<void> | undefined
-  const nextTurn = () => new Promise<void>((resolve) => { timers.soon(resolve) })
-  return (items, work) => Promise.all(Array.from(items, async (item) => {
-    if (count > 0 && count % ITEMS_PER_TURN === 0) turn = turn?.then(nextTurn) ?? nextTurn()
-    count++
-    if (turn !== undefined) await turn
-    return work(item)
-  }))
+  const waitForTurn = () => turn ??= nextTurn(timers).then(() => {
+    startedInTurn = 0
+    turn = undefined
+  })
+  const isTurnFull = () => startedInTurn >= ITEMS_PER_TURN
+  return async <T, Out>(items: Iterable<T>, work: (item: T) => Out | Promise<Out>) => {
+    const results: (Out | Promise<Out>)[] = []
+    for (const item of items) {
+      while (isTurnFull()) await waitForTurn()
+      startedInTurn += typeof item === 'string' ? Math.ceil((item.length + 1) / ITEM_CHARACTERS) : 1
+      const result = work(item)
+      // A rejection is rethrown below, possibly many turns later.
+      if (result instanceof Promise) result.catch(noop)
+      results.push(result)
+    }
+    for (const [index, result] of results.entries()) {
+      if (!(result instanceof Promise)) continue
+      if (index > 0 && index % RESULTS_PER_TURN === 0) await nextTurn(timers)
+      results[index] = await result
+    }
+    return results as Out[]
+  }
+}
+
+/** The names without repetitions. V8 hashes a long string by its length alone, so a set of them is slow to build. */
+export async function distinctNames(names: readonly string[], mapPaced: MapPaced): Promise<ReadonlySet<string>> {
+  const distinct = new Set<string>()
+  await mapPaced(names, (name) => distinct.add(name))
+  return distinct
 }
 
 export function pacedHandler<Req extends Shape, Res extends Shape>(

@@ -43,10 +43,10 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
         })
       }))
     })),
-    handler(offsetForLeaderEpoch, ({ topics }, { client }) => ({
-      topics: topics.map(({ topic, partitions }) => ({
+    pacedHandler(needs.timers, offsetForLeaderEpoch, async ({ topics }, { client }, mapPaced) => ({
+      topics: await mapPaced(topics, async ({ topic, partitions }) => ({
         topic,
-        partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => {
+        partitions: await mapPaced(partitions, ({ partition, currentLeaderEpoch, leaderEpoch }) => {
           const found = findLeader(
             needs, client.principal, 'findOffsets', { topic, partition, leaderEpoch: currentLeaderEpoch })
           if (!found.ok) return { partition, errorCode: found.fault.code }

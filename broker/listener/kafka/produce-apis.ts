@@ -1,5 +1,6 @@
 // Produce and InitProducerId.
 
+import { nextTurn, noop } from '../../../src/base/async.ts'
 import { fault, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { free } from '../../../src/base/free.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -13,6 +14,7 @@ import type { TransactionCoordinator } from '../../transaction/transaction-coord
 import { adminTimeoutMs, messageOf } from './admin-requests.ts'
 import { CloseConnection, handler, NO_RESPONSE, type Handler } from './dispatch.ts'
 import { leaderEndpoints } from './endpoints.ts'
+import { pacer } from './pacer.ts'
 
 type ProduceRequest = Received<typeof produceApi.request>
 
@@ -24,30 +26,53 @@ const ZSTD = 4
 const JOINING_FROM = 12
 /** First version of Produce that may carry zstd: consumers of that age cannot read it. */
 const ZSTD_FROM = 7
+const PARTITIONS_PER_TURN = 1_000
 const NO_BYTES = new Uint8Array(0)
 
 export function produceHandler(needs: ProduceNeeds): Handler {
-  return handler(produceApi, async (request, { version, client, frame }) => {
-    const partitions = partitionsOf(request, version)
+  return handler(produceApi, async (request, { version, client, frame, isLarge }) => {
+    const all = partitionsOf(request, version)
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
-    const outcomes = await new Promise<ProduceOutcome[]>((resolve) => {
+    const append = (partitions: readonly ProducePartition[]) => new Promise<ProduceOutcome[]>((resolve) => {
       produce(needs, {
         principal: client.principal, clientId: client.clientId, acks: request.acks, timeoutMs, partitions,
         transaction: request.transactionalId === null ? undefined
           : { transactionalId: request.transactionalId, joins: version >= JOINING_FROM }
       }, resolve)
     })
+    const outcomes = await (isLarge ? appendInTurns(needs, all, append) : append(all))
     const failed = outcomes.find((outcome) => outcome.fault !== undefined)
     // After a timeout a batch may still wait for its compression or its transaction.
     if (failed === undefined) free(frame)
     if (request.acks !== 0) {
+      const respond = (outcome: ProduceOutcome, index: number) => (
+        partitionResponse(needs, client.principal, all[index]!, outcome))
+      const responses = !isLarge ? outcomes.map(respond)
+        : await pacer(needs.timers)(outcomes.keys(), (index) => respond(outcomes[index]!, index))
+      let next = 0
       return {
-        responses: responsesOf(needs, client.principal, request, outcomes),
+        responses: request.topicData.map(({ name, partitionData }) => (
+          { name, partitionResponses: responses.slice(next, next += partitionData.length) })),
         nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client) }
     }
     // With acks=0 there is no response: closing the connection is the only way to report an error.
     return failed === undefined ? NO_RESPONSE : new CloseConnection(`produce with acks=0: ${failed.fault!.message}`)
   })
+}
+
+/** The parts are appended in order, and wait for their replicas together. */
+async function appendInTurns(
+  { timers }: ProduceNeeds, partitions: readonly ProducePartition[],
+  append: (part: readonly ProducePartition[]) => Promise<ProduceOutcome[]>): Promise<ProduceOutcome[]> {
+  const parts: Promise<ProduceOutcome[]>[] = []
+  for (let at = 0; at < partitions.length; at += PARTITIONS_PER_TURN) {
+    await nextTurn(timers)
+    const part = append(partitions.slice(at, at + PARTITIONS_PER_TURN))
+    // A rejection is rethrown below.
+    part.catch(noop)
+    parts.push(part)
+  }
+  return (await Promise.all(parts)).flat()
 }
 
 function partitionsOf({ topicData }: ProduceRequest, version: number): ProducePartition[] {
@@ -67,17 +92,11 @@ function tooNew(records: Uint8Array | null, version: number): Fault | undefined 
   return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd in Produce v${version}: it is taken from v${ZSTD_FROM} on`)
 }
 
-function responsesOf(
-  needs: ProduceNeeds, who: Principal, { topicData }: ProduceRequest, outcomes: readonly ProduceOutcome[]) {
-  let next = 0
-  return topicData.map(({ name, partitionData }) => ({
-    name,
-    partitionResponses: partitionData.map(({ index }) => {
-      const { fault: failed, baseOffset, logAppendTimeMs, logStartOffset } = outcomes[next++]!
-      return failed === undefined ? { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
-        : { index, logStartOffset: startOf(needs, who, name, index), ...refusal(failed) }
-    })
-  }))
+function partitionResponse(
+  needs: ProduceNeeds, who: Principal, { partition: index, topic }: ProducePartition, outcome: ProduceOutcome) {
+  const { fault: failed, baseOffset, logAppendTimeMs, logStartOffset } = outcome
+  return failed === undefined ? { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
+    : { index, logStartOffset: startOf(needs, who, topic, index), ...refusal(failed) }
 }
 
 /** After an unknown producer id, a Java producer retries until a response has the log start offset. */

@@ -8,7 +8,7 @@ import { STATUSES } from '../../transaction/records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { byTopic } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
-import { pacedHandler } from './pacer.ts'
+import { distinctNames, pacedHandler } from './pacer.ts'
 
 export interface TransactionAdminNeeds extends MarkerNeeds { readonly transactions: TransactionCoordinator }
 
@@ -36,7 +36,7 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
       })
     })),
     pacedHandler(needs.timers, describeTransactions, async ({ transactionalIds }, { client }, mapPaced) => ({
-      transactionStates: await mapPaced(new Set(transactionalIds), async (transactionalId) => {
+      transactionStates: await mapPaced(await distinctNames(transactionalIds, mapPaced), async (transactionalId) => {
         const found = await transactions.describe(transactionalId, client.principal)
         if (!found.ok) return { ...UNKNOWN, transactionalId, errorCode: found.fault.code }
         const { partitions, producerEpoch, producerId, startMs, status, timeoutMs } = found.value
