@@ -127,8 +127,8 @@ test-nodes: build $(NODE_BINARIES)
 			$(if $(SHORT),$(SLICE),'dist/test/**/*.test.js') || status=1; \
 	done; exit $$status
 
-# An internal error that a node would contain fails these, as it fails a test.
-drill-smoke fuzz: export WEIR_FAIL_FAST = 1
+# An internal error that a node would contain fails a drill, as it fails a test.
+drill-smoke: export WEIR_FAIL_FAST = 1
 
 # A few trials of each drill: kill processes under load, then count what was lost.
 drill-smoke: build
@@ -138,7 +138,7 @@ drill-smoke: build
 	done; \
 	echo "$$passed passed, $$failed failed"; [ $$failed -eq 0 ]
 
-# Hostile requests for a broker: N frames (100000) from SEED on. It must neither die, nor stand still, nor keep memory.
+# Generated requests for every listener of a cluster. LISTENER=kafka,sasl: some; DURATION=seconds for each (60).
 fuzz: build
 	@node --enable-source-maps dist/test/fuzz/main.js
 

@@ -1,50 +1,75 @@
-// `make fuzz`: hostile requests for a broker. It must not die, not stand still for 100 ms, and not keep memory.
-// N=frames (100000), SEED=n. The last frames before a death are kept in .cache/fuzz.
-
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+// `make fuzz`: sends generated requests to each listener of a cluster that it starts. See docs/contributing.md.
+// LISTENER=a,b (all), DURATION=seconds for each (60) or RUNS=conversations, SEED=first seed (1), SIZES=small,
+// SHRINK=seconds for each finding (20), FORMAT=json.
 
 import { startProgress } from '../../src/cli/progress.ts'
-import { APIS } from '../kafka/apis.ts'
-import { repoPath } from '../support/paths.ts'
-import { STALL_MS } from './latency-probe.ts'
-import { nameOf } from './requests.ts'
-import { runHostileLoad, type HostileLoadReport } from './hostile-load.ts'
-
-const RSS_GROWTH_MIB_MAX = 64
-const DIR = repoPath('.cache/fuzz')
+import { Fuzzer, type Finding, type ListenerReport } from './fuzzer.ts'
+import { LISTENERS, type Listener } from './listeners.ts'
 
 function setting(name: string, byDefault: number): number {
-  const value = Number(process.env[name] ?? byDefault)
-  if (Number.isInteger(value) && value >= 1 && value <= 1e9) return value
-  throw new Error(`${name}=${process.env[name]} is not an integer from 1 to 10^9`)
+  if (process.env[name] === undefined) return byDefault
+  const value = Number(process.env[name])
+  if (Number.isInteger(value) && value >= 0 && value <= 1e9) return value
+  throw new Error(`${name}=${process.env[name]} is not an integer from 0 to 10^9`)
+}
+
+function selectedListeners(): readonly Listener[] {
+  return process.env.LISTENER?.split(',').map((name) => {
+    const listener = LISTENERS.find((one) => one.name === name)
+    if (listener !== undefined) return listener
+    throw new Error(`LISTENER=${name} is unknown: expected ${LISTENERS.map((one) => one.name).join(', ')}`)
+  }) ?? LISTENERS
+}
+
+async function fuzz(fuzzer: Fuzzer, listener: Listener): Promise<void> {
+  const [first, runs] = [setting('SEED', 1), setting('RUNS', Infinity)]
+  const seconds = setting('DURATION', runs === Infinity ? 60 : Infinity)
+  const startMs = performance.now()
+  const elapsed = () => (performance.now() - startMs) / 1000
+  const progress = await startProgress({
+    total: seconds === Infinity ? undefined : seconds, what: listener.name, show: (done) => `${done.toFixed(0)} s`,
+    terminal: process.stderr.isTTY, nowMs: () => performance.now(), write: (text) => { process.stderr.write(text) } })
+  for (let done = 0; done < runs && elapsed() < seconds; done++) {
+    for (const finding of await fuzzer.run(listener, first + done)) console.error(describeFinding(finding))
+    progress.update(elapsed(), `seed ${first + done}`)
+  }
+  for (const finding of await fuzzer.finish(listener)) console.error(describeFinding(finding))
+  progress.stop()
+}
+
+function describeFinding({ conversation, detail, listener, property, seed }: Finding): string {
+  return [`FAILED ${property}: ${detail}`, `make fuzz LISTENER=${listener} SEED=${seed} RUNS=1`, ...conversation]
+    .join('\n  ')
+}
+
+function summary(
+  name: string, { conversations, findings, longestTurnMs, outcomes, peakRssMib }: ListenerReport): string {
+  const all = Object.values(outcomes)
+  const totals = (['accepted', 'rejected', 'closed', 'unanswered'] as const)
+    .map((outcome) => `${all.reduce((sum, counts) => sum + counts[outcome], 0)} ${outcome}`)
+  const neverAccepted = Object.keys(outcomes).filter((message) => outcomes[message]!.accepted === 0)
+  return [
+    `${name}: ${conversations} conversations; requests: ${totals.join(', ')}; `
+      + `longest turn ${longestTurnMs.toFixed(0)} ms, peak RSS ${peakRssMib.toFixed(0)} MiB, `
+      + `${findings.length} findings`,
+    ...neverAccepted.length === 0 ? [] : [`never accepted: ${neverAccepted.join(', ')}`],
+    ...findings.map(({ cause, count, property, seed }) => `${property}: ${cause} (seed ${seed}, ${count} times)`)
+  ].join('\n  ')
 }
 
 async function main(): Promise<void> {
-  const [total, seed] = [setting('N', 100_000), setting('SEED', 1)]
-  const beganMs = performance.now()
-  const progress = await startProgress({
-    total, what: 'fuzz', show: (done) => `${done} frames`, terminal: process.stderr.isTTY,
-    nowMs: () => performance.now(), write: (text) => { process.stderr.write(text) } })
-  const report = await runHostileLoad(total, seed, (sent) => { progress.update(sent) })
-  progress.stop()
-  const seconds = (performance.now() - beganMs) / 1000
-  const { sent, latency, grownMib, tally, serves } = report
-  if (latency === undefined) return lost(report)
-  console.log(`${sent} frames in ${seconds.toFixed(0)} s, seed ${seed}: 0 crashes, ${latency.stalls} stalls above `
-    + `${STALL_MS} ms (longest answer ${latency.longestMs.toFixed(1)} ms of ${latency.samples}), RSS grew by `
-    + `${grownMib.toFixed(1)} MiB, an honest client ${serves ? 'is still served' : 'IS SERVED NO MORE'}`)
-  console.log(`bursts: ${tally.answered} answered to the end, ${tally.cut} cut by the broker, `
-    + `${tally.left} left waiting for the rest of a frame`)
-  process.exitCode = latency.stalls === 0 && grownMib < RSS_GROWTH_MIB_MAX && serves ? 0 : 1
-}
-
-function lost({ deaths, last }: HostileLoadReport): void {
-  rmSync(DIR, { recursive: true, force: true })
-  mkdirSync(DIR, { recursive: true })
-  last.forEach((frame, index) => { writeFileSync(`${DIR}/${index}.frame`, frame) })
-  console.log(`${deaths.join('; ')}. The last ${last.length} frames are in ${DIR}; the last few:`)
-  for (const frame of last.slice(-10)) console.log(`  ${nameOf(frame, APIS)}`)
-  process.exitCode = 1
+  const listeners = selectedListeners()
+  const fuzzer = new Fuzzer({
+    sizes: process.env.SIZES === 'small' ? 'small' : 'all', shrinkMs: setting('SHRINK', 20) * 1000 })
+  try {
+    for (const listener of listeners) await fuzz(fuzzer, listener)
+  } finally {
+    await fuzzer.close()
+  }
+  const reports = [...fuzzer.reports]
+  console.log(process.env.FORMAT === 'json' ? JSON.stringify(Object.fromEntries(reports))
+    : reports.map(([name, report]) => summary(name, report)).join('\n'))
+  process.exitCode = reports.some(([, { findings }]) => findings.length > 0) ? 1 : 0
 }
 
 await main()

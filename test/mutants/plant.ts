@@ -40,6 +40,8 @@ export function plant(mutant: Mutant): string {
     rmSync(target, { force: true })
     writeFileSync(target, compiled(source, file))
   }
+  // The fuzzer starts nodes as processes, which run the bundles.
+  if (mutant.tool === 'fuzz') execFileSync(process.execPath, ['dist/test/package/bundle/main.js'], { cwd: tree })
   // A build that cannot even be loaded would count as killed by every seed.
   const entries = ['broker/server.js', 'controller/server.js', 'src/client/index.js']
   execFileSync(process.execPath, ['--input-type=module', '--eval',

@@ -1,0 +1,68 @@
+// The content of byte fields that a node parses further: record batches, subscriptions and assignments.
+
+import type { SeededRandom } from '../../src/base/seeded-random.ts'
+import { writeConsumerAssignment, writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
+import { BATCH_HEADER_BYTES, seal } from '../../src/records/batch.ts'
+import { buildBatch, compressRecords } from '../../src/records/builder.ts'
+import { CODECS } from '../../src/records/compression.ts'
+import type { Damage } from './conversation.ts'
+import { damaged } from './damage.ts'
+import type { IssuedValues } from './vocabulary.ts'
+
+/** Slightly more than a node decompresses of one batch. */
+const RECORD_BYTES_MAX = 65 * 1024 * 1024
+const SUBSCRIPTION_BYTES_MAX = 15 * 1024 * 1024
+const STRING_BYTES_MAX = 32_767
+const KEY_BYTES = 32
+const LENGTH_AT = 8
+const CODEC_AT = 22
+
+export interface Content {
+  readonly topic: string
+  readonly issued: IssuedValues
+  readonly random: SeededRandom
+  /** Number of records or topics, and the size of each. */
+  readonly count: number
+  readonly bytes: number
+  readonly damage: readonly Damage[]
+}
+
+export function embeddedContent(fieldName: string, content: Content): Buffer {
+  const { bytes, count, damage, random, topic } = content
+  if (fieldName === 'records' || fieldName === 'batch') return batch(content)
+  const length = Math.min(bytes, STRING_BYTES_MAX)
+  const topics = () => Array.from({ length: Math.min(count, SUBSCRIPTION_BYTES_MAX / (length + 20)) },
+    (_, index) => (index === 0 ? topic : String(index).padEnd(length, 'a')))
+  if (fieldName === 'metadata') {
+    const ownedPartitions = [{ topic, partitions: [0] }]
+    return damaged(writeConsumerSubscription({ topics: topics(), ownedPartitions }, random.below(4)), damage)
+  }
+  if (fieldName === 'assignment') {
+    const assignedPartitions = topics().map((name) => ({ topic: name, partitions: [0] }))
+    return damaged(writeConsumerAssignment({ assignedPartitions }), damage)
+  }
+  return damaged(Buffer.alloc(count === 1 ? KEY_BYTES : bytes, 1), damage)
+}
+
+/** Damage hits the batch before or after compression. Length and checksum are then corrected, as they would hide it. */
+function batch({ bytes, count, damage, issued, random }: Content): Buffer {
+  const codec = CODECS[random.below(CODECS.length)]!
+  const producerId = Number(issued.get('producerId') ?? -1)
+  const producer = producerId < 0 ? {} : {
+    producerId, producerEpoch: Number(issued.get('producerEpoch') ?? 0), baseSequence: 0,
+    transactional: random.below(4) > 0 }
+  const headers = random.below(2) === 0 ? [] : [{ key: 'header', value: null }]
+  const record = { key: Buffer.from('key'), value: Buffer.alloc(bytes), headers, timestamp: Date.now() }
+  const length = Math.max(1, Math.min(count, Math.floor(RECORD_BYTES_MAX / (bytes + 20))))
+  const isDamagedFirst = random.below(2) === 0
+  const plain = damaged(buildBatch(Array.from({ length }, () => record), producer), isDamagedFirst ? damage : [])
+  if (plain.length <= BATCH_HEADER_BYTES) return plain
+  const compressed = compressRecords(plain, codec)
+  compressed.set(plain.subarray(0, BATCH_HEADER_BYTES))
+  compressed[CODEC_AT]! |= codec.id
+  const result = damaged(compressed, isDamagedFirst ? [] : damage)
+  if (result.length < BATCH_HEADER_BYTES) return result
+  result.writeInt32BE(result.length - LENGTH_AT - 4, LENGTH_AT)
+  seal(result, 0)
+  return result
+}

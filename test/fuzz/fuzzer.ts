@@ -1,0 +1,213 @@
+// Plays generated conversations against the clusters, checks the properties after every request, and shrinks failures.
+
+import * as fc from 'fast-check'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { WeirError } from '../../src/base/error-code.ts'
+import { conversations, describeConversation, validStep, type Conversation, type Sizes } from './conversation.ts'
+import type { Listener } from './listeners.ts'
+import type { Reply } from './protocol.ts'
+import { buildRequest } from './request-builder.ts'
+import { TargetCluster } from './target-cluster.ts'
+import { IssuedValues } from './vocabulary.ts'
+import type { Violation } from './watched-node.ts'
+
+const POLL_MS = 10
+/** Nodes that use less CPU than this between two polls are idle, ms. */
+const IDLE_CPU_MS = 4
+/** Idle polls after which the fuzzer stops waiting for a response. Later steps depend on those of the opening. */
+const IDLE_POLLS = { opening: 12, step: 4 }
+/** CPU time after which a request counts as never ending, ms. */
+const REQUEST_CPU_MS_MAX = 60_000
+/** Conversations after which a cluster is restored and its retained memory is checked. */
+const RESTORE_EVERY = 40
+const DETAIL_CHARS_MAX = 1_500
+
+export interface Finding extends Violation {
+  readonly listener: string
+  readonly seed: number
+  readonly cause: string
+  conversation: readonly string[]
+  /** Violations with the same property and cause. */
+  count: number
+}
+
+export type Outcomes = Record<Reply['outcome'] | 'unanswered', number>
+
+export interface ListenerReport {
+  conversations: number
+  /** By the name of the message. */
+  readonly outcomes: Record<string, Outcomes>
+  longestTurnMs: number
+  peakRssMib: number
+  readonly findings: Finding[]
+}
+
+export interface FuzzerOptions {
+  readonly sizes: Sizes
+  /** Time for shrinking each new finding; 0 = none. */
+  readonly shrinkMs: number
+}
+
+export class Fuzzer {
+  readonly reports = new Map<string, ListenerReport>()
+  readonly #options: FuzzerOptions
+  /** By whether they are secure. */
+  readonly #clusters = new Map<boolean, { readonly cluster: TargetCluster; played: number }>()
+  readonly #arbitraries = new Map<Listener, fc.Arbitrary<Conversation>>()
+
+  constructor(options: FuzzerOptions) {
+    this.#options = options
+  }
+
+  /** Plays the conversation of a seed. Resolves with the findings that are new. */
+  async run(listener: Listener, seed: number): Promise<Finding[]> {
+    const arbitrary = this.#arbitraries.get(listener)
+      ?? conversations(listener.protocol, listener.identities, this.#options.sizes)
+    this.#arbitraries.set(listener, arbitrary)
+    const conversation = fc.sample(arbitrary, { seed, numRuns: 1 })[0]!
+    const report = this.#report(listener)
+    report.conversations++
+    const violations = await this.play(listener, seed, conversation, report)
+    const found = this.#record(listener, violations, seed, describeConversation(conversation))
+    if (this.#options.shrinkMs > 0) for (const finding of found) await this.#shrink(listener, arbitrary, finding)
+    return found
+  }
+
+  /** Checks that the clusters still serve and have not retained too much. Resolves with the findings that are new. */
+  async finish(listener: Listener): Promise<Finding[]> {
+    const violations: Violation[] = []
+    for (const [isSecure, { cluster }] of this.#clusters) violations.push(...await this.#restore(isSecure, cluster))
+    return this.#record(listener, violations.map((one) => ({ cause: 'restore', ...one })), 0, ['after the last seed'])
+  }
+
+  #record(
+    listener: Listener, violations: readonly Required<Violation>[], seed: number, conversation: readonly string[]
+  ): Finding[] {
+    const { findings } = this.#report(listener)
+    const before = findings.length
+    for (const violation of violations) {
+      const known = findings.find((finding) => isSame(finding, violation))
+      const detail = violation.detail.slice(0, DETAIL_CHARS_MAX)
+      if (known !== undefined) known.count++
+      else findings.push({ ...violation, detail, listener: listener.name, seed, count: 1, conversation })
+    }
+    return findings.slice(before)
+  }
+
+  async close(): Promise<void> {
+    for (const isSecure of this.#clusters.keys()) await this.#discard(isSecure)
+  }
+
+  #report({ name, protocol }: Listener): ListenerReport {
+    const report = this.reports.get(name) ?? emptyReport(protocol.messages.map((message) => message.name))
+    this.reports.set(name, report)
+    return report
+  }
+
+  async #shrink(listener: Listener, arbitrary: fc.Arbitrary<Conversation>, finding: Finding): Promise<void> {
+    const endMs = performance.now() + this.#options.shrinkMs
+    const ignored = emptyReport(listener.protocol.messages.map(({ name }) => name))
+    const { counterexample } = await fc.check(fc.asyncProperty(arbitrary, async (conversation) => (
+      performance.now() > endMs
+      || !(await this.play(listener, finding.seed, conversation, ignored)).some((one) => isSame(one, finding))
+    )), { seed: finding.seed, numRuns: 1 })
+    finding.conversation = counterexample === null ? ['not reproduced by itself', ...finding.conversation]
+      : describeConversation(counterexample[0])
+  }
+
+  /** Plays any conversation, and counts it in `report`. `seed` chooses its topic. */
+  async play(
+    listener: Listener, seed: number, { identity, opening, steps }: Conversation, report: ListenerReport
+  ): Promise<Required<Violation>[]> {
+    const isSecure = identity !== 'open'
+    const running = this.#clusters.get(isSecure) ?? { cluster: await TargetCluster.start(isSecure), played: 0 }
+    this.#clusters.set(isSecure, running)
+    const { cluster } = running
+    const { protocol } = listener
+    const context = { subject: cluster.subject(seed), issued: new IssuedValues(), elementsMax: protocol.elementsMax }
+    const session = protocol.connect(cluster.endpoint(listener, identity))
+    const violations: Required<Violation>[] = []
+    const add = (more: readonly Violation[], cause: string) => {
+      violations.push(...more.map((one) => ({ cause, ...one })))
+    }
+    for (const [index, step] of [...opening.map(validStep), ...steps].entries()) {
+      const fields = protocol.messages.find(({ name }) => name === step.message)!.versions.at(-1 - step.age)!
+      const sent = session.send(step, buildRequest(step, fields, context))
+      const result = await awaitReply(cluster, sent, IDLE_POLLS[index < opening.length ? 'opening' : 'step'], report)
+      report.outcomes[step.message]![result.reply?.outcome ?? 'unanswered']++
+      context.issued.learn(result.reply?.response)
+      add(result.violations, step.message)
+      if (violations.some(needsNewCluster)) break
+    }
+    session.disconnect()
+    if (!violations.some(needsNewCluster)) add(await cluster.check('measure'), 'disconnect')
+    if (violations.some(needsNewCluster)) await this.#discard(isSecure)
+    else if (++running.played % RESTORE_EVERY === 0) add(await this.#restore(isSecure, cluster), 'restore')
+    return violations
+  }
+
+  async #restore(isSecure: boolean, cluster: TargetCluster): Promise<Violation[]> {
+    const violations: Violation[] = []
+    const isRestored = await cluster.restore().catch((error: unknown) => {
+      if (!(error instanceof WeirError)) throw error
+      violations.push({ property: 'service', cause: error.name, detail: `a valid client failed: ${error.message}` })
+      return false
+    })
+    violations.push(...await cluster.check('collect'))
+    if (!isRestored || violations.some(needsNewCluster)) await this.#discard(isSecure)
+    return violations
+  }
+
+  async #discard(isSecure: boolean): Promise<void> {
+    const running = this.#clusters.get(isSecure)
+    this.#clusters.delete(isSecure)
+    await running?.cluster.close()
+  }
+}
+
+/** Waits for the reply, and then for the work that the request left behind. Gives up once the nodes are idle. */
+async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePollsMax: number, report: ListenerReport) {
+  const violations: Violation[] = []
+  const state: { reply?: Reply } = {}
+  const settled = sent.then((reply) => { state.reply = reply }, (error: unknown) => {
+    if (!(error instanceof RangeError)) throw error
+    state.reply = { outcome: 'rejected' }
+    violations.push({ property: 'response', detail: `the response cannot be decoded: ${error.message}` })
+  })
+  const cpuMs = () => cluster.nodes.reduce((sum, node) => sum + node.cpuMs, 0)
+  const startCpuMs = cpuMs()
+  for (let idlePolls = 0; idlePolls < (state.reply === undefined ? idlePollsMax : 1);) {
+    await Promise.race([settled, sleep(POLL_MS)])
+    const beforeMs = cpuMs()
+    const isAnswered = state.reply !== undefined
+    violations.push(...await cluster.check('measure'))
+    for (const { longestTurnMs, peakRssMib } of cluster.nodes) {
+      report.longestTurnMs = Math.max(report.longestTurnMs, longestTurnMs)
+      report.peakRssMib = Math.max(report.peakRssMib, peakRssMib)
+    }
+    if (cpuMs() - startCpuMs > REQUEST_CPU_MS_MAX) {
+      violations.push({ property: 'service', detail: `still busy after ${REQUEST_CPU_MS_MAX} ms of CPU` })
+    }
+    if (violations.some(needsNewCluster)) break
+    idlePolls = cpuMs() - beforeMs < IDLE_CPU_MS ? idlePolls + 1 : 0
+    if (isAnswered && idlePolls === 0) await sleep(POLL_MS)
+  }
+  return { reply: state.reply, violations }
+}
+
+function emptyReport(messages: readonly string[]): ListenerReport {
+  return {
+    conversations: 0, longestTurnMs: 0, peakRssMib: 0, findings: [],
+    outcomes: Object.fromEntries(messages.map((name) => [
+      name, { accepted: 0, rejected: 0, closed: 0, unanswered: 0 }])) }
+}
+
+function isSame(one: Violation, other: Violation): boolean {
+  return one.property === other.property && one.cause === other.cause
+}
+
+/** Peak memory never goes down again, so that property needs a new process, too. */
+function needsNewCluster({ property }: Violation): boolean {
+  return property === 'exit' || property === 'memory' || property === 'service'
+}

@@ -1,0 +1,30 @@
+// The listeners that `make fuzz` covers, by the names that LISTENER selects.
+
+import type { Identity, Protocol } from './protocol.ts'
+import { directProtocol } from './protocols/direct.ts'
+import { grpcProtocol } from './protocols/grpc.ts'
+import { HTTP } from './protocols/http.ts'
+import { KAFKA } from './protocols/kafka.ts'
+import { SASL } from './protocols/sasl.ts'
+
+export interface Listener {
+  readonly name: string
+  readonly node: 'broker' | 'controller'
+  readonly port: 'kafka' | 'grpc' | 'http'
+  readonly protocol: Protocol
+  /** Drawn with equal probability, so a repeated one is drawn more often. */
+  readonly identities: readonly Identity[]
+}
+
+const CLIENTS: readonly Identity[] = ['open', 'open', 'open', 'open', 'admin', 'user', 'user', 'anonymous']
+
+export const LISTENERS: readonly Listener[] = [
+  { name: 'kafka', node: 'broker', port: 'kafka', protocol: KAFKA, identities: CLIENTS },
+  { name: 'sasl', node: 'broker', port: 'kafka', protocol: SASL,
+    identities: ['anonymous', 'anonymous', 'anonymous', 'anonymous', 'user', 'admin', 'open'] },
+  ...(['broker', 'controller'] as const).flatMap((node): Listener[] => [
+    { name: `${node}-grpc`, node, port: 'grpc', protocol: grpcProtocol(node), identities: [...CLIENTS, 'node'] },
+    { name: `${node}-direct`, node, port: 'grpc', protocol: directProtocol(node), identities: [...CLIENTS, 'node'] },
+    { name: `${node}-http`, node, port: 'http', protocol: HTTP,
+      identities: ['open', 'user', 'user', 'admin', 'anonymous'] }])
+]

@@ -1,0 +1,106 @@
+// A TCP or TLS connection to a listener of the fuzzer's cluster, which sends any bytes.
+
+import { connect, type Socket } from 'node:net'
+import type { Writable } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { connect as connectTls } from 'node:tls'
+
+import { noop } from '../../../src/base/async.ts'
+import type { Step } from '../conversation.ts'
+import type { Endpoint } from '../protocol.ts'
+
+const HOST = '127.0.0.1'
+/** Where a split message is cut: inside and right after the usual length prefixes. */
+const CUTS = [1, 3, 5, 9]
+/** Longer responses are read and dropped. */
+const KEPT_BYTES_MAX = 256 * 1024
+
+export function dial({ port, secureContext }: Endpoint, alpn?: string): Socket {
+  const socket = secureContext === undefined ? connect({ host: HOST, port })
+    : connectTls({ host: HOST, port, secureContext, ...alpn === undefined ? {} : { ALPNProtocols: [alpn] } })
+  // A 'close' event follows every error.
+  return socket.setNoDelay().on('error', noop)
+}
+
+export async function deliver(to: Writable, bytes: Buffer, delivery: Step['delivery']): Promise<void> {
+  let at = 0
+  for (const cut of delivery === 'split' ? CUTS : []) {
+    to.write(bytes.subarray(at, cut))
+    at = cut
+    await nextTurn()
+  }
+  to.write(bytes.subarray(at))
+}
+
+/** Splits what a node sends into frames whose header ends with a length of four bytes. */
+export class FrameQueue {
+  readonly #headerBytes: number
+  readonly #frames: Buffer[] = []
+  #current: Buffer = Buffer.alloc(0)
+  /** Bytes of the current frame's payload that have not arrived; undefined while its header is incomplete. */
+  #missing: number | undefined
+  #isClosed = false
+  #wake = noop
+
+  constructor(headerBytes: number) {
+    this.#headerBytes = headerBytes
+  }
+
+  push(bytes: Buffer): void {
+    for (let rest = bytes; rest.length > 0;) {
+      const part = rest.subarray(0, this.#missing ?? this.#headerBytes - this.#current.length)
+      rest = rest.subarray(part.length)
+      if (this.#current.length < KEPT_BYTES_MAX) this.#current = Buffer.concat([this.#current, part])
+      const hasHeader = this.#current.length === this.#headerBytes
+      if (this.#missing !== undefined) this.#missing -= part.length
+      else if (hasHeader) this.#missing = this.#current.readUInt32BE(this.#headerBytes - 4)
+      if (this.#missing !== 0) continue
+      this.#frames.push(this.#current)
+      this.#current = Buffer.alloc(0)
+      this.#missing = undefined
+      this.#wake()
+    }
+  }
+
+  get isClosed(): boolean { return this.#isClosed }
+
+  close(): void {
+    this.#isClosed = true
+    this.#wake()
+  }
+
+  /** Drops the frames that nobody has taken. */
+  clear(): void { this.#frames.length = 0 }
+
+  /** Undefined once the peer has closed. The payload is undefined if it was too long to keep. */
+  async next(): Promise<{ readonly kind: number; readonly payload: Buffer | undefined } | undefined> {
+    while (this.#frames.length === 0 && !this.#isClosed) await new Promise<void>((resolve) => { this.#wake = resolve })
+    const frame = this.#frames.shift()
+    return frame && {
+      kind: frame[0]!, payload: frame.length < KEPT_BYTES_MAX ? frame.subarray(this.#headerBytes) : undefined }
+  }
+}
+
+export class FramedConnection {
+  readonly socket: Socket
+  readonly frames: FrameQueue
+
+  constructor(endpoint: Endpoint, headerBytes: number) {
+    this.frames = new FrameQueue(headerBytes)
+    this.socket = dial(endpoint).on('data', (bytes: Buffer) => { this.frames.push(bytes) })
+      .on('close', () => { this.frames.close() })
+  }
+
+  async send(bytes: Buffer, delivery: Step['delivery']): Promise<void> {
+    this.frames.clear()
+    await deliver(this.socket, bytes, delivery)
+    if (delivery === 'last') this.socket.end()
+  }
+}
+
+/** Whether a decoded response has an error code at any depth. */
+export function hasError(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
+  return Object.entries(value).some(([name, member]) => (
+    /^code$|errorCode$/i.test(name) ? member !== 0 : hasError(member)))
+}

@@ -1,0 +1,99 @@
+// Kafka's protocol: every version of every API in src/kafka/messages.
+
+import { readResponse, writeRequest, type Api } from '../../../src/kafka/api.ts'
+import { ELEMENTS_MAX } from '../../../src/kafka/message-codec.ts'
+import { saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
+import type { Sent, Shape } from '../../../src/kafka/schema.ts'
+import { APIS } from '../../kafka/apis.ts'
+import type { Step } from '../conversation.ts'
+import { framed, withLength } from '../damage.ts'
+import { text, type Field, type Struct } from '../message.ts'
+import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
+import { FramedConnection, hasError } from './connection.ts'
+import { PASSWORD, USER } from './credentials.ts'
+import { KafkaEncoder, kafkaFields } from './kafka-encoding.ts'
+
+const CLIENT_ID: Field = { ...text('clientId', 'fuzz'), optional: true, isShared: true }
+const UNKNOWN_TAG: Field = { name: 'unknownTag', kind: 'integer', bits: 64, id: 99, optional: true, isShared: true }
+
+export const KAFKA: Protocol = {
+  messages: APIS.map((api) => ({
+    name: api.name,
+    versions: Array.from({ length: api.last - api.first + 1 }, (_, index) => (
+      [CLIENT_ID, ...body(api, api.first + index)]))
+  })),
+  openings: [
+    ['JoinGroup', 'JoinGroup'], ['JoinGroup', 'JoinGroup', 'SyncGroup'], ['ConsumerGroupHeartbeat'], ['OffsetCommit'],
+    ['InitProducerId'], ['InitProducerId', 'AddOffsetsToTxn', 'AddPartitionsToTxn'], ['Produce', 'Fetch'],
+    ['CreateTopics']],
+  elementsMax: ELEMENTS_MAX,
+  connect: (endpoint) => new KafkaSession(endpoint)
+}
+
+function body(api: Api, version: number): Field[] { return [...kafkaFields(api.request, version), UNKNOWN_TAG] }
+
+/** A valid request without its length prefix. */
+export function validRequest<Req extends Shape>(api: Api<Req>, version: number, request: Sent<Req>): Buffer {
+  return Buffer.concat(writeRequest(api, { version, correlationId: 1, clientId: 'fuzz' }, request)).subarray(4)
+}
+
+export class KafkaSession implements Session {
+  readonly #endpoint: Endpoint
+  #connection: FramedConnection | undefined
+  /** False when the next response may belong to an earlier request. */
+  #isInStep = false
+
+  constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint
+  }
+
+  async send(step: Step, request: Struct): Promise<Reply> {
+    const api = APIS.find(({ name }) => name === step.message)!
+    const version = api.last - step.age
+    const header = new KafkaEncoder(false)
+    header.out.int16(api.key)
+    header.out.int16(version)
+    header.out.int32(1)
+    header.struct([CLIENT_ID], request)
+    if (version >= api.flexibleFrom) header.out.uvarint(0)
+    const encoder = new KafkaEncoder(version >= api.flexibleFrom)
+    encoder.out.bytes(header.out.finish())
+    encoder.struct(body(api, version), request)
+    const frame = await this.exchange(step, encoder.out.finish())
+    // Damage may have changed the API or version, and with it the layout of the response.
+    if (frame === undefined || step.damage.length > 0) return { outcome: frame === undefined ? 'closed' : 'rejected' }
+    if (frame.payload === undefined) return { outcome: 'accepted' }
+    const { response } = readResponse(api, version, frame.payload)
+    // After a handshake the connection expects SASL messages, which protocols/sasl.ts sends.
+    if (api.key === saslHandshake.key) this.#isInStep = false
+    return { outcome: hasError(response) ? 'rejected' : 'accepted', response }
+  }
+
+  /** Sends a message in a frame, and resolves with the next frame from the broker; undefined if it closes instead. */
+  async exchange(step: Step, message: Uint8Array): Promise<{ readonly payload: Buffer | undefined } | undefined> {
+    const isUsable = this.#isInStep && this.#connection?.frames.isClosed === false
+    this.#isInStep = false
+    const connection = isUsable ? this.#connection! : await this.#connect()
+    await connection.send(framed(step, message, withLength), step.delivery)
+    const frame = await connection.frames.next()
+    if (connection === this.#connection) {
+      this.#isInStep = (step.delivery === 'whole' || step.delivery === 'split') && step.damage.length === 0
+    }
+    return frame
+  }
+
+  async #connect(): Promise<FramedConnection> {
+    this.disconnect()
+    const connection = new FramedConnection(this.#endpoint, 4)
+    this.#connection = connection
+    if (this.#endpoint.identity !== 'user') return connection
+    for (const request of [validRequest(saslHandshake, 1, { mechanism: 'PLAIN' }),
+      validRequest(saslAuthenticate, 2, { authBytes: Buffer.from(`\0${USER}\0${PASSWORD}`) })]) {
+      await connection.send(withLength(request), 'whole')
+      await connection.frames.next()
+    }
+    return connection
+  }
+
+  disconnect(): void { this.#connection?.socket.destroy() }
+}

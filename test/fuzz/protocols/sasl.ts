@@ -1,0 +1,107 @@
+// SASL on the Kafka listener: the tokens of each mechanism, in SaslAuthenticate requests or bare after handshake v0.
+
+import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
+
+import { readResponse } from '../../../src/kafka/api.ts'
+import { metadata, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
+import { validStep, type Step } from '../conversation.ts'
+import { damaged } from '../damage.ts'
+import { bytesOf, join, text, type Field, type Struct } from '../message.ts'
+import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
+import { PASSWORD, token, TOKEN_FIELDS, USER } from './credentials.ts'
+import { KafkaSession, validRequest } from './kafka.ts'
+
+/** -1: the token is sent without a handshake. */
+const HANDSHAKE: Field = { name: 'handshake', kind: 'integer', bits: 8, samples: [1, 1, 0, 0, -1] }
+const CLIENT_FIRST = [
+  text('binding', 'n', 'y', 'p=tls-unique'), text('actsFor', '', `a=${USER}`, 'a=bob'), text('user', USER, 'b=2Cob'),
+  text('nonce', 'nonce'), text('extensions', '', ',tokenauth=true')]
+const SCRAM_FIELDS = [HANDSHAKE, ...CLIENT_FIRST, text('password', PASSWORD, 'wrong'), text('bindingSuffix', ''),
+  text('noncePrefix', '', 'nonce'), text('finalExtensions', '', ',x=y'), text('proofSuffix', '')]
+
+export const SASL: Protocol = {
+  messages: Object.entries({
+    'PLAIN': [HANDSHAKE, text('actsFor', '', USER, 'bob'), text('user', USER, 'bob'), text('password', PASSWORD)],
+    'SCRAM-SHA-256': SCRAM_FIELDS,
+    'SCRAM-SHA-512': SCRAM_FIELDS,
+    'OAUTHBEARER': [HANDSHAKE, text('header', 'n,,', `n,a=${USER},`), text('scheme', 'auth=Bearer '),
+      text('suffix', '\u0001\u0001', '\u0001key=value\u0001\u0001'), ...TOKEN_FIELDS],
+    'Metadata': []
+  }).map(([name, fields]) => ({ name, versions: [fields] })),
+  openings: [['PLAIN'], ['SCRAM-SHA-256'], ['OAUTHBEARER']],
+  elementsMax: 0,
+  connect: (endpoint) => new SaslSession(endpoint)
+}
+
+/** A step is a whole login. The next step on the same connection re-authenticates. */
+class SaslSession implements Session {
+  readonly #endpoint: Endpoint
+  readonly #kafka: KafkaSession
+
+  constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint
+    this.#kafka = new KafkaSession(endpoint)
+  }
+
+  async send(step: Step, fields: Struct): Promise<Reply> {
+    const outcome = await this.#logIn(step, fields)
+    if (outcome !== 'accepted') this.disconnect()
+    return { outcome }
+  }
+
+  async #logIn(step: Step, fields: Struct): Promise<Reply['outcome']> {
+    const { message: mechanism } = step
+    const valid = validStep(mechanism)
+    if (mechanism === 'Metadata') {
+      return await this.#kafka.exchange(step, validRequest(metadata, 4, { topics: [] })) ? 'accepted' : 'closed'
+    }
+    const isBare = fields.handshake === 0n
+    if (fields.handshake !== -1n) {
+      await this.#kafka.exchange(valid, validRequest(saslHandshake, isBare ? 0 : 1, { mechanism }))
+    }
+    let answer: Buffer | Reply['outcome']
+    if (mechanism === 'PLAIN') {
+      answer = await this.#sendToken(step, join(fields.actsFor, '\0', fields.user, '\0', fields.password), isBare)
+    } else if (mechanism === 'OAUTHBEARER') {
+      const bytes = join(fields.header, '\u0001', fields.scheme, token(fields, this.#endpoint.tokenKey), fields.suffix)
+      answer = await this.#sendToken(step, bytes, isBare)
+    } else {
+      const [firstStep, finalStep] = step.variant % 2 === 0 ? [valid, step] : [step, valid]
+      const header = join(fields.binding, ',', fields.actsFor, ',')
+      const first = join('n=', fields.user, ',r=', fields.nonce, fields.extensions)
+      answer = await this.#sendToken(firstStep, join(header, first), isBare)
+      if (typeof answer === 'string') return answer
+      answer = await this.#sendToken(finalStep, scramFinal(mechanism, fields, header, first, answer), isBare)
+    }
+    return typeof answer === 'string' ? answer : 'accepted'
+  }
+
+  /** Resolves with the broker's token, or with what it did instead. */
+  async #sendToken(step: Step, bytes: Buffer, isBare: boolean): Promise<Buffer | Reply['outcome']> {
+    const authBytes = step.isFrameDamaged ? bytes : damaged(bytes, step.damage)
+    const rest = step.isFrameDamaged ? step : { ...step, damage: [] }
+    const frame = await this.#kafka.exchange(
+      rest, isBare ? authBytes : validRequest(saslAuthenticate, 2, { authBytes }))
+    if (frame === undefined) return 'closed'
+    if (frame.payload === undefined || rest.damage.length > 0) return 'rejected'
+    if (isBare) return frame.payload
+    const { response } = readResponse(saslAuthenticate, 2, frame.payload)
+    return response.errorCode === 0 ? Buffer.from(response.authBytes) : 'rejected'
+  }
+
+  disconnect(): void { this.#kafka.disconnect() }
+}
+
+/** The client's second message (RFC 5802), with a proof that is correct for the edited fields. */
+function scramFinal(mechanism: string, fields: Struct, header: Buffer, first: Buffer, challenge: Buffer): Buffer {
+  const [, nonce = '', salt = '', iterations = '1'] = /^r=(.*),s=([^,]*),i=(\d+)$/s.exec(challenge.toString()) ?? []
+  const [hash, bytes] = mechanism === 'SCRAM-SHA-256' ? ['sha256', 32] : ['sha512', 64]
+  const final = join(
+    `c=${header.toString('base64')}`, fields.bindingSuffix, ',r=', fields.noncePrefix, nonce, fields.finalExtensions)
+  const salted = pbkdf2Sync(bytesOf(fields.password), Buffer.from(salt, 'base64'), Number(iterations), bytes, hash)
+  const clientKey = createHmac(hash, salted).update('Client Key').digest()
+  const signature = createHmac(hash, createHash(hash).update(clientKey).digest())
+    .update(join(first, ',', challenge, ',', final)).digest()
+  const proof = Buffer.from(clientKey.map((byte, index) => byte ^ signature[index]!))
+  return join(final, `,p=${proof.toString('base64')}`, fields.proofSuffix)
+}

@@ -1,0 +1,138 @@
+// Builds the request of a step: valid values from the vocabulary and from earlier responses, then the step's edits.
+
+import { seededRandom, type SeededRandom } from '../../src/base/seeded-random.ts'
+import type { Change, Step } from './conversation.ts'
+import { damaged } from './damage.ts'
+import { embeddedContent } from './embedded-content.ts'
+import { WrongLength, type Field, type Sample, type Struct, type Value } from './message.ts'
+import { samplesOf, type IssuedValues, type Subject } from './vocabulary.ts'
+
+/** A list stops growing a little below the default of max.request.bytes. */
+const LIST_BYTES_MAX = 15 * 1024 * 1024
+/** Elements left for the other lists of a request when one list is filled up to the limit. */
+const SPARE_ELEMENTS = 10
+/** Lists that exclude other fields, so that a valid request usually leaves them empty. */
+const USUALLY_EMPTY =
+  /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|unset|remove|deletions)$/
+
+export interface BuildContext {
+  readonly subject: Subject
+  readonly issued: IssuedValues
+  readonly elementsMax: number
+}
+
+export function buildRequest(step: Step, fields: readonly Field[], context: BuildContext): Struct {
+  return new RequestBuilder(step, context).struct(fields, '')
+}
+
+class RequestBuilder {
+  readonly #step: Step
+  readonly #context: BuildContext
+  readonly #random: SeededRandom
+
+  constructor(step: Step, context: BuildContext) {
+    this.#step = step
+    this.#context = context
+    this.#random = seededRandom(step.variant)
+  }
+
+  struct(fields: readonly Field[], prefix: string): Struct {
+    const members = fields.filter(({ oneof }) => oneof !== undefined)
+    const chosen = members.find(({ name }) => this.#isEdited(prefix + name)) ?? members[this.#choose(members.length, 1)]
+    return Object.fromEntries(fields.map((field) => [field.name,
+      field.oneof === undefined || field === chosen ? this.#field(field, prefix + field.name) : null]))
+  }
+
+  /** An index below `count`: a random one once in `oneIn` times, otherwise the first. */
+  #choose(count: number, oneIn: number): number {
+    return this.#step.variant === 0 || count === 0 || this.#random.below(oneIn) > 0 ? 0 : this.#random.below(count)
+  }
+
+  #isEdited(path: string): boolean {
+    return this.#step.edits.some((edit) => edit.path === path || edit.path.startsWith(`${path}.`))
+  }
+
+  #field(field: Field, path: string): Value {
+    const changes = this.#step.edits.filter((edit) => edit.path === path).map(({ change }) => change)
+    if (changes.some(({ to }) => to === 'null')) return null
+    if (field.optional === true && !this.#isEdited(path) && this.#isLeftOut(field)) return null
+    const change = changes.find(({ to }) => to !== 'list' && to !== 'wrong length')
+    const item = this.#item(field, path, change)
+    const list = changes.find((one) => one.to === 'list')
+    const value = field.repeated === true ? this.#list(field, path, item, list) : item
+    const wrong = changes.find((one) => one.to === 'wrong length')
+    return wrong === undefined ? value : new WrongLength(wrong.declared, value)
+  }
+
+  #isLeftOut({ kind, name }: Field): boolean {
+    const needsProducer = name === 'transaction' && this.#context.issued.get('producerId') === undefined
+    const isUsuallySet = kind !== 'integer' || this.#context.issued.get(name) !== undefined
+    return needsProducer || (this.#choose(2, 4) === 0) !== isUsuallySet
+  }
+
+  #list(field: Field, path: string, item: Value, change: Change & { to: 'list' } | undefined): Value[] {
+    if (change === undefined) {
+      const isEmpty = USUALLY_EMPTY.test(`${this.#step.message}:${path}`) && this.#choose(2, 2) === 0
+      return isEmpty && !this.#isEdited(path) ? [] : [item]
+    }
+    const { elementsMax } = this.#context
+    const { bytes, elements } = sizeOf(item)
+    const fitting = change.count > elementsMax ? Infinity : (elementsMax - SPARE_ELEMENTS) / (elements + 1)
+    const length = Math.min(change.count, Math.max(1, Math.floor(Math.min(fitting, LIST_BYTES_MAX / (bytes + 8)))))
+    const name = field.fields?.[change.vary % field.fields.length]?.name
+    if (change.vary < 0 || item === null) return new Array<Value>(length).fill(item)
+    return Array.from({ length }, (_, index) => (name === undefined ? varied(item, index)
+      : { ...item as Struct, [name]: varied((item as Struct)[name]!, index) }))
+  }
+
+  #item(field: Field, path: string, change: Change | undefined): Value {
+    if (field.kind === 'struct') return this.struct(field.fields!, `${path}.`)
+    if (change?.to === 'number') return field.kind === 'float' ? Number(change.value) : BigInt(change.value)
+    if (change?.to === 'word') return Buffer.from(change.word)
+    if (change?.to === 'text') return Buffer.alloc(change.bytes, change.unit, 'latin1')
+    const damage = change?.to === 'damaged' ? change.damage : []
+    const { issued, subject } = this.#context
+    if (field.kind === 'bytes') {
+      const size = change?.to === 'content' ? change : { count: 1, bytes: 10 }
+      return embeddedContent(field.name, { ...size, damage, issued, random: this.#random, topic: subject.topic })
+    }
+    const sample = this.#sample(field, path)
+    if (field.kind === 'float') return Number(sample)
+    if (field.kind === 'integer' || field.kind === 'bool') return BigInt(sample ?? 0)
+    if (sample === null && change === undefined) return null
+    return damaged(Buffer.from(String(sample ?? ''), field.kind === 'uuid' ? 'hex' : 'utf8'), damage)
+  }
+
+  #sample(field: Field, path: string): Sample {
+    const issued = this.#context.issued.get(field.name)
+    if (issued !== undefined && this.#choose(2, 5) === 0) return issued
+    const samples = samplesOf(field, `${this.#step.message}:${path}`, this.#context.subject)
+    return samples[this.#choose(samples.length, field.isShared === true ? 16 : 2)] ?? null
+  }
+}
+
+/** The value for item `index` of a list whose items differ. */
+function varied(value: Value, index: number): Value {
+  if (index === 0) return value
+  if (typeof value === 'bigint') return value + BigInt(index)
+  if (!Buffer.isBuffer(value)) return value
+  const suffix = index.toString(36)
+  // A long value keeps its length, which may be at a limit.
+  const result = Buffer.concat([value], value.length < 16 ? value.length + suffix.length : value.length)
+  result.write(suffix, result.length - suffix.length)
+  return result
+}
+
+/** An upper estimate of the encoded size, and the number of list elements within. */
+function sizeOf(value: Value): { bytes: number; elements: number } {
+  if (value === null || typeof value !== 'object') return { bytes: 6, elements: 0 }
+  if (Buffer.isBuffer(value)) return { bytes: value.length + 4, elements: 0 }
+  if (value instanceof WrongLength) return sizeOf(value.value)
+  const total = { bytes: 4, elements: Array.isArray(value) ? value.length : 0 }
+  for (const member of Object.values(value)) {
+    const { bytes, elements } = sizeOf(member)
+    total.bytes += bytes
+    total.elements += elements
+  }
+  return total
+}

@@ -1,0 +1,41 @@
+// A seeded slice of `make fuzz`. It leaves out the largest requests, which some APIs still serve in one long turn.
+
+import { expect } from 'chai'
+import * as fc from 'fast-check'
+
+import { conversations } from './conversation.ts'
+import { Fuzzer } from './fuzzer.ts'
+import { LISTENERS } from './listeners.ts'
+import { fieldsByPath, isAddress } from './message.ts'
+import { runSlice } from './slice.ts'
+
+describe('fuzzer', function () {
+  this.timeout(300_000)
+
+  it('finds no violation on any listener, with requests that are accepted and others that are not', async () => {
+    const fuzzer = new Fuzzer({ sizes: 'small', shrinkMs: 0 })
+    try {
+      expect([...await runSlice(fuzzer, 1), ...await fuzzer.finish(LISTENERS[0]!)]).to.deep.equal([])
+    } finally {
+      await fuzzer.close()
+    }
+    for (const { name } of LISTENERS) {
+      const outcomes = Object.values(fuzzer.reports.get(name)!.outcomes)
+      expect(outcomes.some(({ accepted }) => accepted > 0), `${name} accepts`).to.equal(true)
+      expect(outcomes.some(({ closed, rejected }) => closed + rejected > 0), `${name} rejects`).to.equal(true)
+    }
+  })
+
+  it('never changes an address that a node may connect to', () => {
+    const { identities, protocol } = LISTENERS.find(({ name }) => name === 'controller-grpc')!
+    const messages = protocol.messages.filter(({ versions }) => (
+      fieldsByPath(versions[0]!).some(([, field]) => isAddress(field))))
+    expect(messages.map(({ name }) => name)).to.include('BrokerLink/Register')
+    const arbitrary = conversations({ ...protocol, messages, openings: [] }, identities, 'all')
+    for (const { damage, edits } of fc.sample(arbitrary, { seed: 1, numRuns: 200 }).flatMap(({ steps }) => steps)) {
+      expect(damage).to.deep.equal([])
+      expect(edits.filter(({ change, path }) => /address/i.test(path) || change.to === 'wrong length'))
+        .to.deep.equal([])
+    }
+  })
+})

@@ -1,0 +1,190 @@
+// The cluster that the fuzzer sends its requests to: real processes on loopback, in a temporary directory.
+
+import { generateKeyPairSync } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createSecureContext, type SecureContext } from 'node:tls'
+import { pathToFileURL } from 'node:url'
+
+import { parseAddress } from '../../src/base/address.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
+import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { connect, type Weir } from '../../src/client/index.ts'
+import { FAIL_FAST_VARIABLE } from '../../src/observe/internal-errors.ts'
+import { builtPath, makeTempDir } from '../support/paths.ts'
+import { validStep } from './conversation.ts'
+import { LISTENERS, type Listener } from './listeners.ts'
+import type { Endpoint, Identity } from './protocol.ts'
+import { AUDIENCE, ISSUER, PASSWORD, USER } from './protocols/credentials.ts'
+import { buildRequest } from './request-builder.ts'
+import { IssuedValues, type Subject } from './vocabulary.ts'
+import { WatchedNode, type Violation } from './watched-node.ts'
+
+const TOPICS = [
+  { name: 'topic' }, { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact' } }]
+/** A cluster with more is replaced, which is faster than deleting them. */
+const PARTITIONS_MAX = 300
+const CALL_TIMEOUT_MS = 20_000
+/** Long turns are measured directly. On a busy machine the default would fence the broker for no fault of its own. */
+const CONTROLLER_CONFIG = { 'broker.session.timeout.ms': '30000' }
+const TOKEN_KEYS = generateKeyPairSync('ed25519')
+
+export class TargetCluster {
+  readonly #cluster: LocalCluster
+  readonly #directory: ReturnType<typeof makeTempDir>
+  readonly #secureContexts = new Map<Identity, SecureContext>()
+  #nodes: readonly WatchedNode[] = []
+  #weir: Weir | undefined
+  #topicIds: readonly string[] = []
+  #names = 0
+  #brokerEpoch = -1
+
+  private constructor(cluster: LocalCluster, directory: ReturnType<typeof makeTempDir>) {
+    this.#cluster = cluster
+    this.#directory = directory
+  }
+
+  static async start(secure: boolean): Promise<TargetCluster> {
+    const directory = makeTempDir('fuzz')
+    const login = secure ? loginSettings(directory.path) : {}
+    const cluster = await withMonitor(() => LocalCluster.start({
+      controllers: 1, brokers: 1, port: 'free', logLevel: 'info', secure, temporaryRoot: directory.path,
+      brokerConfig: login, controllerConfig: { ...login, ...CONTROLLER_CONFIG } }))
+    const target = new TargetCluster(cluster, directory)
+    try {
+      await target.#prepare()
+      return target
+    } catch (error) {
+      await target.close()
+      throw error
+    }
+  }
+
+  async #prepare(): Promise<void> {
+    const { bootstrap, brokers, clientFile, controllers } = this.#cluster
+    const tls = { ca: this.#securePath('ca'), cert: this.#securePath('clients/admin') }
+    this.#weir = await connect({ bootstrap, timeoutMs: CALL_TIMEOUT_MS, ...clientFile === undefined ? {} : { tls } })
+    await this.#restoreFixtures()
+    // The first group and the first transaction create the internal topics.
+    const producer = this.#weir.producer({ transactionalId: 'first' })
+    await producer.transaction((transaction) => transaction.send({ topic: 'topic', value: 'value' }))
+    await producer.close()
+    await this.#weir.admin.resetGroup('first', 'start', { partitions: [{ topic: 'topic' }], execute: true })
+    if (clientFile === undefined) await this.restore()
+    this.#nodes = await Promise.all([...brokers, ...controllers].map((node) => WatchedNode.watch(node)))
+  }
+
+  get nodes(): readonly WatchedNode[] { return this.#nodes }
+
+  endpoint({ node, port }: Listener, identity: Identity): Endpoint {
+    const [target] = node === 'broker' ? this.#cluster.brokers : this.#cluster.controllers
+    return {
+      port: parseAddress(target![port])!.port, identity, tokenKey: TOKEN_KEYS.privateKey,
+      secureContext: identity === 'open' ? undefined
+        : getOrCreate(this.#secureContexts, identity, () => this.#secureContext(identity)) }
+  }
+
+  #secureContext(identity: Identity): SecureContext {
+    const read = (name: string) => readFileSync(this.#securePath(name))
+    const pem = identity === 'admin' ? read('clients/admin') : identity === 'node' ? read('broker-1') : undefined
+    return createSecureContext({ ca: read('ca'), ...pem === undefined ? {} : { cert: pem, key: pem } })
+  }
+
+  subject(seed: number): Subject {
+    const { configFile, grpc } = this.#cluster.brokers[0]!
+    const config = JSON.parse(readFileSync(configFile, 'utf8')) as Record<string, string>
+    const index = seed % TOPICS.length
+    return {
+      topic: TOPICS[index]!.name, topicId: this.#topicIds[index] ?? '', fresh: `t${this.#names++}-`,
+      clusterId: config['cluster.id']!, brokerAddress: grpc, brokerEpoch: this.#brokerEpoch }
+  }
+
+  async check(command: 'measure' | 'collect'): Promise<Violation[]> {
+    return (await Promise.all(this.#nodes.map((node) => node.check(command)))).flat()
+  }
+
+  /**
+   * Undoes what valid requests of an administrator have done, then shows that a client is still served. Rejects if it
+   * is not. Resolves with false if the cluster should be replaced instead.
+   */
+  async restore(): Promise<boolean> {
+    const { admin } = this.#weir!
+    const [{ brokers, health }, quotas] = await Promise.all([admin.describeCluster(), admin.listQuotas()])
+    const isOwnBrokerActive = brokers.some(({ id, state }) => id === 1 && state === 'active')
+    if (!isOwnBrokerActive || health.partitions > PARTITIONS_MAX || quotas.length > PARTITIONS_MAX) return false
+    for (const { entity, limits } of quotas) {
+      await admin.setQuota(entity, Object.fromEntries(Object.keys(limits).map((key) => [key, null])))
+    }
+    for (const { name } of await admin.listTopics()) if (name.startsWith('topic')) await admin.deleteTopic(name)
+    if (this.#cluster.clientFile === undefined) await this.#registerSecondBroker()
+    await this.#restoreFixtures()
+    return true
+  }
+
+  async #registerSecondBroker(): Promise<void> {
+    const listener = LISTENERS.find(({ name }) => name === 'controller-grpc')!
+    const step = validStep('BrokerLink/Register')
+    const [fields] = listener.protocol.messages.find(({ name }) => name === step.message)!.versions
+    const issued = new IssuedValues()
+    const session = listener.protocol.connect(this.endpoint(listener, 'open'))
+    const request = buildRequest(step, fields!, { subject: this.subject(0), issued, elementsMax: 0 })
+    const timeout = sleep(CALL_TIMEOUT_MS, undefined, { ref: false })
+    issued.learn((await Promise.race([session.send(step, request), timeout]))?.response)
+    session.disconnect()
+    this.#brokerEpoch = Number(issued.get('brokerEpoch') ?? -1)
+  }
+
+  async #restoreFixtures(): Promise<void> {
+    const weir = this.#weir!
+    const { admin } = weir
+    this.#topicIds = await Promise.all(TOPICS.map(async (topic) => {
+      const replicas = this.#brokerEpoch > 0 ? [1, 2] : [1]
+      await admin.createTopic({ ...topic, assignment: [replicas, replicas] })
+      await admin.waitForTopic(topic.name, CALL_TIMEOUT_MS)
+      return (await admin.describeTopic(topic.name)).topicId
+    }))
+    const producer = weir.producer({ deliveryTimeoutMs: CALL_TIMEOUT_MS })
+    await Promise.all(TOPICS.map(({ name }) => (
+      producer.send({ topic: name, partition: 0, key: 'key', value: 'value' }))))
+    await producer.close()
+    if (this.#cluster.clientFile === undefined) return
+    if (!(await admin.listUsers()).some(({ name }) => name === USER)) await admin.setUser(USER, PASSWORD)
+    const allowed = { principal: `User:${USER}`, patternType: 'PREFIXED', resourceName: 't', operation: 'ALL' } as const
+    await admin.addAcls((['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const).map((resourceType) => (
+      { ...allowed, resourceType })))
+  }
+
+  #securePath(name: string): string { return join(this.#cluster.data, 'secure', `${name}.pem`) }
+
+  async close(): Promise<void> {
+    for (const node of this.#nodes) node.close()
+    await this.#weir?.close()
+    this.#cluster.killAll()
+    await this.#cluster.close()
+    this.#directory.remove()
+  }
+}
+
+/** Enables every SASL mechanism, with the public key for tokens in a file in `directory`. */
+function loginSettings(directory: string): Record<string, string> {
+  const file = join(directory, 'jwks.json')
+  writeFileSync(file, JSON.stringify({ keys: [{ ...TOKEN_KEYS.publicKey.export({ format: 'jwk' }), kid: 'key' }] }))
+  return {
+    'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
+    'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(file).href, 'sasl.oauthbearer.expected.issuer': ISSUER,
+    'sasl.oauthbearer.expected.audience': AUDIENCE }
+}
+
+/** Nodes inherit the environment. They contain internal errors as in production, and the fuzzer reads their logs. */
+async function withMonitor<T>(start: () => Promise<T>): Promise<T> {
+  const original = process.env
+  const monitor = pathToFileURL(builtPath('test/fuzz/monitor/main.ts')).href
+  process.env = {
+    ...original, [FAIL_FAST_VARIABLE]: '0', NODE_OPTIONS: `${original.NODE_OPTIONS ?? ''} --import=${monitor}` }
+  try {
+    return await start()
+  } finally {
+    process.env = original
+  }
+}

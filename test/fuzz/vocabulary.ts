@@ -1,0 +1,119 @@
+// Valid values of fields, by their names, so that requests get past validation. A field that is not listed gets a small
+// number or a short word.
+
+import { TOPIC_KEYS } from '../../src/config/keys.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
+import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../src/metadata/quota.ts'
+import type { Field, Sample } from './message.ts'
+
+/** What a conversation is about. Each has its own group and transactional id, so it can be replayed. */
+export interface Subject {
+  readonly topic: string
+  readonly topicId: string
+  /** A name that no earlier conversation has used. */
+  readonly fresh: string
+  readonly clusterId: string
+  readonly brokerAddress: string
+  /** The epoch of broker 2, which is registered but has no process, so that the fuzzer can play it. */
+  readonly brokerEpoch: number
+}
+
+/** Repeated to make long strings: plain, multi-byte, invalid UTF-8, and what is special to some parser. */
+export const TEXT_UNITS = [
+  'a', 'a', 'a', 'a', '\xc3\xa9', '\xf0\x9f\x98\x80', '\xff', '\xff', '\0', '\x01', ' ', ',', '=', '9', '"', '(', '.*',
+  'a{999}', '(a|b)', '\\pL', '[^a]']
+export const ODD_WORDS = [
+  '', '.', '..', '*', '-1', '0', '1', 'NaN', '1e999', '9223372036854775807', '__proto__', 'constructor', 'toString',
+  '__consumer_offsets', '__transaction_state', '__cluster_metadata', '\u001b[2J', '\r\n', '%', '%00', '\ufeff', 'User:',
+  '::', '[::1', '(a{1000}){1000}', '{}', '[]', 'null']
+
+const CONFIG_VALUES = ['1', '0', '1024', '-1', 'true', 'compact', 'gzip', 'LogAppendTime', '0.5', '2147483647']
+
+type Row = readonly [path: RegExp, samples: readonly Sample[] | ((subject: Subject) => readonly Sample[])]
+
+/** The first row that matches `Message:path.of.field` applies. */
+const STRINGS: readonly Row[] = [
+  [/address$/i, ({ brokerAddress }) => [brokerAddress]],
+  [/topicIds?$/, ({ topicId }) => [topicId]],
+  [/clusterId$/, ({ clusterId }) => [clusterId]],
+  [/(incarnation|directory)Id$/i, ['f'.repeat(32), 'e'.repeat(32)]],
+  [/Produce:transactionalId$/, ({ fresh }) => [null, fresh]],
+  [/(group|groupIds?|groups|groupsNames|transactionalIds?|:key|coordinatorKeys)$/i, ({ fresh }) => [fresh]],
+  [/ConsumerGroupHeartbeat:memberId$/, ['member', 'other']],
+  [/(memberId|requestId)$/, ['']],
+  [/instanceId$/i, [null, null, 'instance']],
+  [/regex$/i, [null, null, 't.*', '.*']],
+  [/(ops|Quotas:.*)\.(key|unset)$/, [...QUOTA_KEYS, IP_QUOTA_KEY]],
+  [/(entityType|entity\.type)$/, ['user', 'client-id', 'ip']],
+  [/(configs\.(name|key)|set\.key|unset|configurationKeys)$/, ['retention.ms', ...Object.keys(TOPIC_KEYS)]],
+  [/(configs|set)\.value$/, CONFIG_VALUES],
+  [/(user|(users|deletions|upsertions|entity)\.name|entityName|match)$/, ['bob', 'carol', '127.0.0.1']],
+  [/mechanism$|users\.remove$/, ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN', 'OAUTHBEARER']],
+  [/principal(Filter)?$/, ['User:bob', 'User:*']],
+  [/host(Filter)?$/, ['*', '127.0.0.1']],
+  [/resourceType$/, Object.keys(RESOURCE_TYPES)], [/patternType$/, Object.keys(PATTERN_TYPES)],
+  [/operation$/, Object.keys(OPERATIONS)], [/permission$/, Object.keys(PERMISSIONS).toReversed()],
+  [/protocolType$/, ['consumer', 'consumer', 'connect']],
+  [/(protocols\.name|protocolName|serverAssignor)$/, ['range', 'uniform']],
+  [/compression$/, ['', 'gzip', 'snappy', 'lz4', 'zstd']],
+  [/(states?|types)Filters?$/, ['Stable', 'Empty', 'Ongoing', 'consumer']],
+  [/CreateTopics:topics\.name$/, ({ fresh }) => [fresh]],
+  [/DeleteTopics:/, ({ fresh, topic }) => [fresh, fresh, topic]],
+  [/DescribeQuorum:/, ['__cluster_metadata']],
+  [/(topics?|names?|NameFilter)$/i, ({ fresh, topic }) => [topic, topic, topic, fresh]]
+]
+
+const NUMBERS: readonly Row[] = [
+  [/(sessionTimeout|transactionTimeout|InitProducerId:timeout)Ms$/, [10_000, 6_000]],
+  [/maxWaitMs$/, [0, 10]],
+  [/timeoutMs$/i, [5_000, 100]],
+  [/(maxBytes|creditBytes|Limit|replicasMax)$/i, [1024 * 1024, 100]],
+  [/acks$/, [-1, 1, 1, -1, 0]],
+  [/(open\.replicaId|brokerId|from)$/, [2, 1]],
+  [/(brokerIds|brokers|replicas|replicationFactor|leaderId|endpointType|:id|to)$/, [1, 1, 2]],
+  [/(replicaId|currentLeaderEpoch|lastFetchedEpoch|producerId|producerEpoch|previousBrokerEpoch)$/, [-1]],
+  [/brokerEpoch$/, ({ brokerEpoch }) => [brokerEpoch]],
+  [/generationId/, [-1, 0]],
+  [/(Epoch|sessionId)$/, [0]],
+  [/CreateTopics:topics\.(numP|p)artitions$/, [1, 2, -1]],
+  [/(count|total)$/, [3, 4]],
+  [/ListOffsets:.*timestamp$/, [-1, -2, -3, -4, 0]],
+  [/iterations$/, [4_096]],
+  [/mechanism$/, [1, 2]],
+  [/resourceType(Filter)?$/, [2, 3, 4, 5]], [/patternType(Filter)?$/i, [3, 4]],
+  [/[:.]operation$/, Object.values(OPERATIONS)], [/permissionType$/, [3, 2]],
+  [/configOperation$/, [0, 1, 2, 3]],
+  [/\.value$/, [1e9, 1_000]]
+]
+
+export function samplesOf(field: Field, path: string, subject: Subject): readonly Sample[] {
+  if (field.samples !== undefined) return field.samples
+  const isText = field.kind === 'string' || field.kind === 'uuid'
+  const [, samples = isText ? ['word', 'other'] : [0, 1]] = (isText ? STRINGS : NUMBERS)
+    .find(([pattern]) => pattern.test(path)) ?? []
+  return typeof samples === 'function' ? samples(subject) : samples
+}
+
+/** Ids and epochs that responses have given out in one conversation. */
+export class IssuedValues {
+  readonly #values = new Map<string, string | number>()
+
+  learn(response: unknown): void {
+    if (typeof response !== 'object' || response === null || response instanceof Uint8Array) return
+    const entries = Object.entries(Array.isArray(response) ? response.slice(0, 1) : response) as [string, unknown][]
+    for (const [name, value] of entries) {
+      const key = issuedKey(name)
+      const isValid = (typeof value === 'string' && value !== '') || (typeof value === 'number' && value >= 0)
+      if (key !== undefined && isValid) this.#values.set(key, value)
+      else this.learn(value)
+    }
+  }
+
+  get(name: string): string | number | undefined { return this.#values.get(issuedKey(name) ?? '') }
+}
+
+function issuedKey(name: string): string | undefined {
+  if (/generationId|memberEpoch/.test(name)) return 'generation'
+  if (name === 'number' || name === 'confirm') return 'assignment'
+  return /(memberId|producerId|producerEpoch|sessionId|brokerEpoch|protocolName)$/i.exec(name)?.[0].toLowerCase()
+}

@@ -1,0 +1,113 @@
+// Checks the fuzzer's properties on one node: no exit, no internal error, bounded memory, no long event loop turn.
+
+import { once } from 'node:events'
+import { readFileSync, statSync } from 'node:fs'
+import { connect, type Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { noop } from '../../src/base/async.ts'
+import type { LocalNode } from '../../src/cli/local-cluster.ts'
+import type { Measurement } from './monitor/main.ts'
+
+const MIB = 1024 * 1024
+export const TURN_MS_MAX = 100
+const PEAK_RSS_MIB_MAX = 1024
+/** Growth of the memory in use after a garbage collection, over the life of a node. */
+const RETAINED_MIB_MAX = 256
+const ANSWER_TIMEOUT_MS = 60_000
+
+export interface Violation {
+  readonly property: 'exit' | 'internal error' | 'memory' | 'event loop' | 'service' | 'response'
+  /** Equal for violations that probably have the same cause. Undefined: only the request tells. */
+  readonly cause?: string
+  readonly detail: string
+}
+
+export class WatchedNode {
+  /** As last measured. */
+  cpuMs = 0
+  longestTurnMs = 0
+  peakRssMib = 0
+  readonly #node: LocalNode
+  readonly #monitor: Socket
+  #baselineBytes = 0
+  #logBytes = 0
+  #onMeasurement: (measurement: Measurement | undefined) => void = noop
+
+  private constructor(node: LocalNode) {
+    this.#node = node
+    this.#monitor = connect(`${node.dir}.monitor`).on('error', noop)
+      .on('data', (bytes: Buffer) => { this.#onMeasurement(JSON.parse(bytes.toString()) as Measurement) })
+      .on('close', () => { this.#onMeasurement(undefined) })
+  }
+
+  /** What the node did before, while it started, does not count. */
+  static async watch(node: LocalNode): Promise<WatchedNode> {
+    const watched = new WatchedNode(node)
+    await once(watched.#monitor, 'connect')
+    watched.#baselineBytes = (await watched.#measure('collect'))?.usedBytes ?? 0
+    return watched
+  }
+
+  /** The violations since the previous check. `collect` first collects garbage, to see what the node retains. */
+  async check(command: 'measure' | 'collect'): Promise<Violation[]> {
+    const { name } = this.#node
+    const measured = await this.#measure(command)
+    if (measured === undefined) return [await this.#silence()]
+    const violations = this.#newLogLines().filter((line) => line.includes('"internal error"'))
+      .map((line): Violation => ({ property: 'internal error', cause: causeIn(line), detail: `${name}: ${line}` }))
+    const { cpuMs, longestTurnMs, peakRssBytes, usedBytes } = measured
+    const [peakRssMib, retainedMib] = [peakRssBytes / MIB, (usedBytes - this.#baselineBytes) / MIB]
+    if (longestTurnMs > TURN_MS_MAX) {
+      violations.push({
+        property: 'event loop', detail: `${name}: one turn took ${longestTurnMs.toFixed(0)} ms of CPU` })
+    }
+    if (peakRssMib > PEAK_RSS_MIB_MAX) {
+      violations.push({ property: 'memory', detail: `${name}: RSS reached ${peakRssMib.toFixed(0)} MiB` })
+    }
+    if (command === 'collect' && retainedMib > RETAINED_MIB_MAX) {
+      violations.push({ property: 'memory', cause: name, detail: `${name}: retains ${retainedMib.toFixed(0)} MiB` })
+    }
+    Object.assign(this, { cpuMs, longestTurnMs, peakRssMib })
+    return violations
+  }
+
+  close(): void { this.#monitor.destroy() }
+
+  /** Undefined when the node has exited or does not answer. */
+  #measure(command: 'measure' | 'collect'): Promise<Measurement | undefined> {
+    if (this.#monitor.destroyed) return Promise.resolve(undefined)
+    return new Promise((resolve) => {
+      const timeout = setTimeout(() => { this.#monitor.destroy() }, ANSWER_TIMEOUT_MS)
+      this.#onMeasurement = (measurement) => {
+        clearTimeout(timeout)
+        resolve(measurement)
+      }
+      this.#monitor.write(command)
+    })
+  }
+
+  async #silence(): Promise<Violation> {
+    const { exited, name } = this.#node
+    const code = await Promise.race([exited, sleep(5_000, undefined, { ref: false })])
+    if (code === undefined) return { property: 'service', detail: `${name} was blocked for ${ANSWER_TIMEOUT_MS} ms` }
+    const log = this.#newLogLines().slice(-20).join('\n')
+    return { property: 'exit', cause: causeIn(log), detail: `${name} exited with ${code}: ${log}` }
+  }
+
+  #newLogLines(): string[] {
+    const { logFile } = this.#node
+    if (statSync(logFile).size === this.#logBytes) return []
+    const log = readFileSync(logFile)
+    // A log that has become shorter was rotated.
+    const lines = log.subarray(log.length < this.#logBytes ? 0 : this.#logBytes).toString().trim().split('\n')
+    this.#logBytes = log.length
+    return lines
+  }
+}
+
+/** The first functions of a stack trace, or else the last message. */
+function causeIn(log: string): string {
+  const functions = [...log.matchAll(/ at (?:async |new )?([^\s/]+) \(/g)].slice(0, 3).map(([, name]) => name)
+  return functions.length > 0 ? functions.join(' < ') : [...log.matchAll(/"msg":"([^"]*)"/g)].at(-1)?.[1] ?? ''
+}

@@ -1,0 +1,15 @@
+// The worker process of `make mutants` for the fuzzer. Its clusters stay up from one seed to the next.
+
+import type { MutantOutcome, MutantTask } from '../../mutants/run-mutant.ts'
+import { serve } from '../../support/worker-pool.ts'
+import { Fuzzer } from '../fuzzer.ts'
+import { runSlice } from '../slice.ts'
+
+const fuzzer = new Fuzzer({ sizes: 'small', shrinkMs: 0 })
+
+serve(async ({ seed }: MutantTask): Promise<MutantOutcome> => {
+  const [finding] = await runSlice(fuzzer, seed)
+  return { failure: finding && {
+    checker: finding.property,
+    message: `${finding.listener} seed ${finding.seed}: ${finding.cause}\n${finding.detail}` } }
+})

@@ -1,0 +1,35 @@
+// Bugs that `make fuzz` must find. Weir has had each of them.
+
+import type { Mutant } from './mutant.ts'
+
+export const FUZZ_MUTANTS: readonly Mutant[] = [
+  {
+    id: 300, title: 'a reflection request that cannot be decoded is not caught', breaks: 'no exit', tool: 'fuzz',
+    budget: 20,
+    edits: [{
+      file: 'src/rpc/reflection.ts', find: "stream.on(event, boundary.guard(event === 'data' ? decoded : listener))",
+      replace: "stream.on(event, (bytes) => listener(event === 'data' && definition.requestDeserialize(bytes)))" }]
+  }, {
+    id: 301, title: 'the client id of a group member may be too long to store', breaks: 'no internal error',
+    tool: 'fuzz', budget: 40,
+    edits: [{ file: 'broker/group/consumer-checks.ts', find: "'client id': [clientId], ", replace: '' }]
+  }, {
+    id: 302, title: 'SCRAM-SHA-512 compares with a key of the wrong size for an unknown user',
+    breaks: 'no internal error', tool: 'fuzz', budget: 20,
+    edits: [{
+      file: 'src/login/logins.ts', find: 'decoyCredential(mechanism, ', replace: "decoyCredential('SCRAM-SHA-256', "
+    }, {
+      file: 'src/os/scram.ts', find: 'return isSameKey(hash(', replace: 'return timingSafeEqual(hash(' }]
+  }, {
+    id: 303, title: 'a regular expression is compiled before its cost is known', breaks: 'no long turn', tool: 'fuzz',
+    budget: 60, note: 'its length is not limited either',
+    edits: [
+      { file: 'broker/topic-pattern.ts', find: 'text.length > LENGTH_MAX', replace: 'false' },
+      { file: 'broker/topic-pattern.ts', find: 'expandedLength > EXPANDED_LENGTH_MAX', replace: 'false' },
+      { file: 'broker/topic-pattern.ts', find: 'unicodeSets > UNICODE_SETS_MAX', replace: 'false' }]
+  }, {
+    id: 304, title: 'the salt and keys of a user may be too long to store', breaks: 'no internal error', tool: 'fuzz',
+    budget: 20,
+    edits: [{ file: 'controller/state/user-commands.ts', find: 'longest > SECRET_BYTES_MAX', replace: 'false' }]
+  }
+]
