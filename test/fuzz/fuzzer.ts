@@ -7,6 +7,7 @@ import { WeirError } from '../../src/base/error-code.ts'
 import { conversations, describeConversation, validStep, type Conversation, type Sizes } from './conversation.ts'
 import type { Listener } from './listeners.ts'
 import type { Reply } from './protocol.ts'
+import { outgoing } from './protocols/connection.ts'
 import { buildRequest } from './request-builder.ts'
 import { TargetCluster } from './target-cluster.ts'
 import { IssuedValues } from './vocabulary.ts'
@@ -16,7 +17,7 @@ const POLL_MS = 10
 /** Nodes that use less CPU than this between two polls are idle, ms. */
 const IDLE_CPU_MS = 4
 /** Idle polls after which the fuzzer stops waiting for a response. Later steps depend on those of the opening. */
-const IDLE_POLLS = { opening: 12, step: 4 }
+const IDLE_POLLS = { sending: 50, opening: 12, step: 4 }
 /** CPU time after which a request counts as never ending, ms. */
 const REQUEST_CPU_MS_MAX = 60_000
 /** Conversations after which a cluster is restored and its retained memory is checked. */
@@ -177,7 +178,8 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
   })
   const cpuMs = () => cluster.nodes.reduce((sum, node) => sum + node.cpuMs, 0)
   const startCpuMs = cpuMs()
-  for (let idlePolls = 0; idlePolls < (state.reply === undefined ? idlePollsMax : 1);) {
+  const patience = () => (state.reply !== undefined ? 1 : outgoing.pending > 0 ? IDLE_POLLS.sending : idlePollsMax)
+  for (let idlePolls = 0, chunks = outgoing.chunks; idlePolls < patience(); chunks = outgoing.chunks) {
     await Promise.race([settled, sleep(POLL_MS)])
     const beforeMs = cpuMs()
     const isAnswered = state.reply !== undefined
@@ -190,7 +192,8 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
       violations.push({ property: 'service', detail: `still busy after ${REQUEST_CPU_MS_MAX} ms of CPU` })
     }
     if (violations.some(needsNewCluster)) break
-    idlePolls = cpuMs() - beforeMs < IDLE_CPU_MS ? idlePolls + 1 : 0
+    const isIdle = cpuMs() - beforeMs < IDLE_CPU_MS && (isAnswered || chunks === outgoing.chunks)
+    idlePolls = isIdle ? idlePolls + 1 : 0
     if (isAnswered && idlePolls === 0) await sleep(POLL_MS)
   }
   return { reply: state.reply, violations }

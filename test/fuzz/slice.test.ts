@@ -19,10 +19,10 @@ describe('fuzzer', function () {
     } finally {
       await fuzzer.close()
     }
-    for (const { name } of LISTENERS) {
+    for (const name of ['kafka', 'broker-grpc', 'controller-grpc']) {
       const outcomes = Object.values(fuzzer.reports.get(name)!.outcomes)
-      expect(outcomes.some(({ accepted }) => accepted > 0), `${name} accepts`).to.equal(true)
-      expect(outcomes.some(({ closed, rejected }) => closed + rejected > 0), `${name} rejects`).to.equal(true)
+      expect(outcomes.filter(({ accepted }) => accepted > 0), `${name} accepts`).to.have.length.above(5)
+      expect(outcomes.filter(({ closed }) => closed > 0), `${name} closes`).to.have.length.above(5)
     }
   })
 

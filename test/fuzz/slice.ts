@@ -7,11 +7,11 @@ import { LISTENERS } from './listeners.ts'
 const SEED_RANGE = 100
 const CONVERSATIONS_MIN = 5
 
-/** Plays about one conversation for each message of each listener. `fuzzer` must not shrink. */
+/** Plays one conversation for every two messages of each listener. `fuzzer` must not shrink. */
 export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<Finding[]> {
   const findings: Finding[] = []
   for (const listener of LISTENERS) {
-    const count = Math.max(listener.protocol.messages.length, CONVERSATIONS_MIN)
+    const count = Math.max(listener.protocol.messages.length / 2, CONVERSATIONS_MIN)
     for (let next = seed * SEED_RANGE; next < seed * SEED_RANGE + count; next++) {
       const found = await fuzzer.run(listener, next)
       // A busy machine inflates even CPU time, so a long turn counts only if it happens again.

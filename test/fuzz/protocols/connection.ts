@@ -12,6 +12,7 @@ import type { Endpoint } from '../protocol.ts'
 const HOST = '127.0.0.1'
 /** Where a split message is cut: inside and right after the usual length prefixes. */
 const CUTS = [1, 3, 5, 9]
+const CHUNK_BYTES = 128 * 1024
 /** Longer responses are read and dropped. */
 const KEPT_BYTES_MAX = 256 * 1024
 
@@ -22,14 +23,31 @@ export function dial({ port, secureContext }: Endpoint, alpn?: string): Socket {
   return socket.setNoDelay().on('error', noop)
 }
 
+/** The writes of all connections, from which the fuzzer tells a slow transfer from a node that does not answer. */
+export const outgoing = { chunks: 0, pending: 0 }
+const closings = new WeakMap<Writable, Promise<void>>()
+
 export async function deliver(to: Writable, bytes: Buffer, delivery: Step['delivery']): Promise<void> {
+  const closed = closings.get(to) ?? new Promise<void>((resolve) => { to.once('close', resolve) })
+  closings.set(to, closed)
   let at = 0
   for (const cut of delivery === 'split' ? CUTS : []) {
     to.write(bytes.subarray(at, cut))
     at = cut
     await nextTurn()
   }
-  to.write(bytes.subarray(at))
+  do {
+    const isLast = at + CHUNK_BYTES >= bytes.length
+    outgoing.pending++
+    const written = new Promise<void>((resolve) => {
+      to.write(bytes.subarray(at, at += CHUNK_BYTES), () => {
+        outgoing.chunks++
+        resolve()
+      })
+    })
+    const finished = Promise.race([written, closed]).then(() => { outgoing.pending-- })
+    if (!isLast) await finished
+  } while (at < bytes.length && to.writable)
 }
 
 /** Splits what a node sends into frames whose header ends with a length of four bytes. */

@@ -12,7 +12,8 @@ import { authorization, AUTHORIZATION } from './credentials.ts'
 import { encodeProtobuf, openingsOf, rpcsOf, type Rpc } from './protobuf.ts'
 
 const FRAME_FIELDS: readonly Field[] = [
-  { name: 'frameKind', kind: 'integer', bits: 8, samples: [frameKind.message, ...Object.values(frameKind)] },
+  { name: 'frameKind', kind: 'integer', bits: 8, isShared: true,
+    samples: [frameKind.message, ...Object.values(frameKind)] },
   { ...text('pathSuffix', ''), isShared: true }, { ...text('dialled', '127.0.0.1:1'), isShared: true }, AUTHORIZATION]
 
 export function directProtocol(kind: 'broker' | 'controller'): Protocol {

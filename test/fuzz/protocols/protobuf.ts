@@ -115,8 +115,9 @@ function writeVarint(out: ByteWriter, value: bigint): void {
 
 const OPENINGS = [
   ['Groups/Join'], ['Groups/CommitOffsets'], ['Transactions/InitProducerId'],
-  ['Transactions/InitProducerId', 'Data/Produce'], ['Data/Produce', 'Data/FetchStream'], ['Replica/FetchStream'],
-  ['Admin/CreateTopics'], ['BrokerLink/Register'], ['BrokerLink/Register', 'BrokerLink/Watch'], ['Raft/Exchange']]
+  ['Transactions/InitProducerId', 'Data/Produce'], ['Data/Produce', 'Data/FetchStream'], ['Data/FetchStream'],
+  ['Replica/FetchStream'], ['Admin/CreateTopics'], ['BrokerLink/Register'],
+  ['BrokerLink/Register', 'BrokerLink/Watch'], ['Raft/Exchange']]
 
 /** The openings that consist only of `rpcs`. */
 export function openingsOf(rpcs: readonly Rpc[]): string[][] {
