@@ -39,6 +39,8 @@ export interface BrokerStorage {
   readonly damaged: readonly DamagedRange[]
 }
 
+/** As many as a broker reports. They are scanned periodically, and listed in every DescribeCluster. */
+const DAMAGED_RANGES_MAX = 100
 const UNKNOWN_STORAGE: BrokerStorage = { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] }
 
 interface Session {
@@ -155,7 +157,8 @@ export class BrokerSessions {
   storage(brokerId: number, brokerEpoch: number, storage: BrokerStorage): void {
     const session = this.#current(brokerId, brokerEpoch)
     if (session === undefined) return
-    session.storage = storage
+    const { damaged, failedReplicas, full, replicasMax } = storage
+    session.storage = { full, replicasMax, failedReplicas, damaged: damaged.slice(0, DAMAGED_RANGES_MAX) }
     if (storage.full) session.lastFullMs = this.#nowMs()
     session.fullSinceMs = storage.full ? session.fullSinceMs ?? this.#nowMs() : undefined
   }

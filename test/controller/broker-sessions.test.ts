@@ -39,6 +39,14 @@ describe('broker sessions', () => {
     }
   }
 
+  it('keeps only the first 100 damaged ranges of a heartbeat', () => {
+    const damaged = Array.from({ length: 101 }, (_, partition) => (
+      { topic: 'a', partition, firstOffset: 0, lastOffset: 0, noGoodCopy: false }))
+    sessions.started(1, 10)
+    sessions.storage(1, 10, { full: false, replicasMax: 0, failedReplicas: 0, damaged })
+    expect(sessions.damaged(1)).to.deep.equal(damaged.slice(0, 100))
+  })
+
   describe('session timeout', () => {
     it('fences a broker that sends no heartbeat for the timeout, and no other', async () => {
       for (const id of [1, 2]) {
