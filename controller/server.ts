@@ -165,7 +165,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const audit = new Audit({ clock, logger })
   const authorizer = authorizerBy(config, () => controller.image, audit)
   const access = authorizer ?? openAccess(audit)
-  const forwarder = new Forwarder({ controller, network, clock, delays, access })
+  const forwarder = new Forwarder({ controller, network, clock, timers: ports.timers, delays, access })
   const loginTimers = new ErrorBoundary(ports, { task: 'authentication' })
   const logins = loginsBy(config, { ...ports, timers: loginTimers }, () => controller.image, audit)
   const services = {

@@ -2,14 +2,16 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
+import { nextTurn } from '../../src/base/async.ts'
 import { ErrorCode, WeirError, type Fault } from '../../src/base/error-code.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
-import type { Caller } from '../../src/ports.ts'
+import type { Caller, Timers } from '../../src/ports.ts'
 import { faultOf } from '../../src/rpc/status-codec.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
-import { ADMIN_CHANGES } from './admin-changes.ts'
+import { ADMIN_CHANGES, type ResourceChange } from './admin-changes.ts'
 
 const REQUEST_IDS_MAX = 10_000
+const CHANGES_PER_TURN = 1_000
 
 export type Handle<Req, Res> = (request: Req, caller: Caller) => Promise<Res>
 
@@ -18,12 +20,14 @@ interface ChangeOptions { readonly requestId?: string; readonly validateOnly?: b
 export class AdminAudit {
   readonly #controller: ActiveController
   readonly #access: Access
+  readonly #timers: Timers
   /** The latest requests whose changes this node has logged, oldest first. */
   readonly #loggedIds = new Set<string>()
 
-  constructor(controller: ActiveController, access: Access) {
+  constructor(controller: ActiveController, access: Access, timers: Timers) {
     this.#controller = controller
     this.#access = access
+    this.#timers = timers
   }
 
   audited<Req, Res>(path: string, handle: Handle<Req, Res>): Handle<Req, Res> {
@@ -38,9 +42,11 @@ export class AdminAudit {
       const isRepeat = latestImage.requests.has(requestId)
       // The image already has the changes of a repeated request, so it cannot tell what existed before.
       const before = { image: isRepeat ? EMPTY_IMAGE : latestImage, activeControllerId: leadership.leaderId }
-      const log = (response: Res | undefined, failure: Fault | undefined, onlyFailures = false) => {
+      const log = async (changes: Iterable<ResourceChange>, failure: Fault | undefined, onlyFailures = false) => {
         const seen = new Set<string>()
-        for (const { status, ...change } of split(request, response, before)) {
+        let count = 0
+        for (const { status, ...change } of changes) {
+          if (++count % CHANGES_PER_TURN === 0) await nextTurn(this.#timers)
           const fault = failure ?? faultOf(status)
           if (fault === undefined) {
             // A request may list the same change twice.
@@ -54,13 +60,15 @@ export class AdminAudit {
       // Handlers submit their command before they first wait, so no other request is counted here.
       const handled = handle(request, caller)
       const hasNoEffect = !isRepeat && controller.commandsWithoutEffect > commandsWithoutEffect
-      const response = await handled.catch((error: unknown) => {
-        if (error instanceof WeirError && !isRedirect(error, hasNoEffect)) log(undefined, error.fault())
+      const response = await handled.catch(async (error: unknown) => {
+        if (error instanceof WeirError && !isRedirect(error, hasNoEffect)) {
+          await log(splitLazily(request as object, (part) => split(part, undefined, before)), error.fault())
+        }
         throw error
       })
       if (isRepeat && this.#loggedIds.has(requestId)) return response
       if (!hasNoEffect) this.#remember(requestId)
-      log(response, undefined, hasNoEffect)
+      await log(split(request, response, before), undefined, hasNoEffect)
       return response
     }
   }
@@ -69,6 +77,16 @@ export class AdminAudit {
     if (requestId === '') return
     this.#loggedIds.add(requestId)
     if (this.#loggedIds.size > REQUEST_IDS_MAX) this.#loggedIds.delete(this.#loggedIds.values().next().value!)
+  }
+}
+
+/** A rejected request may have far more items than any limit allows. Every Admin request has at most one list. */
+function* splitLazily(request: object, split: (part: object) => readonly ResourceChange[]): Iterable<ResourceChange> {
+  const list = Object.entries(request).find((entry): entry is [string, unknown[]] => Array.isArray(entry[1]))
+  if (list === undefined) return yield* split(request)
+  const [name, items] = list
+  for (let at = 0; at < items.length; at += CHANGES_PER_TURN) {
+    yield* split({ ...request, [name]: items.slice(at, at + CHANGES_PER_TURN) })
   }
 }
 

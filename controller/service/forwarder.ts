@@ -8,7 +8,7 @@ import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
 import { ANONYMOUS, principalText, type Principal } from '../../src/base/principal.ts'
 import {
-  NetworkError, unary, type Caller, type Clock, type Handler, type Method, type Network, type Peer
+  NetworkError, unary, type Caller, type Clock, type Handler, type Method, type Network, type Peer, type Timers
 } from '../../src/ports.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import { AdminAudit, type Handle } from './admin-audit.ts'
@@ -27,6 +27,7 @@ export interface ForwardNeeds {
   readonly controller: ActiveController
   readonly network: Network
   readonly clock: Clock
+  readonly timers: Timers
   readonly access: Access
   /** Closed before the listener, so that no call waits for an election while the node stops. */
   readonly delays: CancellableDelays
@@ -41,7 +42,7 @@ export class Forwarder {
 
   constructor(needs: ForwardNeeds) {
     this.#needs = needs
-    this.#audit = new AdminAudit(needs.controller, needs.access)
+    this.#audit = new AdminAudit(needs.controller, needs.access, needs.timers)
   }
 
   /**

@@ -9,7 +9,7 @@ const REPEATED_IDS_MAX = 10
 
 /** Throws INVALID_REQUEST when the repetitions among `names` add too many partitions to the response. */
 export function checkRepeatedTopics(image: MetadataImage, names: readonly string[]): void {
-  const partitions = repetitions(names)
+  const partitions = repetitions(names.filter((name) => image.topicIdByName.has(name)))
     .reduce((sum, name) => sum + (topicByName(image, name)?.partitions.length ?? 0), 0)
   if (partitions <= REPEATED_PARTITIONS_MAX) return
   throw weirError('INVALID_REQUEST',

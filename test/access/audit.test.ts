@@ -66,12 +66,25 @@ describe('the audit log', () => {
     expect(linesOf('changed')[0]!['request']).to.have.length(501)
   })
 
+  it('goes through a huge rejected request over several turns, and counts all of it', async () => {
+    const controller = { latestImage: EMPTY_IMAGE, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
+    let recorded = 0
+    const access = { ...openAccess(audit), audit: () => { recorded++ } }
+    const handle = new AdminAudit(controller as unknown as ActiveController, access, time).audited(
+      methods.admin.deleteTopics.path, () => Promise.reject(new WeirError(fault('INVALID_REQUEST', 'too many'))))
+    const handled = handle({ names: new Array<string>(20_000).fill('a') }, { principal: alice } as Caller).catch(noop)
+    await new Promise(setImmediate)
+    expect(recorded).to.be.within(1, 1_000)
+    await time.result(handled)
+    expect(recorded).to.equal(20_000)
+  })
+
   it('has one change for a request that is retried across a controller failover', async () => {
     const lost = fault('NOT_CONTROLLER', 'another controller is active')
     const drainOn = (hasRequest: boolean, error?: WeirError) => {
       const latestImage = { ...EMPTY_IMAGE, requests: new Map(hasRequest ? [['r', {}]] : []) }
       const controller = { latestImage, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
-      const handle = new AdminAudit(controller as unknown as ActiveController, openAccess(audit)).audited(
+      const handle = new AdminAudit(controller as unknown as ActiveController, openAccess(audit), time).audited(
         methods.admin.drainBroker.path, () => (error === undefined ? Promise.resolve({}) : Promise.reject(error)))
       return () => handle({ id: 1, requestId: 'r' }, { principal: alice } as Caller).catch(noop)
     }

@@ -57,7 +57,7 @@ describe('a controller lost during a call', () => {
     }
     const forwarder = new Forwarder({
       controller: controller as unknown as ActiveController, network: network.node('standby'), clock: time,
-      delays: new CancellableDelays(time), access: OPEN_ACCESS })
+      timers: time, delays: new CancellableDelays(time), access: OPEN_ACCESS })
     await serve('standby', forwarder.active(listTopics, () => Promise.resolve({ topics: [] })))
     const listed = network.node('client').dial('standby:1').call(listTopics, {}, TIMEOUT_MS)
     await time.advance(10)

@@ -61,8 +61,8 @@ describe('the principal of an admin request', () => {
         { ...fault('NOT_CONTROLLER', 'standby'), leader: { id: 1, address: 'active:1', leaderEpoch: 1 } })
     } as unknown as ActiveController
     const forwarder = new Forwarder({
-      controller, network: network.node(name), clock: time, delays: new CancellableDelays(time), access: OPEN_ACCESS
-    })
+      controller, network: network.node(name), clock: time, delays: new CancellableDelays(time), access: OPEN_ACCESS,
+      timers: time })
     return network.node(name).listen(`${name}:1`, Object.values(methods.admin).map((method) => (
       forwarder.active(method as AnyMethod, (_request, { principal }) => {
         arrived.push({ path: method.path, principal })
