@@ -145,8 +145,8 @@ export class ByteReader {
       return decoder.decode(view)
     } catch (error) {
       if (!(error instanceof TypeError)) throw error
-      // With a string as its pattern, `replaceAll` builds a rope that takes dozens of bytes for each match.
-      return lenientDecoder.decode(view).replace(/\uFFFD/g, '?')
+      // `replaceAll` would build a rope, which takes dozens of bytes for each match and is slow to flatten.
+      return lenientDecoder.decode(view).split('\uFFFD').join('?')
     }
   }
 
