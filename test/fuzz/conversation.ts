@@ -167,8 +167,8 @@ export function conversations(
     steps: fc.array(fc.noBias(weighted(...messages.map(({ choice }) => choice))),
       { minLength: 1, maxLength: STEPS_MAX, size: 'max' }) })
   const afterOpening = protocol.openings.map((opening) => {
-    const related = SUBJECTS.map(about).find((messages) => messages.some(({ name }) => name === opening.at(-1)))
-    return among(related ?? all, opening)
+    const isLast = ({ name }: { readonly name: string }) => name === opening.at(-1)
+    return among(SUBJECTS.map(about).find((messages) => messages.some(isLast)) ?? all.filter(isLast), opening)
   })
   return fc.noBias(afterOpening.length === 0 ? among(all, []) : fc.oneof(among(all, []), fc.oneof(...afterOpening)))
 }

@@ -117,7 +117,8 @@ const OPENINGS = [
   ['Groups/Join'], ['Groups/CommitOffsets'], ['Transactions/InitProducerId'],
   ['Transactions/InitProducerId', 'Data/Produce'], ['Data/Produce', 'Data/FetchStream'], ['Data/FetchStream'],
   ['Replica/FetchStream'], ['Admin/CreateTopics'], ['BrokerLink/Register'],
-  ['BrokerLink/Register', 'BrokerLink/Watch'], ['Raft/Exchange']]
+  ['BrokerLink/Register', 'BrokerLink/Watch'], ['Raft/Exchange'],
+  ['grpc.reflection.v1.ServerReflection/ServerReflectionInfo'], ['grpc.health.v1.Health/Watch']]
 
 /** The openings that consist only of `rpcs`. */
 export function openingsOf(rpcs: readonly Rpc[]): string[][] {

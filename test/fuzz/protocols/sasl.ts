@@ -28,7 +28,7 @@ export const SASL: Protocol = {
       text('suffix', '\u0001\u0001', '\u0001key=value\u0001\u0001'), ...TOKEN_FIELDS],
     'Metadata': []
   }).map(([name, fields]) => ({ name, versions: [fields] })),
-  openings: [['PLAIN'], ['SCRAM-SHA-256'], ['OAUTHBEARER']],
+  openings: [['PLAIN'], ['SCRAM-SHA-256'], ['SCRAM-SHA-512'], ['OAUTHBEARER']],
   elementsMax: 0,
   connect: (endpoint) => new SaslSession(endpoint)
 }
