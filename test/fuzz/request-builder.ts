@@ -65,9 +65,10 @@ class RequestBuilder {
   }
 
   #isLeftOut({ kind, name }: Field): boolean {
-    const needsProducer = name === 'transaction' && this.#context.issued.get('producerId') === undefined
-    const isUsuallySet = kind !== 'integer' || this.#context.issued.get(name) !== undefined
-    return needsProducer || (this.#choose(2, 4) === 0) !== isUsuallySet
+    const { issued } = this.#context
+    const needsProducer = name === 'transaction' || name === 'baseSequence'
+    const isUsuallySet = kind !== 'integer' || needsProducer || issued.get(name) !== undefined
+    return (needsProducer && issued.get('producerId') === undefined) || (this.#choose(2, 4) === 0) !== isUsuallySet
   }
 
   #list(field: Field, path: string, item: Value, change: Change & { to: 'list' } | undefined): Value[] {

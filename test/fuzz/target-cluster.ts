@@ -36,7 +36,7 @@ export class TargetCluster {
   readonly #secureContexts = new Map<Identity, SecureContext>()
   #nodes: readonly WatchedNode[] = []
   #weir: Weir | undefined
-  #topicIds: readonly string[] = []
+  #topics: readonly Pick<Subject, 'topicId' | 'leaderEpoch'>[] = []
   #names = 0
   #brokerEpoch = -1
 
@@ -96,7 +96,7 @@ export class TargetCluster {
     const config = JSON.parse(readFileSync(configFile, 'utf8')) as Record<string, string>
     const index = seed % TOPICS.length
     return {
-      topic: TOPICS[index]!.name, topicId: this.#topicIds[index] ?? '', fresh: `t${this.#names++}-`,
+      topic: TOPICS[index]!.name, ...this.#topics[index]!, fresh: `t${this.#names++}-`,
       clusterId: config['cluster.id']!, brokerAddress: grpc, brokerEpoch: this.#brokerEpoch }
   }
 
@@ -138,11 +138,12 @@ export class TargetCluster {
   async #restoreFixtures(): Promise<void> {
     const weir = this.#weir!
     const { admin } = weir
-    this.#topicIds = await Promise.all(TOPICS.map(async (topic) => {
+    this.#topics = await Promise.all(TOPICS.map(async (topic) => {
       const replicas = this.#brokerEpoch > 0 ? [1, 2] : [1]
       await admin.createTopic({ ...topic, assignment: [replicas, replicas] })
       await admin.waitForTopic(topic.name, CALL_TIMEOUT_MS)
-      return (await admin.describeTopic(topic.name)).topicId
+      const { partitions, topicId } = await admin.describeTopic(topic.name)
+      return { topicId, leaderEpoch: partitions[0]!.leaderEpoch }
     }))
     const producer = weir.producer({ deliveryTimeoutMs: CALL_TIMEOUT_MS })
     await Promise.all(TOPICS.map(({ name }) => (

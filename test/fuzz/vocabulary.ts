@@ -10,6 +10,7 @@ import type { Field, Sample } from './message.ts'
 export interface Subject {
   readonly topic: string
   readonly topicId: string
+  readonly leaderEpoch: number
   /** A name that no earlier conversation has used. */
   readonly fresh: string
   readonly clusterId: string
@@ -73,6 +74,7 @@ const NUMBERS: readonly Row[] = [
   [/(brokerIds|brokers|replicas|replicationFactor|leaderId|endpointType|:id|to)$/, [1, 1, 2]],
   [/(replicaId|currentLeaderEpoch|lastFetchedEpoch|producerId|producerEpoch|previousBrokerEpoch)$/, [-1]],
   [/brokerEpoch$/, ({ brokerEpoch }) => [brokerEpoch]],
+  [/\.leaderEpoch$|:leaderEpoch$/, ({ leaderEpoch }) => [leaderEpoch]],
   [/generationId/, [-1, 0]],
   [/(Epoch|sessionId)$/, [0]],
   [/CreateTopics:topics\.(numP|p)artitions$/, [1, 2, -1]],

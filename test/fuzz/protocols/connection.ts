@@ -120,5 +120,5 @@ export class FramedConnection {
 export function hasError(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
   return Object.entries(value).some(([name, member]) => (
-    /^code$|errorCode$/i.test(name) ? member !== 0 : hasError(member)))
+    /^code$|errorCode$/i.test(name) ? (member ?? 0) !== 0 : hasError(member)))
 }
