@@ -192,7 +192,9 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
       violations.push({ property: 'service', detail: `still busy after ${REQUEST_CPU_MS_MAX} ms of CPU` })
     }
     if (violations.some(needsNewCluster)) break
-    const isIdle = cpuMs() - beforeMs < IDLE_CPU_MS && (isAnswered || chunks === outgoing.chunks)
+    // On a busy machine a node that has work may get little CPU.
+    const isQuiet = chunks === outgoing.chunks && cluster.nodes.every(({ hasIdled }) => hasIdled)
+    const isIdle = cpuMs() - beforeMs < IDLE_CPU_MS && (isAnswered || isQuiet)
     idlePolls = isIdle ? idlePolls + 1 : 0
     if (isAnswered && idlePolls === 0) await sleep(POLL_MS)
   }

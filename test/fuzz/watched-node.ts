@@ -28,6 +28,9 @@ export class WatchedNode {
   cpuMs = 0
   longestTurnMs = 0
   peakRssMib = 0
+  /** False if the event loop had work during all the time between the last two measurements. */
+  hasIdled = true
+  #idleMs = 0
   readonly #node: LocalNode
   readonly #monitor: Socket
   #baselineBytes = 0
@@ -56,7 +59,7 @@ export class WatchedNode {
     if (measured === undefined) return [await this.#silence()]
     const violations = this.#newLogLines().filter((line) => line.includes('"internal error"'))
       .map((line): Violation => ({ property: 'internal error', cause: causeIn(line), detail: `${name}: ${line}` }))
-    const { cpuMs, longestTurnMs, peakRssBytes, usedBytes } = measured
+    const { cpuMs, idleMs, longestTurnMs, peakRssBytes, usedBytes } = measured
     const [peakRssMib, retainedMib] = [peakRssBytes / MIB, (usedBytes - this.#baselineBytes) / MIB]
     if (longestTurnMs > TURN_MS_MAX) {
       violations.push({
@@ -68,7 +71,8 @@ export class WatchedNode {
     if (command === 'collect' && retainedMib > RETAINED_MIB_MAX) {
       violations.push({ property: 'memory', cause: name, detail: `${name}: retains ${retainedMib.toFixed(0)} MiB` })
     }
-    Object.assign(this, { cpuMs, longestTurnMs, peakRssMib })
+    Object.assign(this, { cpuMs, longestTurnMs, peakRssMib, hasIdled: idleMs - this.#idleMs >= 1 })
+    this.#idleMs = idleMs
     return violations
   }
 

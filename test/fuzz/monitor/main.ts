@@ -16,6 +16,8 @@ export interface Measurement {
   readonly cpuMs: number
   /** The most CPU time that one turn took since the previous measurement. */
   readonly longestTurnMs: number
+  /** Time for which the event loop has had nothing to do since the start. */
+  readonly idleMs: number
   readonly peakRssBytes: number
   /** Heap and buffers in use. */
   readonly usedBytes: number
@@ -45,7 +47,8 @@ function monitor(directory: string): void {
       cpuMs = readCpuMs()
       const { external, heapUsed } = process.memoryUsage()
       socket.write(JSON.stringify({
-        cpuMs, longestTurnMs, peakRssBytes: process.resourceUsage().maxRSS * 1024, usedBytes: heapUsed + external
+        cpuMs, longestTurnMs, peakRssBytes: process.resourceUsage().maxRSS * 1024, usedBytes: heapUsed + external,
+        idleMs: performance.eventLoopUtilization().idle
       } satisfies Measurement))
       longestTurnMs = 0
     })
