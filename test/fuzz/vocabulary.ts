@@ -1,5 +1,5 @@
 // Valid values of fields, by their names, so that requests get past validation. A field that is not listed gets a small
-// number or a short word.
+// number or a free text.
 
 import { TOPIC_KEYS } from '../../src/config/keys.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
@@ -28,6 +28,8 @@ export const ODD_WORDS = [
   '__consumer_offsets', '__transaction_state', '__cluster_metadata', '\u001b[2J', '\r\n', '%', '%00', '\ufeff', 'User:',
   '::', '[::1', '(a{1000}){1000}', '{}', '[]', 'null']
 
+/** A field without a row usually takes any text, so its length is all that a node checks. */
+const FREE_TEXTS = ['word', 'other', 'word', '', 'x'.repeat(32_767), 'x'.repeat(32_768)]
 const CONFIG_VALUES = ['1', '0', '1024', '-1', 'true', 'compact', 'gzip', 'LogAppendTime', '0.5', '2147483647']
 
 type Row = readonly [path: RegExp, samples: readonly Sample[] | ((subject: Subject) => readonly Sample[])]
@@ -91,7 +93,7 @@ const NUMBERS: readonly Row[] = [
 export function samplesOf(field: Field, path: string, subject: Subject): readonly Sample[] {
   if (field.samples !== undefined) return field.samples
   const isText = field.kind === 'string' || field.kind === 'uuid'
-  const [, samples = isText ? ['word', 'other'] : [0, 1]] = (isText ? STRINGS : NUMBERS)
+  const [, samples = isText ? FREE_TEXTS : [0, 1]] = (isText ? STRINGS : NUMBERS)
     .find(([pattern]) => pattern.test(path)) ?? []
   return typeof samples === 'function' ? samples(subject) : samples
 }

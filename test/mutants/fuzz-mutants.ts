@@ -21,12 +21,9 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
     }, {
       file: 'src/os/scram.ts', find: 'return isSameKey(hash(', replace: 'return timingSafeEqual(hash(' }]
   }, {
-    id: 303, title: 'a regular expression is compiled before its cost is known', breaks: 'no long turn', tool: 'fuzz',
-    budget: 60, note: 'its length is not limited either',
-    edits: [
-      { file: 'broker/topic-pattern.ts', find: 'text.length > LENGTH_MAX', replace: 'false' },
-      { file: 'broker/topic-pattern.ts', find: 'expandedLength > EXPANDED_LENGTH_MAX', replace: 'false' },
-      { file: 'broker/topic-pattern.ts', find: 'unicodeSets > UNICODE_SETS_MAX', replace: 'false' }]
+    id: 303, title: 'an error message quotes a name of any length', breaks: 'no internal error', tool: 'fuzz',
+    budget: 20,
+    edits: [{ file: 'src/base/error-code.ts', find: 'text.length <= MESSAGE_CHARACTERS_MAX', replace: 'true' }]
   }, {
     id: 304, title: 'the salt and keys of a user may be too long to store', breaks: 'no internal error', tool: 'fuzz',
     budget: 20,
