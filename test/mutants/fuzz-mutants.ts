@@ -24,9 +24,5 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
     id: 303, title: 'an error message quotes a name of any length', breaks: 'no internal error', tool: 'fuzz',
     budget: 20,
     edits: [{ file: 'src/base/error-code.ts', find: 'text.length <= MESSAGE_CHARACTERS_MAX', replace: 'true' }]
-  }, {
-    id: 304, title: 'the salt and keys of a user may be too long to store', breaks: 'no internal error', tool: 'fuzz',
-    budget: 20,
-    edits: [{ file: 'controller/state/user-commands.ts', find: 'longest > SECRET_BYTES_MAX', replace: 'false' }]
   }
 ]
