@@ -33,7 +33,7 @@ TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
 .PHONY: build test e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
-	pack-test pack-test-all kafka-messages kafka-answers sim sim-shrink sim-raft mutants compat-sample docs
+	pack-test pack-test-all kafka-messages kafka-answers differential sim sim-shrink sim-raft mutants compat-sample docs
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -154,6 +154,10 @@ kafka-messages: build
 # Plays the conversations of test/group with a real Kafka, and keeps its answers for `make test`. Needs the same.
 kafka-answers: build
 	@UPDATE=1 $(MOCHA) dist/test/interop/kafka-answers.test.js
+
+# The same random conversations with a real Kafka and with Weir: RUNS seeds (200) from SEED on. Needs the same.
+differential: build
+	@node --enable-source-maps dist/test/differential/main.js
 
 # Installs the package as a user would, and uses it.
 pack-test: build

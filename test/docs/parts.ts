@@ -12,6 +12,7 @@ import {
 import { DRILLS } from '../../src/drill/scripts.ts'
 import { METRICS } from '../../src/observe/metrics-table.ts'
 import { statusOfFault } from '../../src/rpc/grpc-status.ts'
+import { INTENDED_DIFFERENCES } from '../differential/intended-differences.ts'
 import { APIS } from '../kafka/apis.ts'
 import { repoPath } from '../support/paths.ts'
 import { commands, globalOptions } from './command-line.ts'
@@ -28,6 +29,8 @@ export const PARTS: Readonly<Record<string, () => string>> = {
     Object.fromEntries(Object.entries(ADMIN_KEYS.topic).filter(([name]) => !Object.hasOwn(TOPIC_KEYS, name)))),
   'kafka-broker-settings': () => kafkaSettings(ADMIN_KEYS.broker, { ...BROKER_KEYS, ...CONTROLLER_KEYS }),
   'kafka-apis': kafkaApis,
+  'kafka-differences': () => table(['here', 'with Kafka', 'why', 'cost'],
+    INTENDED_DIFFERENCES.map(({ here, kafka, why, cost }) => [here, kafka, why, cost])),
   'data-methods': () => methods('data.proto', 'Data'),
   'groups-methods': () => methods('groups.proto', 'Groups'),
   'admin-methods': () => methods('admin.proto', 'Admin'),

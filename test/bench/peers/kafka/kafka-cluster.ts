@@ -34,6 +34,8 @@ export interface KafkaOptions {
   readonly certificate?: string
   /** Default 512, half of what Kafka's start script gives: three nodes share this machine. */
   readonly heapMib?: number
+  /** Default true. False: the JVM optimises less, so it starts sooner, and keeps the priority of this process. */
+  readonly isMeasured?: boolean
   /** More server properties. */
   readonly settings?: Readonly<Record<string, string>>
 }
@@ -43,13 +45,15 @@ export class KafkaCluster {
   readonly classpath: string
   readonly #settings: Readonly<Record<string, string>>
   readonly #certificate: string | undefined
-  readonly #heap: readonly string[]
+  readonly #flags: readonly string[]
+  readonly #isMeasured: boolean
   readonly #onExit = () => { this.#signal('SIGKILL') }
 
   /** `dir` is made. Brokers listen on `port` and those after it, controllers ten above, TLS twenty. */
   constructor(classpath: string, dir: string, port: number,
-    { nodes = 3, settings = {}, certificate, heapMib = 512 }: KafkaOptions = {}) {
-    this.#heap = [`-Xms${heapMib}m`, `-Xmx${heapMib}m`]
+    { nodes = 3, settings = {}, certificate, heapMib = 512, isMeasured = true }: KafkaOptions = {}) {
+    this.#flags = [`-Xms${heapMib}m`, `-Xmx${heapMib}m`, ...(isMeasured ? [] : ['-XX:TieredStopAtLevel=1'])]
+    this.#isMeasured = isMeasured
     this.classpath = classpath
     this.#settings = settings
     this.#certificate = certificate
@@ -101,8 +105,8 @@ export class KafkaCluster {
     const logFile = join(node.dir, 'log')
     const log = openSync(logFile, 'w')
     // A session of its own, as our nodes have: the scheduler shares the cores among sessions.
-    const child = spawn('java', [...this.#heap, ...NODE_FLAGS, '-cp', this.classpath, 'kafka.Kafka',
-      join(node.dir, 'server.properties')], { stdio: ['ignore', log, log], detached: true })
+    const child = spawn('java', [...this.#flags, ...NODE_FLAGS, '-cp', this.classpath, 'kafka.Kafka',
+      join(node.dir, 'server.properties')], { stdio: ['ignore', log, log], detached: this.#isMeasured })
     closeSync(log)
     node.process = child
     child.once('exit', () => { if (node.process === child) node.process = undefined })

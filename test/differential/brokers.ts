@@ -1,0 +1,123 @@
+// Starts a real Kafka and a Weir cluster with the same settings, users and coordinators. Each has one broker.
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { createAcls } from '../../src/kafka/messages/access-messages.ts'
+import { describeGroups, findCoordinator } from '../../src/kafka/messages/group-messages.ts'
+import { describeTransactions } from '../../src/kafka/messages/transaction-messages.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
+import { ErrorCode } from '../../src/base/error-code.ts'
+import { startCluster } from '../../src/testing/cluster.ts'
+import { KafkaCluster } from '../bench/peers/kafka/kafka-cluster.ts'
+import { KAFKA_SETTINGS, SETTINGS } from '../group/kafka-answers.ts'
+import { findJars } from '../interop/jars.ts'
+import { KafkaClient } from '../support/kafka-client.ts'
+import { until } from '../support/ledger.ts'
+import { CLUSTER_RIGHTS, connectAs, createUsers, passwordOf, USERS } from './users.ts'
+
+export interface Broker {
+  readonly name: 'Kafka' | 'Weir'
+  readonly address: string
+  close(): Promise<void>
+}
+
+const READY_MS = 120_000
+/** Nodes talk to each other as ANONYMOUS. */
+const SUPER_USERS = { 'super.users': 'User:admin;User:ANONYMOUS' }
+const SASL = { 'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512' }
+/** Retention and compaction run on timers, so they would make responses depend on timing. */
+const SHARED = {
+  ...SUPER_USERS, 'auto.create.topics.enable': 'false', 'log.retention.check.interval.ms': '86400000',
+  'log.cleaner.backoff.ms': '86400000'
+}
+
+/** Listens on `port`, and for itself on the ports 10 and 20 above. Throws without Java or Maven. */
+export async function startKafka(port: number): Promise<Broker> {
+  const found = await findJars('test/bench/peers/kafka/pom.xml')
+  if ('missing' in found) throw new Error(`cannot start Kafka: ${found.missing}`)
+  const dir = mkdtempSync(join(tmpdir(), 'weir-differential-'))
+  const listeners = `CLIENT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${port + 10},BROKER://127.0.0.1:${port + 20}`
+  const jaas = (mechanism: string, module: string) => (
+    { [`listener.name.client.${mechanism}.sasl.jaas.config`]: `org.apache.kafka.common.security.${module};` })
+  const passwords = USERS.map((user) => `user_${user}="${passwordOf(user)}"`).join(' ')
+  const kafka = new KafkaCluster(found.classpath, dir, port, { nodes: 1, heapMib: 1024, isMeasured: false, settings: {
+    ...KAFKA_SETTINGS, ...SHARED, ...SASL, listeners, 'advertised.listeners': listeners,
+    'listener.security.protocol.map': 'CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT,BROKER:PLAINTEXT',
+    'inter.broker.listener.name': 'BROKER',
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    ...jaas('plain', `plain.PlainLoginModule required ${passwords}`),
+    ...jaas('scram-sha-256', 'scram.ScramLoginModule required'),
+    ...jaas('scram-sha-512', 'scram.ScramLoginModule required'),
+    'log.initial.task.delay.ms': '86400000', 'controller.quorum.append.linger.ms': '0',
+    'group.coordinator.append.linger.ms': '0', 'connection.failed.authentication.delay.ms': '0',
+    // A loaded machine must not fence the only broker.
+    'broker.session.timeout.ms': '120000' } })
+  const close = async () => {
+    await kafka.stop('SIGKILL')
+    await kafka.close()
+    rmSync(dir, { recursive: true, force: true })
+  }
+  return prepared({ name: 'Kafka', address: kafka.bootstrap, close }, async () => {
+    await kafka.start()
+    await withClient(connectAs(kafka.bootstrap, 'admin'), createUsers)
+  })
+}
+
+/** Runs in this process, with its data in memory. */
+export async function startWeir(): Promise<Broker> {
+  const options = {
+    controllers: 1, brokers: 1, brokerConfig: { ...SETTINGS, ...SHARED },
+    controllerConfig: { ...SUPER_USERS, 'broker.session.timeout.ms': '60000' } }
+  const cluster = await startCluster(options)
+  const broker = cluster.broker(1)
+  return prepared({ name: 'Weir', address: broker.kafkaAddress, close: () => cluster.close() }, async () => {
+    await withClient(KafkaClient.connect(broker.kafkaAddress), createUsers)
+    await broker.stop()
+    Object.assign(options.brokerConfig, SASL)
+    await broker.start()
+    await until(() => Promise.resolve(broker.isActive ? undefined : `the broker is ${broker.detail}`), READY_MS)
+  })
+}
+
+async function prepared(broker: Broker, start: () => Promise<void>): Promise<Broker> {
+  try {
+    await start()
+    await withClient(connectAs(broker.address, 'admin'), async (client) => {
+      await grantClusterRights(client)
+      await loadCoordinators(client)
+    })
+    return broker
+  } catch (error) {
+    await broker.close()
+    throw error
+  }
+}
+
+async function withClient(connecting: Promise<KafkaClient>, use: (client: KafkaClient) => Promise<void>) {
+  const client = await connecting
+  await use(client).finally(() => { client.close() })
+}
+
+async function grantClusterRights(client: KafkaClient): Promise<void> {
+  const creations = USERS.flatMap((user) => CLUSTER_RIGHTS[user].map((operation) => ({
+    resourceType: RESOURCE_TYPES.CLUSTER, resourceName: 'kafka-cluster', resourcePatternType: PATTERN_TYPES.LITERAL,
+    principal: `User:${user}`, host: '*', operation: OPERATIONS[operation], permissionType: PERMISSIONS.ALLOW })))
+  const { results } = await client.send(createAcls, createAcls.last, { creations })
+  const failed = results.find(({ errorCode }) => errorCode !== 0)
+  if (failed !== undefined) throw new Error(`failed to create an ACL: ${failed.errorMessage}`)
+}
+
+async function loadCoordinators(client: KafkaClient): Promise<void> {
+  // Enough names to reach every partition of both coordinators.
+  const names = Array.from({ length: 50 }, (_, index) => `any-${index}`)
+  await until(async () => {
+    for (const keyType of [0, 1]) await client.send(findCoordinator, 4, { keyType, coordinatorKeys: names })
+    const { groups } = await client.send(describeGroups, 0, { groups: names })
+    const { transactionStates } = await client.send(describeTransactions, 0, { transactionalIds: names })
+    const failed = [...groups, ...transactionStates].find(({ errorCode }) => (
+      errorCode !== 0 && errorCode !== ErrorCode.TRANSACTIONAL_ID_NOT_FOUND))
+    return failed === undefined ? undefined : `a coordinator responds with error ${failed.errorCode}`
+  }, READY_MS)
+}

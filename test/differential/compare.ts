@@ -1,0 +1,66 @@
+// Finds the places in which two normalised outcomes differ.
+
+import { identityOf, ORDERED } from './fields.ts'
+import { isStruct, toJson, type Exchange, type Outcome, type RequestStep, type Struct } from './script.ts'
+
+export interface Mismatch {
+  /** Such as `topics.partitions.errorCode`; empty for the whole outcome. */
+  readonly path: string
+  /** Undefined for an element that only the other broker lists. */
+  readonly kafka: unknown
+  readonly weir: unknown
+  /** The structs around the place, innermost first. */
+  readonly kafkaParents: readonly Struct[]
+  readonly weirParents: readonly Struct[]
+}
+
+export interface Difference extends Mismatch {
+  readonly api: string
+  readonly version: number
+  readonly user: string
+  readonly request: Struct
+  /** Kafka's side of the conversation before this step. */
+  readonly history: readonly Exchange[]
+}
+
+export function differencesOf(
+  step: RequestStep, kafka: Outcome, weir: Outcome, history: readonly Exchange[]): Difference[] {
+  const { api, version, request, connection } = step
+  return [...mismatches({ path: '', kafka, weir, kafkaParents: [], weirParents: [] })].map((mismatch) => (
+    { ...mismatch, api, version, request, history, user: connection.split('#')[0]! }))
+}
+
+function* mismatches(place: Mismatch): Generator<Mismatch> {
+  const { path, kafka, weir } = place
+  if (isStruct(kafka) && isStruct(weir)) {
+    const [kafkaParents, weirParents] = [[kafka, ...place.kafkaParents], [weir, ...place.weirParents]]
+    for (const field of new Set([...Object.keys(kafka), ...Object.keys(weir)])) {
+      yield* mismatches(
+        { path: path === '' ? field : `${path}.${field}`, kafka: kafka[field], weir: weir[field], kafkaParents, weirParents })
+    }
+  } else if (Array.isArray(kafka) && Array.isArray(weir) && [...kafka as unknown[], ...weir as unknown[]].every(isStruct)) {
+    const isOrdered = ORDERED.has(path.split('.').at(-1)!)
+    for (const pair of paired(kafka as Struct[], weir as Struct[], isOrdered)) yield* mismatches({ ...place, ...pair })
+  } else if (toJson(kafka) !== toJson(weir)) yield place
+}
+
+/** Pairs equal elements first, then those with the same identity, then those with the same name. */
+function paired(kafka: readonly Struct[], weir: readonly Struct[], isOrdered: boolean) {
+  const keys: readonly ((element: Struct) => unknown)[] = isOrdered || identityOf(kafka[0] ?? {}).length === 0
+    ? [() => 0] : [(element) => element, identityOf, (element) => identityOf(element).slice(0, 1)]
+  const [left, right] = [new Set(kafka), new Set(weir)]
+  const pairs: { kafka: Struct | undefined; weir: Struct | undefined }[] = []
+  for (const key of keys) {
+    const candidates = [...right].map((element) => ({ element, text: toJson(key(element)) }))
+    for (const one of left) {
+      const wanted = toJson(key(one))
+      const other = candidates.find(({ element, text }) => text === wanted && right.has(element))?.element
+      if (other === undefined) continue
+      pairs.push({ kafka: one, weir: other })
+      left.delete(one)
+      right.delete(other)
+    }
+  }
+  return [...pairs, ...[...left].map((one) => ({ kafka: one, weir: undefined })),
+    ...[...right].map((one) => ({ kafka: undefined, weir: one }))]
+}

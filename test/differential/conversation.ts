@@ -1,0 +1,144 @@
+// What a generator uses to talk to Kafka. Every call becomes a step of a script, which is later replayed with Weir.
+//
+// Responses are normalised: lists are sorted, error messages are missing, and generated ids, generations and member
+// epochs are symbols. Pass a symbol back as it is; arithmetic on it yields a value that no broker knows.
+
+import type { Api } from '../../src/kafka/api.ts'
+import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
+import { Dice } from './dice.ts'
+import { BRISK, Player, type Condition } from './player.ts'
+import { isStruct, OWN, type Exchange, type Outcome, type Recording, type RequestKind, type Step } from './script.ts'
+import type { NOBODY, User } from './users.ts'
+
+export interface Generator {
+  readonly name: string
+  /** Its share of the seeds, relative to the other generators. */
+  readonly weight: number
+  readonly run: (conversation: Conversation) => Promise<void>
+}
+
+/** A request without a response so far. Its connection must not be used until `response` has resolved. */
+export interface PendingRequest<Response> {
+  /** Whether Kafka has responded. It depends on timing, so use it only after `poll`. */
+  readonly isAnswered: boolean
+  response(): Promise<Response>
+}
+
+/** Ends a conversation in which Kafka closed a connection or did not respond. Weir must do the same. */
+class NoResponse extends Error {}
+
+type StepWithoutId = Step extends infer One ? One extends Step ? Omit<One, 'id'> : never : never
+
+export class Conversation {
+  readonly dice: Dice
+  /** A connection of the super user. */
+  readonly admin: Connection
+  readonly exchanges: Exchange[] = []
+  readonly player: Player
+  #connections = 0
+
+  constructor(player: Player, seed: number) {
+    this.player = player
+    this.dice = new Dice(seed)
+    this.admin = this.connect('admin')
+  }
+
+  /** A name that no other conversation uses. It may be part of any string or bytes, except records. */
+  name(suffix: string): string { return OWN + suffix }
+
+  connect(user: User | typeof NOBODY): Connection { return new Connection(this, `${user}#${++this.#connections}`) }
+
+  /** A random version that Weir advertises, within the limits. The newest is the most likely. */
+  version(api: Pick<Api, 'first' | 'last'>, min = api.first, max = api.last): number {
+    return this.dice.chance(0.2) ? max : this.dice.int(min, max)
+  }
+
+  /** Runs from `min` to `max` actions, each chosen by its weight. */
+  async repeat(min: number, max: number, actions: readonly (readonly [number, () => Promise<unknown>])[]) {
+    for (let left = this.dice.int(min, max); left > 0; left--) await this.dice.weighted(actions)()
+  }
+
+  async sleep(ms: number): Promise<void> { await this.play({ kind: 'sleep', ms }) }
+
+  /** Plays and records one step. Steps must not overlap. */
+  async play(fields: StepWithoutId, isSettled?: Condition): Promise<Exchange> {
+    const step = { id: this.exchanges.length + 1, ...fields }
+    const exchange = { step, outcome: await this.player.play(step, isSettled) }
+    this.exchanges.push(exchange)
+    return exchange
+  }
+}
+
+/** In each method the version is random unless given. Fields that a version lacks are not sent. */
+export class Connection {
+  readonly #conversation: Conversation
+  readonly #name: string
+
+  constructor(conversation: Conversation, name: string) {
+    this.#conversation = conversation
+    this.#name = name
+  }
+
+  /** After a change of topics, settings or ACLs it also waits until the broker has applied it. */
+  async send<Req extends Shape, Res extends Shape>(
+    api: Api<Req, Res>, request: Sent<Req>, version?: number): Promise<Received<Res>> {
+    return responseOf((await this.#play('send', api, request, version)).outcome)
+  }
+
+  /** As `send`, but the conversation continues if the broker closes the connection. */
+  async trySend<Req extends Shape, Res extends Shape>(
+    api: Api<Req, Res>, request: Sent<Req>, version?: number): Promise<Received<Res> | undefined> {
+    const { outcome } = await this.#play('send', api, request, version)
+    return isStruct(outcome) ? responseOf<Res>(outcome) : undefined
+  }
+
+  /** Sends a request that may stay pending. Follow it with a `poll` that shows that the broker has processed it. */
+  async start<Req extends Shape, Res extends Shape>(
+    api: Api<Req, Res>, request: Sent<Req>, version?: number): Promise<PendingRequest<Received<Res>>> {
+    const conversation = this.#conversation
+    const { step: { id } } = await this.#play('start', api, request, version)
+    return {
+      get isAnswered() { return conversation.player.isAnswered(id) },
+      response: async () => responseOf((await conversation.play({ kind: 'receive', of: id })).outcome) }
+  }
+
+  /** Sends a request that has no response. */
+  async tell<Req extends Shape>(api: Api<Req>, request: Sent<Req>, version?: number): Promise<void> {
+    await this.#play('tell', api, request, version)
+  }
+
+  /**
+   * Repeats a request without side effects until `isSettled`, or by default until two responses agree. Weir is then
+   * polled until it gives the same response. When the time is up, the last response counts.
+   */
+  async poll<Req extends Shape, Res extends Shape>(api: Api<Req, Res>, request: Sent<Req>,
+    isSettled?: (response: Received<Res>) => boolean, version?: number): Promise<Received<Res>> {
+    return responseOf((await this.#play('poll', api, request, version, isSettled as Condition)).outcome)
+  }
+
+  /** The next request opens it again. */
+  async close(): Promise<void> { await this.#conversation.play({ kind: 'close', connection: this.#name }) }
+
+  #play(kind: RequestKind, api: Api, request: object, version = this.#conversation.version(api), isSettled?: Condition) {
+    return this.#conversation.play(
+      { kind, connection: this.#name, api: api.name, version, request: { ...request } }, isSettled)
+  }
+}
+
+function responseOf<Res extends Shape>(outcome: Outcome): Received<Res> {
+  if (!isStruct(outcome)) throw new NoResponse(String(outcome))
+  return outcome as Received<Res>
+}
+
+/** Runs `generator` against the Kafka at `address`. */
+export async function record(address: string, generator: Generator, seed: number): Promise<Recording> {
+  const conversation = new Conversation(new Player(address, BRISK), seed)
+  try {
+    await generator.run(conversation)
+  } catch (error) {
+    if (!(error instanceof NoResponse)) throw new Error(`seed ${seed} of ${generator.name} failed`, { cause: error })
+  } finally {
+    await conversation.player.close()
+  }
+  return { seed, generator: generator.name, exchanges: conversation.exchanges }
+}

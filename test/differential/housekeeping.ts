@@ -1,0 +1,114 @@
+// The requests of a play that are not part of its script: it waits until a change has reached the broker, and removes
+// what it has created.
+
+import { ErrorCode } from '../../src/base/error-code.ts'
+import { createAcls, deleteAcls, describeAcls } from '../../src/kafka/messages/access-messages.ts'
+import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
+import { deleteGroups } from '../../src/kafka/messages/group-messages.ts'
+import { listOffsets } from '../../src/kafka/messages/record-messages.ts'
+import { deleteTopics } from '../../src/kafka/messages/topic-messages.ts'
+import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
+import type { KafkaClient } from '../support/kafka-client.ts'
+import { pause } from '../support/ledger.ts'
+import type { Normalizer } from './normalize.ts'
+import { isStruct, type Struct } from './script.ts'
+
+const SETTLE_MS = 60_000
+const ANY = 1
+const TOPIC_CHANGES = new Set(['CreateTopics', 'DeleteTopics', 'CreatePartitions'])
+/** The controller responds to these before the broker has applied the change. */
+const METADATA_CHANGES = new Set([
+  ...TOPIC_CHANGES, 'AlterConfigs', 'IncrementalAlterConfigs', 'CreateAcls', 'DeleteAcls', 'AlterClientQuotas',
+  'AlterUserScramCredentials', 'AlterPartitionReassignments'])
+
+export class Housekeeping {
+  readonly #admin: () => Promise<KafkaClient>
+  readonly #normalizer: Normalizer
+  /** Names of this play by the field in which they were sent. */
+  readonly #names = new Map<string, Set<string>>()
+  /** The id that each topic name had last. */
+  readonly #topicIds = new Map<string, string>()
+  #markers = 0
+
+  constructor(admin: () => Promise<KafkaClient>, normalizer: Normalizer) {
+    this.#admin = admin
+    this.#normalizer = normalizer
+  }
+
+  /** Resolves when the broker has applied what `request` changed. */
+  async settle(api: string, request: Struct): Promise<void> {
+    this.#collectNames(request, api)
+    if (!METADATA_CHANGES.has(api)) return
+    await this.#awaitMetadata()
+    if (TOPIC_CHANGES.has(api)) await this.#awaitLeaders()
+  }
+
+  /** Keeps responses that list everything short. */
+  async cleanUp(): Promise<void> {
+    const admin = await this.#admin()
+    const filters = [...this.#named('CreateAcls.resourceName'), ...(this.#markers > 0 ? [this.#marker] : [])]
+    await admin.send(deleteGroups, 2, { groupsNames: this.#named('.groupId') })
+    if (this.#topicIds.size > 0) {
+      await admin.send(deleteTopics, 5, { topicNames: [...this.#topicIds.keys()], timeoutMs: SETTLE_MS })
+    }
+    if (filters.length > 0) await admin.send(deleteAcls, 3, { filters: filters.map(aclFilter) })
+  }
+
+  /** A resource of no play, so that every play ignores it. */
+  get #marker(): string { return `qzmarker-${this.#normalizer.prefix}` }
+
+  /** Brokers apply metadata in order, and Kafka applies ACLs last: a new ACL shows that all before it is applied. */
+  async #awaitMetadata(): Promise<void> {
+    const admin = await this.#admin()
+    const principal = `User:${this.#markers++}`
+    await admin.send(createAcls, 3, { creations: [{
+      resourceType: RESOURCE_TYPES.GROUP, resourceName: this.#marker, resourcePatternType: PATTERN_TYPES.LITERAL,
+      principal, host: '*', operation: OPERATIONS.READ, permissionType: PERMISSIONS.ALLOW }] })
+    await eventually('the marker ACL', async () => (
+      await admin.send(describeAcls, 3, { ...aclFilter(this.#marker), principalFilter: principal })
+    ).resources.length > 0)
+  }
+
+  async #awaitLeaders(): Promise<void> {
+    const admin = await this.#admin()
+    await eventually('a leader for each partition', async () => {
+      const described = await admin.send(metadata, 12, {
+        topics: this.#named('CreateTopics.name').map((name) => ({ name })), allowAutoTopicCreation: false })
+      const existing = described.topics.filter(({ errorCode }) => errorCode === 0)
+      for (const { name, topicId, partitions } of existing) {
+        // Only a re-created topic may start above epoch 0: see the intended differences.
+        const previous = this.#topicIds.get(name!) ?? topicId
+        if (previous !== topicId) this.#normalizer.setFirstEpoch(name!, topicId, partitions[0]!.leaderEpoch)
+        this.#topicIds.set(name!, topicId)
+      }
+      const { topics } = await admin.send(listOffsets, 1, { replicaId: -1, topics: existing.map((topic) => ({
+        name: topic.name!, partitions: topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, timestamp: -1 }))
+      })) })
+      return topics.every(({ partitions }) => partitions.every(({ errorCode }) => errorCode === ErrorCode.NONE))
+    })
+  }
+
+  #named(suffix: string): string[] {
+    return [...new Set([...this.#names].flatMap(([field, names]) => (field.endsWith(suffix) ? [...names] : [])))]
+  }
+
+  #collectNames(value: unknown, api: string, field = ''): void {
+    if (Array.isArray(value)) for (const one of value) this.#collectNames(one, api, field)
+    else if (isStruct(value)) for (const [name, one] of Object.entries(value)) this.#collectNames(one, api, name)
+    else if (typeof value === 'string' && value.startsWith(this.#normalizer.prefix)) {
+      this.#names.set(`${api}.${field}`, (this.#names.get(`${api}.${field}`) ?? new Set<string>()).add(value))
+    }
+  }
+}
+
+function aclFilter(resourceNameFilter: string) {
+  return { resourceTypeFilter: ANY, resourceNameFilter, patternTypeFilter: ANY, operation: ANY, permissionType: ANY }
+}
+
+async function eventually(what: string, isDone: () => Promise<boolean>): Promise<void> {
+  const endMs = performance.now() + SETTLE_MS
+  for (let delayMs = 2; !await isDone(); delayMs = Math.min(2 * delayMs, 100)) {
+    if (performance.now() > endMs) throw new Error(`timed out after ${SETTLE_MS} ms waiting for ${what}`)
+    await pause(delayMs)
+  }
+}

@@ -1,0 +1,286 @@
+// Every intended difference from Kafka's broker. This list is the allow-list of `make differential`, and `make docs`
+// writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
+
+import type { Difference } from './compare.ts'
+
+export interface IntendedDifference {
+  /** These four are the columns of the table, in Markdown. */
+  readonly here: string
+  readonly kafka: string
+  readonly why: string
+  readonly cost: string
+  /** Recognises it in a response, as narrowly as possible. Absent if no conversation can show it. */
+  readonly allows?: (difference: Difference) => boolean
+  /** The brokers are in different states afterwards, so the rest of the conversation is not compared. */
+  readonly changesState?: true
+}
+
+export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
+  {
+    here: 'A record acknowledged with `acks=all` is on the disk of every in-sync replica',
+    kafka: 'in their page caches',
+    why: 'a power cut of all machines loses none of them; `flush.mode=replicated` on a topic gives Kafka\'s behavior',
+    cost: 'a flush before each such acknowledgement, and before consumers see any record: more latency on slow disks'
+  },
+  {
+    here: 'A topic whose name is among the last 10,000 deleted starts at a high leader epoch; so does every new topic '
+      + 'after a [recovery of the quorum](operations.md#recovering-the-quorum), until 10,000 more are deleted. Other '
+      + 'topics start at 0, as may one whose name an earlier release deleted',
+    kafka: 'always at 0',
+    why: 'clients that remember an epoch for the name would ignore the new topic\'s leaders',
+    cost: 'on such a topic, and on one created by an earlier release, a franz-go program that commits `EpochOffset` '
+      + 'with `Epoch` left at 0 gets `ErrDataLoss` and rereads from the start. On any topic, also on Kafka, such a '
+      + 'program rereads everything written since the first leader change. Commit the record\'s epoch, or -1'
+  },
+  {
+    here: 'Without `ssl.principal.mapping.rules` the user of a certificate is its most specific common name, and a '
+      + 'certificate without one is not accepted',
+    kafka: 'the whole distinguished name',
+    why: 'users of `weir secure` have plain names',
+    cost: 'ACLs copied from Kafka need `ssl.principal.mapping.rules: DEFAULT`. Patterns are JavaScript\'s: syntax '
+      + 'that only Java has stops the start'
+  },
+  {
+    here: 'A connection is closed during SASL when its token or password [cannot be checked '
+      + 'now](security.md#temporary-authentication-failures)',
+    kafka: 'a token whose key cannot be loaded gets `SASL_AUTHENTICATION_FAILED`',
+    why: 'clients treat that error as final',
+    cost: 'only the broker\'s log has the reason. Java, librdkafka and kafka-python connect again; kafkajs reports '
+      + 'any failure during SASL as `KafkaJSSASLAuthenticationError`, so the program has to call `connect` again'
+  },
+  {
+    here: 'Every broker reports itself as the controller',
+    kafka: 'with KRaft, it reports a random live broker',
+    why: 'it forwards administrative requests, as Kafka\'s brokers do, so clients need not reach the controllers',
+    cost: 'a tool that asks several brokers shows a different controller for each; `kafka-metadata-quorum` shows the '
+      + 'real one'
+  },
+  {
+    here: 'A Metadata request that auto-creates topics waits up to 2 s for them, and creates at most 100',
+    kafka: 'it answers `UNKNOWN_TOPIC_OR_PARTITION` at once, and the topics exist at a later attempt',
+    why: 'some clients report that error to the application',
+    cost: 'that request, and those behind it on the connection, can take up to 2 s longer; further topics need '
+      + 'another request'
+  },
+  {
+    here: 'A sequence number that is used again after an abort belongs to a new record',
+    kafka: 'with clients before 4.0 the record may be taken for the aborted one, and lost',
+    why: 'kafkajs reuses the numbers of a request that failed, even if its records were stored',
+    cost: 'a copy of an aborted batch that the network delays until the producer\'s next transaction has added the '
+      + 'partition counts with that transaction, where Kafka drops it as a duplicate. Producers with an epoch for each '
+      + 'transaction (KIP-890) are not affected'
+  },
+  {
+    here: 'A producer that commits a transaction which has timed out gets `PRODUCER_FENCED` in version 5 of EndTxn '
+      + 'too',
+    kafka: '`INVALID_TXN_STATE` from version 5 on',
+    why: 'Kafka Streams recovers only from `PRODUCER_FENCED`',
+    cost: 'the error does not tell a timeout from a newer instance. Java and franz-go treat both codes as fatal for '
+      + 'the producer'
+  },
+  {
+    here: 'A broker rejects new groups beyond `max.groups` with `GROUP_MAX_SIZE_REACHED`, new transactional ids '
+      + 'beyond `max.transactional.ids` with `POLICY_VIOLATION`, and a JoinGroup with more than 32 protocols with '
+      + '`INCONSISTENT_GROUP_PROTOCOL`',
+    kafka: 'no such limits',
+    why: 'they bound the memory and time that clients can take',
+    cost: 'the client\'s error does not name the setting; the broker\'s log does'
+  },
+  {
+    here: 'DescribeGroups, ConsumerGroupDescribe, DescribeTransactions, DescribeProducers, OffsetFetch and '
+      + 'ListOffsets answer once for what a request names several times; OffsetFetch at most twice for a partition',
+    kafka: 'they may repeat the entry',
+    why: 'a small request could ask for a response of gigabytes',
+    cost: 'a program that repeats a name gets a shorter list from clients that pass the response on, such as '
+      + '`describeGroups` and `fetchOffsets` of kafkajs. The admin clients of Java and librdkafka never send a group '
+      + 'twice, and Sarama finds groups by name'
+  },
+  {
+    here: 'A commit of more than 10,000 offsets stores only the last one of a repeated partition',
+    kafka: 'it stores each, and fails when they exceed one batch',
+    why: 'encoding them all would stall the broker for seconds',
+    cost: 'none: the last offset counts in both'
+  },
+  {
+    here: '`__consumer_offsets` cannot be deleted, get more partitions, or another `cleanup.policy` than `compact`',
+    kafka: 'it can, and groups lose their offsets',
+    why: 'nobody wants that',
+    cost: 'a script that does so gets an error'
+  },
+  {
+    here: '`__consumer_offsets` gets its missing replicas by itself when there are more brokers',
+    kafka: 'by hand',
+    why: '[Operations](operations.md#committed-offsets)',
+    cost: 'the topic is copied once to each new replica'
+  },
+  {
+    here: 'A rebalance waits 0.5 s for a new member that was given an id and has not joined with it',
+    kafka: 'until that member\'s session timeout',
+    why: 'a consumer that crashes in a loop does not stall the group',
+    cost: 'a member that takes longer between its two JoinGroup requests causes a second rebalance; its id stays '
+      + 'valid'
+  },
+  {
+    here: 'A group has at most 10,000 members (`group.max.size`), and a classic group at most 16 MiB of member '
+      + 'metadata. A new member never displaces an old one',
+    kafka: 'no limit by default; with one, a new member can displace an old one during a classic rebalance',
+    why: 'memory is bounded',
+    cost: '`GROUP_MAX_SIZE_REACHED` for a new member, and for an existing one that rejoins with metadata that no '
+      + 'longer fits. Java and kafkajs do not retry it, nor does librdkafka in the new protocol'
+  },
+  {
+    here: 'A static member of the new group protocol can join again at once: under its own member id, or under a new '
+      + 'one when the old member\'s connection is closed',
+    kafka: 'it fails with `UNRELEASED_INSTANCE_ID` until the old session has expired',
+    why: 'that error is fatal for Java and librdkafka',
+    cost: 'if two live processes share an instance id and the older one has no connection, that one is fenced instead '
+      + 'of the newer; both read until its next heartbeat. A coordinator that has not yet heard from the old member '
+      + 'behaves as Kafka does'
+  },
+  {
+    here: 'An assignment of the new group protocol is repeated until the member has acknowledged it, and is not '
+      + 'revoked before that',
+    kafka: 'it is sent once',
+    why: 'librdkafka does not ask again after a heartbeat timed out, and its partitions would stay unread',
+    cost: 'larger responses during a rebalance; a revocation can wait for one more heartbeat'
+  },
+  {
+    here: 'The heartbeat interval of the new group protocol is capped at a third of '
+      + '`group.consumer.session.timeout.ms`',
+    kafka: 'the interval is used as set, and must be below the session timeout',
+    why: 'shortening only the session timeout must not evict live members',
+    cost: 'with a session under 15 s, more heartbeats; librdkafka times them out sooner, and may then lose its '
+      + 'partitions and rejoin'
+  },
+  {
+    here: 'A regex subscription of the new group protocol is limited by the ACLs of each member\'s own user, and '
+      + 'follows ACL changes at once',
+    kafka: 'by the ACLs of the member whose heartbeat last refreshed the regex, and only at the next refresh',
+    why: 'members of different users must not get each other\'s topics',
+    cost: 'one rebalance when an ACL change affects a member, or when a member connects from another address'
+  },
+  {
+    here: 'Metadata returns `UNKNOWN_TOPIC_ID` for the id of a topic that the caller may not describe',
+    kafka: '`TOPIC_AUTHORIZATION_FAILED`',
+    why: 'the response does not confirm that the topic exists',
+    cost: 'a missing permission looks like a deleted topic'
+  },
+  {
+    here: 'ConsumerGroupDescribe leaves out subscribed topics that the caller may not describe',
+    kafka: 'it checks only the assigned topics',
+    why: 'a subscription reveals the name too',
+    cost: 'such a caller sees a shorter subscription'
+  },
+  {
+    here: 'A static member of a classic group that restarts with other topics starts a rebalance',
+    kafka: 'it gets its old assignment',
+    why: 'otherwise nobody reads the added topic',
+    cost: 'one rebalance for each member of such a deployment'
+  },
+  {
+    here: 'A consumer with `client.rack` is sent to an in-sync replica in its rack',
+    kafka: 'when `replica.selector.class` says so',
+    why: 'nothing to set up',
+    cost: 'a follower learns the high watermark after its leader, so records arrive slightly later'
+  },
+  {
+    here: 'A byte quota allows a burst of one second, and a fetch returns at most one second\'s worth, or one batch',
+    kafka: 'a burst of about ten seconds. A fetch that would exceed it is dropped, every time if one batch is that '
+      + 'large',
+    why: 'a consumer gets its quota whatever its fetch size, and a large record gets through',
+    cost: 'shorter bursts are throttled, and a consumer with large fetches gets more than from Kafka, which stays '
+      + 'below the quota: at 100 kB/s, kcat reads 3.4 MB in 35 s, and 1.8 MB from Kafka'
+  },
+  {
+    here: 'A Produce request of a client above its quota waits, also on a new connection',
+    kafka: 'only the connection that exceeded the quota is muted',
+    why: 'reconnecting must not escape the quota',
+    cost: 'such a request can time out and be retried, which can duplicate its records without idempotence'
+  },
+  {
+    here: 'A request is limited to 16 MiB by default and 64 MiB at most (`max.request.bytes`), whatever '
+      + '`max.message.bytes` allows',
+    kafka: '100 MiB by default, 2 GiB at most',
+    why: 'a request is held in memory as a whole',
+    cost: 'the connection of a larger request is closed without an error code, so the client retries in vain; raise '
+      + 'the setting for records above 16 MiB'
+  },
+  {
+    here: 'A batch may decompress to 64 MiB. Of batches that expand over a hundredfold and beyond 1 MiB, a broker '
+      + 'decompresses about 64 MiB in one turn of its event loop. The rest wait for later turns, and later batches of '
+      + 'their partitions wait behind them: at most 10,000 batches or 128 MiB as sent',
+    kafka: 'no limit',
+    why: 'decompression blocks the event loop',
+    cost: 'a larger batch gets `MESSAGE_TOO_LARGE`. A batch that finds the queue full gets the retriable '
+      + '`NOT_ENOUGH_REPLICAS`, and one that is still queued at its request\'s timeout is dropped with '
+      + '`REQUEST_TIMED_OUT`. After either, kafkajs resends its whole request and, without idempotence, duplicates the '
+      + 'batches that were accepted'
+  },
+  {
+    here: 'DeleteRecords (`weir topic trim`) works on a topic with `cleanup.policy=compact`',
+    kafka: '`POLICY_VIOLATION`',
+    why: 'it frees a full disk, or gives up corrupt records, without a change of policy',
+    cost: 'nothing stops a mistaken call: keys whose last value lies before the offset are lost'
+  },
+  {
+    here: '`compression.lz4.level` and `preallocate` are accepted and have no effect',
+    kafka: 'they choose the LZ4 compressor, and allocate whole segments',
+    why: 'the LZ4 library has one level; files grow in small steps',
+    cost: 'batches that the leader recompresses with LZ4 may be larger; disk space is not reserved'
+  },
+  {
+    here: '`compression.zstd.level` 20 to 22 acts as 19 for a batch of more than 4 MiB before compression',
+    kafka: 'the level applies to every batch',
+    why: 'these levels need up to 700 MB, which the broker could not release',
+    cost: 'such batches may be slightly larger'
+  },
+  {
+    here: 'A `read_committed` fetch lists only the aborted transactions that have a record or their marker in the '
+      + 'response, in order of appearance',
+    kafka: 'all that overlap the segment\'s range, in the order of their markers',
+    why: 'kafkajs returns aborted records when two transactions overlap and the list is not in this order',
+    cost: 'none: Java and librdkafka sort the list'
+  },
+  {
+    here: 'A replica that missed tombstones or transaction markers is [rebuilt](operations.md#compacted-topics)',
+    kafka: 'it keeps deleted keys and open transactions',
+    why: 'it may become the leader',
+    cost: 'the partition is copied again; a dead follower delays the removal of tombstones on its leader'
+  },
+  {
+    here: 'Offsets and timestamps are integers within ±(2^53−1)',
+    kafka: '64-bit integers',
+    why: 'JavaScript\'s exact integers',
+    cost: 'a batch with a timestamp beyond that gets `INVALID_TIMESTAMP`; in other requests, such as an offset '
+      + 'commit, a larger value is silently replaced by 2^53−1'
+  },
+  {
+    here: 'A broker accepts 1,000 connections, 500 from one address, unless [configured](configuration.md#brokers) '
+      + 'otherwise; fewer with a low [limit on open files](operations.md#open-files)',
+    kafka: 'no limit',
+    why: 'a broker bounds everything that it holds',
+    cost: 'further connections are closed at once; all clients behind one proxy or NAT share the 500'
+  },
+  {
+    here: 'A connection is closed if a TLS handshake or a required login is still outstanding after 10 s. On a port '
+      + 'that accepts both TLS and plaintext, the first byte must arrive in that time',
+    kafka: 'it stays until `connections.max.idle.ms`, 10 minutes by default',
+    why: 'unauthenticated connections would use up the limit above',
+    cost: 'kafka-go\'s `Dial` and `DialLeader` send nothing without TLS or SASL, so on a port that accepts both, a '
+      + 'plaintext `Conn` that is first used later than that fails. Call its `ApiVersions` right after dialing'
+  },
+  {
+    here: 'Removing a user or setting their password, even to the same value, closes their connections',
+    kafka: 'open connections stay until they have to re-authenticate',
+    why: 'a leaked password stops working at once',
+    cost: 'requests in flight fail, and a producer without idempotence may duplicate them. Group members that can '
+      + 'authenticate again keep their partitions'
+  },
+  {
+    here: 'A broker whose volume is nearly full rejects records and serves everything else',
+    kafka: 'the log directory goes offline when it is full, and the broker stops with its last one',
+    why: 'see [full disks](operations.md#full-disks)',
+    cost: 'the last 5 % of the volume, at most 256 MiB, stays unused; producers get a retriable error unless another '
+      + 'replica has room'
+  }
+]

@@ -1,0 +1,119 @@
+// `make differential`: plays the same random conversations with a real Kafka and with Weir, and prints how their
+// responses differ. See test/differential/README.md for the variables.
+
+import { once } from 'node:events'
+
+import { startProgress } from '../../src/cli/progress.ts'
+import { startKafka, startWeir } from './brokers.ts'
+import { Coverage } from './coverage.ts'
+import { GENERATORS } from './generators/all.ts'
+import { printDivergence, printExchanges } from './print.ts'
+import { signatureOf, type Divergence, type Replay } from './replay.ts'
+import { runSeed, type SeedResult } from './run-seed.ts'
+import { shrink, type Addresses } from './shrink.ts'
+
+function setting(name: string, fallback: number): number {
+  const value = Number(process.env[name] ?? fallback)
+  if (Number.isSafeInteger(value) && value >= 0) return value
+  throw new Error(`invalid ${name}=${process.env[name]}: expected a non-negative integer`)
+}
+
+const firstSeed = setting('SEED', 1)
+const runs = setting('RUNS', process.env['SEED'] === undefined ? 200 : 1)
+const concurrency = setting('CONCURRENCY', 8)
+const shrinkMs = 1000 * setting('SHRINK', 30)
+const port = setting('PORT', 22_200)
+const only = process.env['ONLY']?.split(',')
+const generators = GENERATORS.filter(({ name }) => only?.includes(name) ?? true)
+if (generators.length < (only?.length ?? 0)) {
+  throw new Error(`invalid ONLY=${only?.join()}: the generators are ${GENERATORS.map(({ name }) => name).join()}`)
+}
+
+/** The seeds that had the same kind of difference, and its shortest example. */
+interface Finding { readonly seeds: string[]; example: Divergence }
+
+async function inParallel<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
+  const queue = items.values()
+  await Promise.all(Array.from({ length: concurrency }, async () => { for (const item of queue) await work(item) }))
+}
+
+async function runAll(addresses: Addresses) {
+  const results: SeedResult[] = []
+  const findings = new Map<string, Finding>()
+  const progress = await startProgress({
+    total: runs, what: 'conversations', show: String, terminal: process.stderr.isTTY, nowMs: () => performance.now(),
+    write: (text) => { process.stderr.write(text) } })
+  const isKnown = ({ divergence }: Replay) => findings.has(signatureOf(divergence!))
+  await inParallel(Array.from({ length: runs }, (_, index) => firstSeed + index), async (seed) => {
+    const result = await runSeed(addresses, seed, generators, isKnown)
+    const { divergence, recording } = result
+    results.push(result)
+    if (divergence !== undefined) {
+      const finding = findings.get(signatureOf(divergence)) ?? { seeds: [], example: divergence }
+      findings.set(signatureOf(divergence), finding)
+      const isShorter = divergence.exchanges.length < finding.example.exchanges.length
+      if (isShorter) finding.example = divergence
+      finding.seeds[isShorter ? 'unshift' : 'push'](`${seed} (${recording.generator})`)
+    }
+    progress.update(results.length, `${findings.size} kinds of difference`)
+  })
+  progress.stop()
+  await inParallel([...findings.values()], async (finding) => {
+    finding.example = await shrink(addresses, finding.example, shrinkMs)
+  })
+  return { results: results.sort((a, b) => a.recording.seed - b.recording.seed), findings: [...findings.values()] }
+}
+
+function report(results: readonly SeedResult[], findings: readonly Finding[], seconds: number): void {
+  const coverage = new Coverage()
+  for (const { recording, compared } of results) coverage.add(recording.exchanges.slice(0, compared))
+  const failed = results.filter(({ divergence }) => divergence !== undefined).length
+  const steps = results.reduce((sum, { compared }) => sum + compared, 0)
+  const unconfirmed = results.flatMap(({ recording: { seed }, unconfirmed: one }) => (
+    one === undefined ? [] : [{ seed, kind: signatureOf(one) }]))
+  const intended: Record<string, number> = {}
+  for (const { here } of results.flatMap((result) => [...result.intended])) intended[here] = (intended[here] ?? 0) + 1
+  const differences = findings.map(({ seeds, example }) => ({ seeds, conversation: printDivergence(example) }))
+  if (process.env['FORMAT'] === 'json') {
+    console.log(JSON.stringify({ passed: results.length - failed, failed, steps, seconds, differences, unconfirmed,
+      intended, coverage: coverage.counts, missing: coverage.missing }))
+    return
+  }
+  if (runs === 1) console.log(`${printExchanges(results[0]!.recording.exchanges)}\n`)
+  else if (only === undefined) console.log(`${coverage.toString()}\n\nNot covered: ${coverage.missing.join(', ') || 'nothing'}\n`)
+  for (const [here, count] of Object.entries(intended)) console.log(`Intended, ${count} times: ${here.slice(0, 90)}`)
+  for (const { seed, kind } of unconfirmed) console.log(`Not reproduced with more time: seed ${seed}, ${kind}`)
+  for (const { seeds, conversation } of differences) {
+    console.log(`\nDIFFERENCE in ${seeds.length} conversations, seeds ${seeds.slice(0, 4).join(', ')}\n${conversation}`)
+  }
+  console.log(`\n${steps} steps and ${coverage.cells} combinations of API, version and error in ${seconds} s`)
+  console.log(`${results.length - failed} passed, ${failed} failed`)
+}
+
+async function compareWith(kafka: string): Promise<void> {
+  const weir = await startWeir()
+  try {
+    const startedMs = performance.now()
+    const { results, findings } = await runAll({ kafka, weir: weir.address })
+    report(results, findings, Math.round((performance.now() - startedMs) / 1000))
+    process.exitCode = findings.length === 0 ? 0 : 1
+  } finally {
+    await weir.close()
+  }
+}
+
+// The exit handler of the Kafka cluster ends its process.
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => { process.exit(130) })
+const running = process.env['KAFKA']
+if (running === undefined || running === 'serve') {
+  const kafka = await startKafka(port)
+  try {
+    if (running === undefined) await compareWith(kafka.address)
+    else {
+      console.log(`Kafka is ready until Ctrl-C: make differential KAFKA=${kafka.address}`)
+      await once(process, 'exit')
+    }
+  } finally {
+    await kafka.close()
+  }
+} else await compareWith(running)

@@ -1,0 +1,155 @@
+// Translates between a script and one play of it with one broker: names, generated ids, times, and the order of lists.
+
+import { randomInt } from 'node:crypto'
+
+import { decodeBatches, withProducerIds } from './batches.ts'
+import {
+  identityOf, LEADER_EPOCHS, MASKED, NOW, ORDERED, PRODUCER_IDS, REMOVED, SYMBOL_KINDS, TIMES, type Scope,
+  type SymbolKind
+} from './fields.ts'
+import { isStruct, OWN, toJson, type RequestStep, type Struct } from './script.ts'
+
+const ANY_PREFIX = /qz[0-9a-z]{6}-/
+const DAY_MS = 86_400_000
+const KINDS = new Map(SYMBOL_KINDS.flatMap((kind) => kind.fields.map((field) => [field, kind] as const)))
+
+type Leaf = (value: unknown, field: string, scope: Scope) => unknown
+interface Binding { readonly kind: SymbolKind; readonly scope: string; readonly actual: unknown
+  readonly symbol: unknown }
+
+export class Normalizer {
+  /** Begins the names of this play. */
+  readonly prefix = `qz${randomInt(36 ** 6).toString(36).padStart(6, '0')}-`
+  /** The first leader epoch of topics that were re-created, by the name in the script and by the symbol of the id. */
+  readonly #firstEpochs = new Map<string, number>()
+  #bindings: Binding[] = []
+
+  /** `name` and `topicId` as the broker has them. */
+  setFirstEpoch(name: string, topicId: string, epoch: number): void {
+    this.#firstEpochs.set(name.replace(this.prefix, OWN), epoch).set(topicId, epoch)
+  }
+
+  /** The request to send for `step`. A symbol that no response has defined is sent as it is. */
+  request({ request }: RequestStep): Struct {
+    return walk(request, '', scopeOf(request), (value, field, scope) => {
+      if (value instanceof Uint8Array) {
+        return field === 'records' ? withProducerIds(value, (id) => this.#actual(PRODUCER_IDS, id, scope) as number)
+          : replaceInBytes(value, OWN, this.prefix)
+      }
+      const kind = KINDS.get(field)
+      const actual = kind === undefined ? this.#shiftEpoch(value, field, scope, 1) : this.#actual(kind, value, scope)
+      return typeof actual === 'string' ? actual.replaceAll(OWN, this.prefix) : actual
+    }) as Struct
+  }
+
+  /** Values that appear for the first time become symbols of the step `id`. */
+  response(id: number, { request }: RequestStep, response: Struct): Struct {
+    const scope = scopeOf(request)
+    const own = this.#own(response, '', toJson(request))
+    // Symbols are numbered in order of appearance, so the order must not depend on the values that they replace.
+    const known: Leaf = (value, field, within) => {
+      const kind = KINDS.get(field)
+      return kind?.isGenerated(value) === true ? this.#find(kind, within, 'actual', value)?.symbol ?? '?' : value
+    }
+    const ordered = sorted(own, '', (element, field) => walk(element, field, scope, known))
+    let count = 0
+    return walk(ordered, '', scope, (value, field, within) => {
+      const kind = KINDS.get(field)
+      if (kind?.isGenerated(value) !== true) return this.#shiftEpoch(value, field, within, -1)
+      const binding = this.#find(kind, within, 'actual', value)
+      return (binding ?? this.#bind(kind, within, value, kind.symbol(id * 100 + count++))).symbol
+    }) as Struct
+  }
+
+  /** As `response`, but defines no symbols. */
+  preview(id: number, step: RequestStep, response: Struct): Struct {
+    const before = [...this.#bindings]
+    const normalized = this.response(id, step, response)
+    this.#bindings = before
+    return normalized
+  }
+
+  /** Removes what belongs to other plays, or cannot be compared. */
+  #own(value: unknown, field: string, request: string): unknown {
+    if (field === 'records') return this.#own(decodeBatches((value ?? Buffer.of()) as Uint8Array), '', request)
+    if (value instanceof Uint8Array) return replaceInBytes(value, this.prefix, OWN)
+    if (Array.isArray(value)) {
+      return value.filter((one) => !this.#isForeign(one, request)).map((one) => this.#own(one, field, request))
+    }
+    if (isStruct(value)) {
+      return Object.fromEntries(Object.entries(value).filter(([name, one]) => one !== undefined && !REMOVED.has(name))
+        .map(([name, one]) => [name, this.#own(one, name, request)]))
+    }
+    if (field in MASKED && value !== null && value !== '' && !(typeof value === 'number' && value < 0)) {
+      // The host of an ACL is no broker's address.
+      return field === 'host' && value !== '127.0.0.1' ? value : MASKED[field]
+    }
+    if (TIMES.has(field) && Math.abs(value as number - Date.now()) < DAY_MS) return NOW
+    return typeof value === 'string' ? value.replaceAll(this.prefix, OWN) : value
+  }
+
+  /** Internal topics count as foreign unless the request names them: all plays write to them. */
+  #isForeign(element: unknown, request: string): boolean {
+    if (!isStruct(element)) return false
+    const identity = identityOf(element)
+    return ANY_PREFIX.test(toJson(identity).replaceAll(this.prefix, ''))
+      || identity.some((name) => typeof name === 'string' && name.startsWith('__') && !request.includes(name))
+  }
+
+  #shiftEpoch(value: unknown, field: string, { topic }: Scope, sign: 1 | -1): unknown {
+    if (!LEADER_EPOCHS.has(field) || (value as number) < 0) return value
+    const topicId = this.#bindings.find(({ symbol }) => symbol === topic)?.actual as string | undefined
+    return value as number + sign * (this.#firstEpochs.get(topicId ?? topic) ?? 0)
+  }
+
+  #actual(kind: SymbolKind, symbol: unknown, scope: Scope): unknown {
+    if (!kind.isGenerated(symbol)) return symbol
+    return (this.#find(kind, scope, 'symbol', symbol) ?? this.#bind(kind, scope, symbol, symbol)).actual
+  }
+
+  #find(kind: SymbolKind, scope: Scope, side: 'actual' | 'symbol', value: unknown): Binding | undefined {
+    const within = kind.scope === undefined ? '' : scope[kind.scope]
+    return this.#bindings.find((one) => one.kind === kind && one.scope === within && one[side] === value)
+  }
+
+  #bind(kind: SymbolKind, scope: Scope, actual: unknown, symbol: unknown): Binding {
+    const binding = { kind, scope: kind.scope === undefined ? '' : scope[kind.scope], actual, symbol }
+    this.#bindings.push(binding)
+    return binding
+  }
+}
+
+function scopeOf(struct: Struct, outer: Scope = { topic: '', group: '' }): Scope {
+  const text = (...fields: string[]) => fields.map((field) => struct[field]).find((value) => (
+    typeof value === 'string' && !/^0*$/.test(value))) as string | undefined
+  return { topic: text('topicId', 'topic', 'name') ?? outer.topic, group: text('groupId') ?? outer.group }
+}
+
+/** A copy with `leaf` applied to everything that is neither a list nor a struct. */
+function walk(value: unknown, field: string, scope: Scope, leaf: Leaf): unknown {
+  if (Array.isArray(value)) return value.map((one) => walk(one, field, scope, leaf))
+  if (!isStruct(value)) return value === undefined ? value : leaf(value, field, scope)
+  const inner = scopeOf(value, scope)
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, walk(one, name, inner, leaf)]))
+}
+
+/** A copy in which lists are sorted by the `view` of their elements. */
+function sorted(value: unknown, field: string, view: (element: unknown, field: string) => unknown): unknown {
+  if (isStruct(value)) {
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, sorted(one, name, view)]))
+  }
+  if (!Array.isArray(value)) return value
+  const elements = value.map((one) => sorted(one, field, view))
+  if (elements.length < 2 || ORDERED.has(field)) return elements
+  const keyed = elements.map((element) => {
+    const seen = view(element, field)
+    if (!isStruct(seen)) return { element, key: toJson(seen) }
+    const identity = identityOf(seen)
+    return { element, key: identity.length === 0 ? '' : toJson([identity, seen]) }
+  })
+  return keyed.sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key)).map(({ element }) => element)
+}
+
+function replaceInBytes(bytes: Uint8Array, from: string, to: string): Uint8Array {
+  return Buffer.from(Buffer.from(bytes).toString('latin1').replaceAll(from, to), 'latin1')
+}

@@ -1,0 +1,74 @@
+// Replays what Kafka said with Weir, up to the first difference that is not intended.
+
+import { differencesOf, type Difference } from './compare.ts'
+import { INTENDED_DIFFERENCES, type IntendedDifference } from './intended-differences.ts'
+import { Player, type Patience } from './player.ts'
+import { requestOf, toJson, type Exchange, type Outcome, type Step } from './script.ts'
+
+export interface Divergence {
+  /** Kafka's side, up to and including the step that differs. */
+  readonly exchanges: readonly Exchange[]
+  readonly weir: Outcome
+  /** Not empty. */
+  readonly differences: readonly Difference[]
+}
+
+export interface Replay {
+  /** The number of steps that were compared and had no unlisted difference. */
+  readonly compared: number
+  readonly intended: ReadonlySet<IntendedDifference>
+  readonly divergence: Divergence | undefined
+}
+
+export async function replay(address: string, exchanges: readonly Exchange[], patience: Patience): Promise<Replay> {
+  const steps = exchanges.map(({ step }) => step)
+  const intended = new Set<IntendedDifference>()
+  const player = new Player(address, patience)
+  try {
+    for (const [index, { step, outcome }] of exchanges.entries()) {
+      const request = requestOf(step, steps)
+      const judge = (weir: Outcome) => (
+        classify(request === undefined ? [] : differencesOf(request, outcome, weir, exchanges.slice(0, index))))
+      const weir = await player.play(step, (response) => judge(response).unlisted.length === 0)
+      const { listed, unlisted } = judge(weir)
+      for (const entry of listed) intended.add(entry)
+      if (listed.some(({ changesState }) => changesState)) return { compared: index, intended, divergence: undefined }
+      if (unlisted.length > 0) {
+        const divergence = { exchanges: exchanges.slice(0, index + 1), weir, differences: unlisted }
+        return { compared: index, intended, divergence }
+      }
+    }
+    return { compared: exchanges.length, intended, divergence: undefined }
+  } finally {
+    await player.close()
+  }
+}
+
+function classify(differences: readonly Difference[]) {
+  const entries = differences.map((one) => INTENDED_DIFFERENCES.find(({ allows }) => allows?.(one) === true))
+  return {
+    listed: entries.filter((entry) => entry !== undefined),
+    unlisted: differences.filter((_, index) => entries[index] === undefined) }
+}
+
+/** Plays some steps of a recording with Kafka again. A poll ends early when it gets its earlier response. */
+export async function rerecord(address: string, exchanges: readonly Exchange[], patience: Patience) {
+  const player = new Player(address, patience)
+  const played: { step: Step; outcome: Outcome }[] = []
+  try {
+    for (const { step, outcome } of exchanges) {
+      played.push({ step, outcome: await player.play(step, (response) => toJson(response) === toJson(outcome)) })
+    }
+    return played
+  } finally {
+    await player.close()
+  }
+}
+
+/** Equal for divergences that probably have the same cause. */
+export function signatureOf({ differences }: Divergence): string {
+  const { api, path, kafka, weir } = differences.find((one) => /errorCode$/i.test(one.path)) ?? differences[0]!
+  const kind = (value: unknown) => (value === undefined ? 'missing' : typeof value)
+  const isCode = /errorCode$/i.test(path)
+  return `${api} ${path}: ${isCode ? `${String(kafka)} ${String(weir)}` : `${kind(kafka)} ${kind(weir)}`}`
+}

@@ -1,0 +1,29 @@
+// Runs one seed: generates a conversation with Kafka, replays it with Weir, and confirms a difference.
+
+import { record, type Generator } from './conversation.ts'
+import { Dice } from './dice.ts'
+import { GENERATORS } from './generators/all.ts'
+import { BRISK, PATIENT } from './player.ts'
+import { replay, rerecord, type Replay } from './replay.ts'
+import type { Recording } from './script.ts'
+import type { Addresses } from './shrink.ts'
+
+export interface SeedResult extends Replay {
+  readonly recording: Recording
+  /** A difference that did not appear again when both brokers had more time. */
+  readonly unconfirmed: Replay['divergence']
+}
+
+/** `known` says whether a difference has been confirmed for another seed, which saves confirming it again. */
+export async function runSeed(addresses: Addresses, seed: number, generators: readonly Generator[] = GENERATORS,
+  known: (replayed: Replay) => boolean = () => false): Promise<SeedResult> {
+  const generator = new Dice(-seed).weighted(generators.map((one) => [one.weight, one] as const))
+  const recording = await record(addresses.kafka, generator, seed)
+  const first = await replay(addresses.weir, recording.exchanges, BRISK)
+  if (first.divergence === undefined || known(first)) return { ...first, recording, unconfirmed: undefined }
+  const exchanges = await rerecord(addresses.kafka, first.divergence.exchanges, PATIENT)
+  const second = await replay(addresses.weir, exchanges, PATIENT)
+  return {
+    ...second, recording: { ...recording, exchanges },
+    unconfirmed: second.divergence === undefined ? first.divergence : undefined }
+}

@@ -1,0 +1,77 @@
+// A conversation as data: steps that can be played with any broker, and the outcome that each step had.
+//
+// A script does not depend on the broker or the run. Its names begin with `OWN`, and ids that a broker generates are
+// symbols (normalize.ts). So it can be stored, replayed, and shortened by leaving steps out.
+
+import type { Api } from '../../src/kafka/api.ts'
+import { APIS } from '../kafka/apis.ts'
+
+/** Begins every name in a script. Each play replaces it with a unique prefix of the same length. */
+export const OWN = 'own-name-'
+
+export type Struct = Readonly<Record<string, unknown>>
+
+/**
+ * - `send` waits for the response.
+ * - `start` leaves the request pending; a `receive` step waits for its response.
+ * - `tell` expects no response.
+ * - `poll` repeats a request without side effects until the broker has settled.
+ */
+export type RequestKind = 'send' | 'start' | 'tell' | 'poll'
+
+export interface RequestStep {
+  readonly id: number
+  readonly kind: RequestKind
+  /** `user#number`. It is opened on first use, and again after it was closed. */
+  readonly connection: string
+  readonly api: string
+  readonly version: number
+  readonly request: Struct
+}
+
+export type Step =
+  | RequestStep
+  | { readonly id: number; readonly kind: 'receive'; readonly of: number }
+  | { readonly id: number; readonly kind: 'close'; readonly connection: string }
+  | { readonly id: number; readonly kind: 'sleep'; readonly ms: number }
+
+/** A normalised response, or why there is none. Null for a step that expects none. */
+export type Outcome = Struct | 'connection closed' | 'no response' | null
+
+export interface Exchange { readonly step: Step; readonly outcome: Outcome }
+
+/** A conversation with Kafka. */
+export interface Recording {
+  readonly seed: number
+  readonly generator: string
+  readonly exchanges: readonly Exchange[]
+}
+
+export function apiNamed(name: string): Api {
+  const found = APIS.find((api) => api.name === name)
+  if (found === undefined) throw new Error(`unknown API ${name}`)
+  return found
+}
+
+/** The request that `step` sends or whose response it receives. */
+export function requestOf(step: Step, steps: readonly Step[]): RequestStep | undefined {
+  const found = step.kind === 'receive' ? steps.find(({ id }) => id === step.of) : step
+  return found !== undefined && 'request' in found ? found : undefined
+}
+
+export function isStruct(value: unknown): value is Struct {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
+}
+
+/** JSON that keeps bytes. */
+export function toJson(value: unknown): string {
+  return JSON.stringify(value, function (this: Struct, key, converted: unknown) {
+    const original = this[key]
+    return original instanceof Uint8Array ? { $bytes: Buffer.from(original).toString('latin1') } : converted
+  })
+}
+
+export function fromJson(text: string): unknown {
+  return JSON.parse(text, (_key, value: unknown) => (
+    isStruct(value) && typeof value['$bytes'] === 'string' ? Buffer.from(value['$bytes'], 'latin1') : value))
+}

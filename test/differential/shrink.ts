@@ -1,0 +1,52 @@
+// Reduces a conversation with a difference to the few requests that the difference needs.
+
+import { BRISK } from './player.ts'
+import { replay, rerecord, signatureOf, type Divergence } from './replay.ts'
+import { isStruct, type Exchange } from './script.ts'
+
+export interface Addresses { readonly kafka: string; readonly weir: string }
+
+/** Without some steps, others wait for what never happens. */
+const HASTY = { ...BRISK, responseMs: 3_000, pollMs: 500 }
+
+/** Leaves out steps, then elements of the lists in requests. Returns the best so far after `limitMs`. */
+export async function shrink(addresses: Addresses, found: Divergence, limitMs: number): Promise<Divergence> {
+  const endMs = performance.now() + limitMs
+  let best = found
+  const isKept = async (candidate: readonly Exchange[]) => {
+    if (performance.now() > endMs) return false
+    const { divergence } = await replay(addresses.weir, await rerecord(addresses.kafka, candidate, HASTY), HASTY)
+    if (divergence === undefined || signatureOf(divergence) !== signatureOf(found)) return false
+    best = divergence
+    return true
+  }
+  for (let size = best.exchanges.length - 1; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+    // From the end, since later steps depend on earlier ones. The last step is the one that differs.
+    for (let end = best.exchanges.length - 1; end > 0; end = Math.min(end - size, best.exchanges.length - 1)) {
+      const start = Math.max(0, end - size)
+      await isKept(best.exchanges.toSpliced(start, end - start))
+    }
+  }
+  for (let index = best.exchanges.length - 1; index >= 0; index--) {
+    for (let skipped = 0; ;) {
+      const exchange = best.exchanges[index]
+      if (exchange === undefined || !('request' in exchange.step)) break
+      const request = withoutOneElement(exchange.step.request)[skipped]
+      if (!isStruct(request)) break
+      if (!await isKept(best.exchanges.with(index, { ...exchange, step: { ...exchange.step, request } }))) skipped++
+    }
+  }
+  return best
+}
+
+/** Every copy of `value` in which one list of several elements lacks one. */
+function withoutOneElement(value: unknown): unknown[] {
+  if (isStruct(value)) {
+    return Object.entries(value).flatMap(([name, one]) => (
+      withoutOneElement(one).map((smaller) => ({ ...value, [name]: smaller }))))
+  }
+  if (!Array.isArray(value)) return []
+  const list = value as unknown[]
+  return [...(list.length > 1 ? list.map((_, index) => list.toSpliced(index, 1)) : []),
+    ...list.flatMap((one, index) => withoutOneElement(one).map((smaller) => list.with(index, smaller)))]
+}
