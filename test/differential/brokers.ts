@@ -9,12 +9,12 @@ import { describeGroups, findCoordinator } from '../../src/kafka/messages/group-
 import { describeTransactions } from '../../src/kafka/messages/transaction-messages.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
-import { startCluster } from '../../src/testing/cluster.ts'
 import { KafkaCluster } from '../bench/peers/kafka/kafka-cluster.ts'
 import { KAFKA_SETTINGS, SETTINGS } from '../group/kafka-answers.ts'
 import { findJars } from '../interop/jars.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
+import { secureCluster } from '../support/secure-cluster.ts'
 import { CLUSTER_RIGHTS, connectAs, createUsers, passwordOf, USERS } from './users.ts'
 
 export interface Broker {
@@ -24,12 +24,9 @@ export interface Broker {
 }
 
 const READY_MS = 120_000
-/** Nodes talk to each other as ANONYMOUS. */
-const SUPER_USERS = { 'super.users': 'User:admin;User:ANONYMOUS' }
-const SASL = { 'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512' }
 /** Retention and compaction run on timers, so they would make responses depend on timing. */
 const SHARED = {
-  ...SUPER_USERS, 'auto.create.topics.enable': 'false', 'log.retention.check.interval.ms': '86400000',
+  'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512', 'log.retention.check.interval.ms': '86400000',
   'log.cleaner.backoff.ms': '86400000'
 }
 
@@ -43,7 +40,9 @@ export async function startKafka(port: number): Promise<Broker> {
     { [`listener.name.client.${mechanism}.sasl.jaas.config`]: `org.apache.kafka.common.security.${module};` })
   const passwords = USERS.map((user) => `user_${user}="${passwordOf(user)}"`).join(' ')
   const kafka = new KafkaCluster(found.classpath, dir, port, { nodes: 1, heapMib: 1024, isMeasured: false, settings: {
-    ...KAFKA_SETTINGS, ...SHARED, ...SASL, listeners, 'advertised.listeners': listeners,
+    ...KAFKA_SETTINGS, ...SHARED, listeners, 'advertised.listeners': listeners,
+    // The node talks to itself as ANONYMOUS.
+    'super.users': 'User:admin;User:ANONYMOUS',
     'listener.security.protocol.map': 'CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT,BROKER:PLAINTEXT',
     'inter.broker.listener.name': 'BROKER',
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -67,17 +66,15 @@ export async function startKafka(port: number): Promise<Broker> {
 
 /** Runs in this process, with its data in memory. */
 export async function startWeir(): Promise<Broker> {
-  const options = {
-    controllers: 1, brokers: 1, brokerConfig: { ...SETTINGS, ...SHARED },
-    controllerConfig: { ...SUPER_USERS, 'broker.session.timeout.ms': '60000' } }
-  const cluster = await startCluster(options)
-  const broker = cluster.broker(1)
-  return prepared({ name: 'Weir', address: broker.kafkaAddress, close: () => cluster.close() }, async () => {
-    await withClient(KafkaClient.connect(broker.kafkaAddress), createUsers)
-    await broker.stop()
-    Object.assign(options.brokerConfig, SASL)
-    await broker.start()
-    await until(() => Promise.resolve(broker.isActive ? undefined : `the broker is ${broker.detail}`), READY_MS)
+  // ACLs need TLS between the nodes.
+  const dir = mkdtempSync(join(tmpdir(), 'weir-differential-'))
+  const secure = await secureCluster(dir)
+  const address = secure.cluster.broker(1).kafkaAddress
+  const close = () => secure.cluster.close().finally(() => { rmSync(dir, { recursive: true, force: true }) })
+  return prepared({ name: 'Weir', address, close }, async () => {
+    await withClient(KafkaClient.connect(address), createUsers)
+    await secure.restart({ 'super.users': 'User:admin' }, {
+      ...SETTINGS, ...SHARED, 'kafka.listen': `CLIENT://${address}`, 'kafka.security': 'CLIENT:SASL_PLAINTEXT' })
   })
 }
 
