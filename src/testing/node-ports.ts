@@ -178,9 +178,9 @@ function guardedStore(store: KeyValueStore, faults: FaultState): KeyValueStore {
 
 function guardedTcp(tcp: Tcp, faults: FaultState): Tcp {
   return {
-    listen: async (address, accept) => {
+    listen: async (address, accept, protection) => {
       const listener = await faults.guard(
-        tcp.listen(address, (connection) => guardedConnection(connection, accept, faults)))
+        tcp.listen(address, (connection) => guardedConnection(connection, accept, faults), protection))
       const close = () => listener.close()
       faults.onCrash.add(close)
       return {
