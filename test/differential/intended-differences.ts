@@ -2,6 +2,7 @@
 // writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
 
 import type { Difference } from './compare.ts'
+import { isStruct } from './script.ts'
 
 export interface IntendedDifference {
   /** These four are the columns of the table, in Markdown. */
@@ -15,12 +16,15 @@ export interface IntendedDifference {
   readonly changesState?: true
 }
 
+const nameOf = (element: unknown) => (isStruct(element) ? element['name'] : undefined)
+
 export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
     here: 'A record acknowledged with `acks=all` is on the disk of every in-sync replica',
     kafka: 'in their page caches',
     why: 'a power cut of all machines loses none of them; `flush.mode=replicated` on a topic gives Kafka\'s behavior',
-    cost: 'a flush before each such acknowledgement, and before consumers see any record: more latency on slow disks'
+    cost: 'a flush before each such acknowledgement, and before consumers see any record: more latency on slow disks',
+    allows: ({ path, kafka, weir }) => path.endsWith('configs') && kafka === undefined && nameOf(weir) === 'flush.mode'
   },
   {
     here: 'A topic whose name is among the last 10,000 deleted starts at a high leader epoch; so does every new topic '
@@ -282,5 +286,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'see [full disks](operations.md#full-disks)',
     cost: 'the last 5 % of the volume, at most 256 MiB, stays unused; producers get a retriable error unless another '
       + 'replica has room'
+  },
+  {
+    here: 'A topic that does not set `min.insync.replicas` reports it as a default',
+    kafka: 'as a dynamic setting of the cluster',
+    why: 'Kafka stores it there for its eligible leader replicas (KIP-966), which Weir does not have',
+    cost: 'tools show another source for the same value',
+    allows: ({ path, kafka, weir, kafkaParents }) => (
+      path.endsWith('configSource') && nameOf(kafkaParents[0]) === 'min.insync.replicas' && kafka === 3 && weir === 5)
   }
 ]

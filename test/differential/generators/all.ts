@@ -1,6 +1,12 @@
 // Every generator of conversations. A seed picks one by its weight.
 
 import type { Generator } from '../conversation.ts'
+import { ACLS, CREDENTIALS, QUOTAS } from './access.ts'
+import { CONFIGS } from './configs.ts'
+import { AUTHENTICATION, CLUSTER } from './connections.ts'
+import { FETCH_SESSIONS, IDEMPOTENCE, RECORDS } from './records.ts'
 import { TOPICS } from './topics.ts'
 
-export const GENERATORS: readonly Generator[] = [TOPICS]
+export const GENERATORS: readonly Generator[] = [
+  TOPICS, CONFIGS, RECORDS, IDEMPOTENCE, FETCH_SESSIONS, ACLS, CREDENTIALS, QUOTAS, CLUSTER, AUTHENTICATION
+]
