@@ -67,7 +67,10 @@ export function produce(
   needs: ProduceNeeds, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void): void {
   if (request.acks !== 0 && request.acks !== 1 && request.acks !== -1) {
     const refused = fault('INVALID_REQUIRED_ACKS', `acks=${request.acks}: expected 0, 1 or -1 (all)`)
-    done(request.partitions.map(() => refusedOutcome(refused)))
+    done(request.partitions.map((wanted) => {
+      const found = findLeader(needs, request.principal, 'produce', wanted)
+      return refusedOutcome(!found.ok ? found.fault : wanted.batch instanceof Uint8Array ? refused : wanted.batch)
+    }))
     return
   }
   needs.quotas.use(request, 'producer_byte_rate', bytesOf(request))
@@ -86,9 +89,9 @@ function append(
   needs: ProduceNeeds, request: ProduceRequest, wanted: ProducePartition, pending: PendingProduce, index: number
 ): void {
   const { batch } = wanted
-  if (!(batch instanceof Uint8Array)) return pending.settle(index, batch)
   const found = findLeader(needs, request.principal, 'produce', wanted)
   if (!found.ok) return pending.settle(index, found.fault)
+  if (!(batch instanceof Uint8Array)) return pending.settle(index, batch)
   const partition = found.value
   if (isInternalTopic(partition.topic)) return pending.settle(index, internalTopicFault(partition.topic))
   const { leader } = partition
@@ -130,7 +133,7 @@ function admit(
   const { batch, partition } = valid
   if (!isTransactional(batch)) return store(needs, request, valid, pending, index)
   const { transaction } = request
-  if (transaction === undefined) return pending.settle(index, NO_NAME)
+  if (transaction === undefined) return pending.settle(index, MISSING_TRANSACTIONAL_ID)
   const refused = needs.access.fault(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
   if (refused !== undefined) return pending.settle(index, refused)
   const producer = producerOf(batch)
@@ -171,7 +174,7 @@ function rejectAfterWait({ batch, partition }: ValidBatch, rejected: Fault): Fau
   return rejected
 }
 
-const NO_NAME = fault('TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+export const MISSING_TRANSACTIONAL_ID = fault('TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
   'a batch of a transaction, but the request names no transactional id')
 
 interface ValidBatch {

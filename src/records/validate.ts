@@ -37,7 +37,7 @@ export interface BatchLimits {
 const LEAST_RECORD_BYTES = 7
 /** Sent by producers that set no timestamp. */
 const NO_TIMESTAMP = -1
-/** A response names at most so many records without a key. */
+/** A response names at most so many invalid records. */
 const RECORD_FAULTS_MAX = 100
 
 /**
@@ -63,16 +63,21 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
     return fault('MESSAGE_TOO_LARGE', `the batch has ${bytes.length} bytes: no topic accepts more than ` +
       `${PRODUCED_BATCH_BYTES_MAX}, whatever its max.message.bytes`, 'send smaller batches')
   }
-  const size = batch.batchBytes(bytes)
-  // A wrong magic or an impossible length may come from damage, which `checkFrame` below tells apart.
-  if (batch.magic(bytes) === batch.BATCH_MAGIC && size >= batch.BATCH_HEADER_BYTES && size !== bytes.length) {
-    return invalid(`the batch says it has ${size} bytes, ${bytes.length} were sent: send exactly one whole batch`)
-  }
+  const notSingle = checkSingleBatch(bytes)
+  if (notSingle !== undefined) return notSingle
   if (batch.magic(bytes) < batch.BATCH_MAGIC) {
     return invalid(`message format ${batch.magic(bytes)} is that of clients older than Kafka 0.11: send format 2`)
   }
   const wrong = batch.checkFrame(bytes, 0, bytes.length)
   return wrong === undefined ? undefined : fault('CORRUPT_MESSAGE', `the batch is corrupt: ${wrong}`, 'send it again')
+}
+
+/** `bytes` has a whole header. A wrong magic or an impossible length may be corruption, and is not reported here. */
+export function checkSingleBatch(bytes: Uint8Array): Fault | undefined {
+  const size = batch.batchBytes(bytes)
+  return batch.magic(bytes) === batch.BATCH_MAGIC && size >= batch.BATCH_HEADER_BYTES && size !== bytes.length
+    ? invalid(`the batch says it has ${size} bytes, ${bytes.length} were sent: send exactly one whole batch`)
+    : undefined
 }
 
 function checkHeader(bytes: Uint8Array): Fault | undefined {
@@ -149,26 +154,36 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
   const cursor = new RecordCursor(records, from, end)
   const withoutKey: number[] = []
   const recordBytesMax = batch.codecOf(header) === 0 ? Infinity : limits.maxDecompressedRecordBytes
+  const badTimes: number[] = []
+  const [minMs, maxMs] = limits.timestampType === 'LogAppendTime' ? [-Infinity, Infinity]
+    : [limits.nowMs - limits.timestampBeforeMaxMs, limits.nowMs + limits.timestampAfterMaxMs]
   let earliest = Infinity
   let latest = -Infinity
   for (let index = 0; index < count; index++) {
     const delta = walkRecord(cursor, index, recordBytesMax, limits.needsKeys ? withoutKey : undefined)
     if (cursor.fault !== undefined) return invalid(`record ${index} of ${count}: ${cursor.fault}`)
     const timestamp = base + delta
+    // As in Kafka, a record is reported for one reason only.
+    if ((timestamp < minMs || timestamp > maxMs) && timestamp !== NO_TIMESTAMP && withoutKey.at(-1) !== index) {
+      badTimes.push(index)
+    }
     if (timestamp > latest) latest = timestamp
     if (timestamp < earliest && timestamp !== NO_TIMESTAMP) earliest = timestamp
   }
   if (cursor.at !== end) return invalid(`${end - cursor.at} bytes follow the last of ${count} records`)
-  return keylessRecords(withoutKey, count) ?? checkTimestamps(header, earliest, latest, limits)
+  if (withoutKey.length + badTimes.length === 0) return checkTimestamps(header, earliest, latest, limits)
+  const wrong = badTimes.length > 0 ? checkTimestamps(header, earliest, latest, limits)!
+    : fault('INVALID_RECORD', `${withoutKey.length} of ${count} records have no key, and the topic is compacted ` +
+      '(cleanup.policy): nothing was written', 'give every record a key')
+  return { ...wrong, records: recordFaults(withoutKey, badTimes) }
 }
 
-function keylessRecords(indexes: readonly number[], count: number): Fault | undefined {
-  if (indexes.length === 0) return undefined
-  return {
-    ...fault('INVALID_RECORD', `${indexes.length} of ${count} records have no key, and the topic is compacted ` +
-      '(cleanup.policy): nothing was written', 'give every record a key'),
-    records: indexes.slice(0, RECORD_FAULTS_MAX).map((index) => ({
-      index, message: 'a record without a key: the topic is compacted' })) }
+function recordFaults(withoutKey: readonly number[], badTimes: readonly number[]) {
+  const named = (indexes: readonly number[], message: string) => (
+    indexes.slice(0, RECORD_FAULTS_MAX).map((index) => ({ index, message })))
+  return [...named(withoutKey, 'a record without a key: the topic is compacted'),
+    ...named(badTimes, 'a timestamp outside the range that the topic accepts')]
+    .sort((a, b) => a.index - b.index).slice(0, RECORD_FAULTS_MAX)
 }
 
 /** Checks one record and returns its timestamp delta. Adds its index to `withoutKey` when it has no key. */

@@ -1,15 +1,18 @@
 // Produce and InitProducerId.
 
 import { nextTurn, noop } from '../../../src/base/async.ts'
-import { fault, valueOf, weirError, type Fault } from '../../../src/base/error-code.ts'
+import { ErrorCode, fault, valueOf, weirError, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import { free } from '../../../src/base/free.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { initProducerId, produce as produceApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
-import { BATCH_HEADER_BYTES, codecOf } from '../../../src/records/batch.ts'
+import { BATCH_HEADER_BYTES, codecOf, isTransactional } from '../../../src/records/batch.ts'
+import { checkSingleBatch } from '../../../src/records/validate.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import { findLeader } from '../../replica/lookup.ts'
-import { produce, type ProduceNeeds, type ProduceOutcome, type ProducePartition } from '../../replica/produce.ts'
+import {
+  MISSING_TRANSACTIONAL_ID, produce, type ProduceNeeds, type ProduceOutcome, type ProducePartition
+} from '../../replica/produce.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { adminTimeoutMs, messageOf } from './admin-requests.ts'
 import { CloseConnection, handler, NO_RESPONSE, type Handler } from './dispatch.ts'
@@ -28,9 +31,13 @@ const JOINING_FROM = 12
 const ZSTD_FROM = 7
 const PARTITIONS_PER_TURN = 1_000
 const NO_BYTES = new Uint8Array(0)
+/** Kafka reports no log start offset with these. */
+const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
+  ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.CORRUPT_MESSAGE, ErrorCode.INVALID_REQUIRED_ACKS])
 
 export function produceHandler(needs: ProduceNeeds): Handler {
   return handler(produceApi, async (request, { version, client, frame, isLarge }) => {
+    checkTransactionalId(needs, client.principal, request)
     const all = partitionsOf(request, version)
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
     const append = (partitions: readonly ProducePartition[]) => new Promise<ProduceOutcome[]>((resolve) => {
@@ -79,24 +86,42 @@ function partitionsOf({ topicData }: ProduceRequest, version: number): ProducePa
   const partitions: ProducePartition[] = []
   for (const { name, partitionData } of topicData) {
     for (const { index, records } of partitionData) {
-      const batch = tooNew(records, version) ?? records ?? NO_BYTES
+      const batch = envelopeFault(records ?? NO_BYTES, version) ?? records!
       partitions.push({ topic: name, partition: index, leaderEpoch: -1, batch })
     }
   }
   return partitions
 }
 
-function tooNew(records: Uint8Array | null, version: number): Fault | undefined {
-  if (version >= ZSTD_FROM || records === null || records.length < BATCH_HEADER_BYTES) return undefined
-  if (codecOf(records) !== ZSTD) return undefined
-  return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd in Produce v${version}: it is taken from v${ZSTD_FROM} on`)
+/** What Kafka rejects before it looks at the log, or at `acks`. */
+function envelopeFault(records: Uint8Array, version: number): Fault | undefined {
+  if (records.length < BATCH_HEADER_BYTES) {
+    return fault('INVALID_RECORD',
+      `${records.length} bytes are no record batch: its header alone has ${BATCH_HEADER_BYTES}`)
+  }
+  if (version < ZSTD_FROM && codecOf(records) === ZSTD) {
+    return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd in Produce v${version}: it is taken from v${ZSTD_FROM} on`)
+  }
+  return checkSingleBatch(records)
+}
+
+/** Kafka rejects the whole request if it has a transactional batch that its sender may not write. */
+function checkTransactionalId(
+  { access }: ProduceNeeds, who: Principal, { topicData, transactionalId }: ProduceRequest): void {
+  const hasTransaction = topicData.some(({ partitionData }) => partitionData.some(({ records }) => (
+    records !== null && records.length >= BATCH_HEADER_BYTES && isTransactional(records))))
+  if (!hasTransaction) return
+  const refused = transactionalId === null ? MISSING_TRANSACTIONAL_ID
+    : access.fault(who, 'addPartitionsToTransaction', transactionalId)
+  if (refused !== undefined) throw new WeirError(refused)
 }
 
 function partitionResponse(
-  needs: ProduceNeeds, who: Principal, { partition: index, topic }: ProducePartition, outcome: ProduceOutcome) {
+  needs: ProduceNeeds, who: Principal, { batch, partition: index, topic }: ProducePartition, outcome: ProduceOutcome) {
   const { fault: failed, baseOffset, logAppendTimeMs, logStartOffset } = outcome
-  return failed === undefined ? { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
-    : { index, logStartOffset: startOf(needs, who, topic, index), ...refusal(failed) }
+  if (failed === undefined) return { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
+  const hasStart = failed !== batch && !WITHOUT_LOG_START.has(failed.code)
+  return { index, logStartOffset: hasStart ? startOf(needs, who, topic, index) : -1, ...refusal(failed) }
 }
 
 /** After an unknown producer id, a Java producer retries until a response has the log start offset. */
@@ -118,6 +143,8 @@ function refusal(failed: Fault) {
 export function initProducerIdHandler(producerIds: ProducerIdManager, transactions: TransactionCoordinator): Handler {
   return handler(initProducerId, async (request, { client }) => {
     const { producerEpoch, producerId: before, transactionalId, transactionTimeoutMs } = request
+    // A missing permission is reported before an invalid request.
+    const producerId = transactionalId === null ? await producerIds.next(client.principal, PRODUCER_ID_TIMEOUT_MS) : -1
     if ((before === -1) !== (producerEpoch === -1)) {
       throw weirError('INVALID_REQUEST', `producer id ${before} with epoch ${producerEpoch}: give both, or neither`)
     }
@@ -127,7 +154,6 @@ export function initProducerIdHandler(producerIds: ProducerIdManager, transactio
         transactionalId, transactionTimeoutMs, former, client.principal))
       return { errorCode: 0, ...producer }
     }
-    const producerId = await producerIds.next(client.principal, PRODUCER_ID_TIMEOUT_MS)
     return { errorCode: 0, producerId, producerEpoch: 0 }
   })
 }
