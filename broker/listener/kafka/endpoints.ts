@@ -2,7 +2,7 @@
 
 import { bareHost, isLoopback, isWildcard, parseAddress } from '../../../src/base/address.ts'
 import { readListeners } from '../../../src/base/listeners.ts'
-import type { Fault } from '../../../src/base/error-code.ts'
+import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import { isActive, type BrokerImage, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Client } from './dispatch.ts'
 
@@ -40,6 +40,11 @@ function machineOf({ address }: BrokerImage): string | undefined {
   return host === undefined || isLoopback(address) || isWildcard(address) ? undefined : bareHost(host)
 }
 
+/** The leader to name in a response. A client whose epoch is newer than this broker's must keep its own. */
+export function newLeaderOf(fault: Fault | undefined): Fault['leader'] {
+  return fault?.code === ErrorCode.UNKNOWN_LEADER_EPOCH ? undefined : fault?.leader
+}
+
 /**
  * The endpoints of the leaders that a response names in its faults, so that clients need not ask for metadata first
  * (KIP-951). Undefined when it names none.
@@ -47,6 +52,6 @@ function machineOf({ address }: BrokerImage): string | undefined {
 export function leaderEndpoints(
   outcomes: readonly { readonly fault: Fault | undefined }[], image: MetadataImage, client: ClientPlace
 ): Endpoint[] | undefined {
-  const ids = outcomes.flatMap(({ fault }) => fault?.leader?.id ?? [])
+  const ids = outcomes.flatMap(({ fault }) => newLeaderOf(fault)?.id ?? [])
   return ids.length === 0 ? undefined : brokerEndpoints(image, client).filter(({ nodeId }) => ids.includes(nodeId))
 }

@@ -13,7 +13,8 @@ import { fetch, release, type FetchNeeds, type FetchPartition } from '../../repl
 import { findReplica, type ReadScope } from '../../replica/lookup.ts'
 import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
 import { handler, type Handler } from './dispatch.ts'
-import { leaderEndpoints } from './endpoints.ts'
+import { partitionsByTopic } from './distinct.ts'
+import { leaderEndpoints, newLeaderOf } from './endpoints.ts'
 import {
   isFullRequest, neverSent, NOT_SENT, type FetchSessions, type SessionPartition, type SessionRequest,
   type WantedPartition
@@ -55,7 +56,7 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)
-    const partitions = session?.partitions ?? sessionRequest.wanted.map(neverSent)
+    const partitions = session?.partitions ?? (isFull ? sessionRequest.wanted.map(neverSent) : [])
     const readOf = (partition: SessionPartition) => toRead(needs, client.principal, partition, byId, request.rackId)
     if (isLarge) await nextTurn(needs.timers)
     const reads = isLarge ? await pacer(needs.timers)(partitions, readOf) : partitions.map(readOf)
@@ -192,7 +193,7 @@ class FetchResponseBuilder {
     // As in Kafka, no offsets go with an error: clients would use them.
     const { highWatermark, lastStableOffset, logStartOffset } = fault === undefined ? outcome
       : { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 }
-    const leader = fault?.leader
+    const leader = newLeaderOf(fault)
     this.#partitions.push({
       partitionIndex: partition, errorCode: fault?.code ?? 0,
       highWatermark, lastStableOffset, logStartOffset, records: parts, preferredReadReplica,

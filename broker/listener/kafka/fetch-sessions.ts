@@ -71,8 +71,8 @@ export class FetchSession {
   get partitions(): readonly SessionPartition[] { return [...this.#order] }
 
   update({ wanted, forgotten }: SessionRequest): void {
-    for (const { topic, partitions } of forgotten) for (const partition of partitions) this.#forget(topic, partition)
     for (const one of wanted) this.#want(one)
+    for (const { topic, partitions } of forgotten) for (const partition of partitions) this.#forget(topic, partition)
   }
 
   #want(wanted: WantedPartition): void {
@@ -141,6 +141,11 @@ export class FetchSessions {
     this.#sessions.set(sessionId, session)
     const sizeBefore = session.size
     session.update(request)
+    // As in Kafka, a session ends with its last partition.
+    if (session.size === 0) {
+      this.#sessions.delete(sessionId)
+      return ok(undefined)
+    }
     const hasSamePartitions = session.size === sizeBefore && request.forgotten.length === 0
     if (hasSamePartitions || this.#fits(session, request)) return ok(session)
     // Clients then send a full request, which needs no session.

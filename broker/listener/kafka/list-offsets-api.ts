@@ -1,6 +1,6 @@
 // ListOffsets: finds offsets by time, on the leader.
 
-import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
+import { ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import type { Timers } from '../../../src/ports.ts'
@@ -21,9 +21,11 @@ export function listOffsetsHandler(needs: LookupNeeds & { readonly timers: Timer
     topics: await mapPaced(merged(topics), async ([name, partitions]) => ({
       name,
       partitions: await mapPaced(partitions, async ([partitionIndex, wanted]) => {
-        const found = wanted === undefined ? refuse('INVALID_REQUEST', `${name}-${partitionIndex} is named twice`)
-          : await find(needs, client.principal, version, { ...wanted, isolationLevel }, {
-            topic: name, partition: partitionIndex, leaderEpoch: wanted.currentLeaderEpoch })
+        const refused = needs.access.fault(client.principal, 'findOffsets', name)
+        const found = refused !== undefined ? refuseWith(refused)
+          : wanted === undefined ? refuse('INVALID_REQUEST', `${name}-${partitionIndex} is named twice`)
+            : await find(needs, client.principal, version, { ...wanted, isolationLevel }, {
+              topic: name, partition: partitionIndex, leaderEpoch: wanted.currentLeaderEpoch })
         return found.ok ? { partitionIndex, errorCode: 0, ...found.value }
           : { partitionIndex, errorCode: found.fault.code }
       })
