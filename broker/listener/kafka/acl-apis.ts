@@ -17,6 +17,8 @@ type Filter = Received<typeof describeAcls.request>
 const TIMEOUT_MS = 10_000
 /** In a filter. */
 const ANY = 1
+/** In Kafka's filters only null matches everything. For the controller the empty text does, so it gets this instead. */
+const NO_NAME = '\0'
 const PATTERN_FILTERS = { ...PATTERN_TYPES, MATCH: 2 }
 
 export function aclHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
@@ -57,10 +59,11 @@ function nameOf(names: Readonly<Record<string, number>>, number: number): string
 function filterOf(filter: Filter): WireAcl {
   const named = (names: Readonly<Record<string, number>>, number: number) => (
     number === ANY ? '' : nameOf(names, number))
+  const text = (given: string | null) => (given === '' ? NO_NAME : given ?? '')
   return {
-    resourceType: named(RESOURCE_TYPES, filter.resourceTypeFilter), resourceName: filter.resourceNameFilter ?? '',
-    patternType: named(PATTERN_FILTERS, filter.patternTypeFilter), principal: filter.principalFilter ?? '',
-    host: filter.hostFilter ?? '', operation: named(OPERATIONS, filter.operation),
+    resourceType: named(RESOURCE_TYPES, filter.resourceTypeFilter), resourceName: text(filter.resourceNameFilter),
+    patternType: named(PATTERN_FILTERS, filter.patternTypeFilter), principal: text(filter.principalFilter),
+    host: text(filter.hostFilter), operation: named(OPERATIONS, filter.operation),
     permission: named(PERMISSIONS, filter.permissionType) }
 }
 
