@@ -53,10 +53,13 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
 
 function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<readonly MetadataRecord[]> {
   const topic = topicByName(image, resource.name)
-  if (topic === undefined) return refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${resource.name}`)
-  const before = image.configs.topics.get(topic.id) ?? NO_CONFIGS
+  const before = image.configs.topics.get(topic?.id ?? '') ?? NO_CONFIGS
   const set = resource.set.map(({ key, value }) => ({ key, value: plainTopicValue(key, value) }))
   const after = altered(before, { ...resource, set })
+  if (topic === undefined) {
+    return refuseWith(
+      checkTopicConfigs(after) ?? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${resource.name}`))
+  }
   const isCoordinators = coordinatorTopic(image, topic.name) !== undefined
   const bad = checkTopicConfigs(after) ?? checkUnset(resource, checkTopicKey)
     ?? (isCoordinators ? compactionFault(topic.name, after) : undefined)

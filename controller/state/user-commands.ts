@@ -54,16 +54,18 @@ function alterationFault(image: MetadataImage, { remove, set, user }: UserAltera
   if (bytes === 0 || bytes > NAME_BYTES_MAX) {
     return fault('UNACCEPTABLE_CREDENTIAL', `the name of a user has ${bytes} bytes: 1 to ${NAME_BYTES_MAX}`)
   }
-  const named = [...set.map(({ mechanism }) => mechanism), ...remove]
-  if (new Set(named).size < named.length) {
-    return fault('DUPLICATE_RESOURCE', `a mechanism of user ${user} is named twice`)
+  // In Kafka's order: each deletion, then each credential.
+  const seen = new Set<string>()
+  for (const [index, mechanism] of [...remove, ...set.map((one) => one.mechanism)].entries()) {
+    if (seen.has(mechanism)) return fault('DUPLICATE_RESOURCE', `a mechanism of user ${user} is named twice`)
+    seen.add(mechanism)
+    if (mechanism !== 'SCRAM-SHA-256' && mechanism !== 'SCRAM-SHA-512') {
+      return fault('UNSUPPORTED_SASL_MECHANISM', `there is no mechanism ${mechanism}`, 'SCRAM-SHA-256 or SCRAM-SHA-512')
+    }
+    if (index < remove.length && image.users.get(user)?.has(mechanism) !== true) {
+      return fault('RESOURCE_NOT_FOUND', `user ${user} does not log in by ${mechanism}`)
+    }
   }
-  const unknown = named.find((mechanism) => mechanism !== 'SCRAM-SHA-256' && mechanism !== 'SCRAM-SHA-512')
-  if (unknown !== undefined) {
-    return fault('UNSUPPORTED_SASL_MECHANISM', `there is no mechanism ${unknown}`, 'SCRAM-SHA-256 or SCRAM-SHA-512')
-  }
-  const missing = remove.find((mechanism) => image.users.get(user)?.has(mechanism as ScramMechanism) !== true)
-  if (missing !== undefined) return fault('RESOURCE_NOT_FOUND', `user ${user} does not log in by ${missing}`)
   const bad = set.find(({ iterations }) => iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX)
   if (bad !== undefined) {
     return fault('UNACCEPTABLE_CREDENTIAL',

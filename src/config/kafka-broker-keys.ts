@@ -55,6 +55,20 @@ const TOPIC_DEFAULTS = {
   'unclean.leader.election.enable': 'unclean.leader.election.enable'
 } as const satisfies Readonly<Record<string, keyof typeof TOPIC_KEYS>>
 
+/** Kafka lists no default for the broker's key of these, although there is one. */
+const WITHOUT_SYNONYM: ReadonlySet<string> = new Set(['flush.ms', 'retention.ms', 'segment.ms'])
+const SYNONYMS: ReadonlyMap<string, string> = new Map([
+  ...Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]) => [topicKey, name] as const),
+  ...['compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'max.decompressed.message.bytes']
+    .map((name) => [name, name] as const),
+  ...['local.retention.bytes', 'local.retention.ms', 'preallocate', 'remote.copy.lag.bytes', 'remote.copy.lag.ms']
+    .map((name) => [name, `log.${name}`] as const)])
+
+/** The broker's key under which Kafka's DescribeConfigs lists the default of a topic's key, if it does. */
+export function defaultSynonymOf(topicKey: string): string | undefined {
+  return WITHOUT_SYNONYM.has(topicKey) ? undefined : SYNONYMS.get(topicKey)
+}
+
 export const KAFKA_BROKER_KEYS: KeyTable = {
   ...Object.fromEntries(Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]): [string, FixedKey] => {
     const key: Key = TOPIC_KEYS[topicKey]

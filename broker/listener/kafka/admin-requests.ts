@@ -1,5 +1,6 @@
 // Shared by the handlers of admin requests: the wait for the controller, and errors in the fields of Kafka's responses.
 
+import type { Access } from '../../../src/access/authorizer.ts'
 import { ok, refuseWith, WeirError, weirError, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
@@ -7,6 +8,7 @@ import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
 import type { Client } from './dispatch.ts'
 
 export interface AdminNeeds {
+  readonly access: Access
   readonly calls: AdminCalls
   readonly random: Random
   readonly image: () => MetadataImage

@@ -2,7 +2,7 @@
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { findTopic, visibleTopics } from '../../../src/access/visible-topics.ts'
-import { ErrorCode, fault, type Fault } from '../../../src/base/error-code.ts'
+import { ErrorCode, fault, weirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import {
   describeCluster, describeTopicPartitions, metadata
@@ -10,11 +10,11 @@ import {
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
-import { errorFields } from './admin-requests.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { brokerEndpoints } from './endpoints.ts'
+import { faultResponse } from './error-responses.ts'
 import { pacedHandler, type MapPaced } from './pacer.ts'
 
 type MetadataRequest = Received<typeof metadata.request>
@@ -53,9 +53,10 @@ export function clusterHandlers(needs: ClusterNeeds): readonly Handler[] {
       const { endpointType, includeClusterAuthorizedOperations, includeFencedBrokers } = request
       const image = needs.image()
       const wrong = endpointTypeFault(endpointType)
+      if (wrong !== undefined) return faultResponse(describeCluster, request, wrong)
       return {
-        ...errorFields(wrong), clusterId: image.clusterId, controllerId: needs.brokerId,
-        brokers: wrong !== undefined ? [] : brokerEndpoints(image, client, includeFencedBrokers)
+        errorCode: 0, clusterId: image.clusterId, controllerId: needs.brokerId,
+        brokers: brokerEndpoints(image, client, includeFencedBrokers)
           .map(({ nodeId, ...endpoint }) => ({ brokerId: nodeId, ...endpoint })),
         clusterAuthorizedOperations: includeClusterAuthorizedOperations
           ? needs.access.operations(client.principal, 'CLUSTER') : NOT_ASKED
@@ -95,6 +96,10 @@ async function topicsOf(
     if (found.ok) return topicMetadata(image, found.value, operationsOn(found.value.name))
     // An id tells nobody that there is such a topic.
     if (name === null) return { name, topicId, partitions: [], errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
+    const hidden = topicNameFault(name) === undefined ? found.fault : access.fault(principal, 'describeTopic', name)
+    if (hidden?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+      return { name, topicId, partitions: [], errorCode: hidden.code }
+    }
     const notCreated = request.allowAutoTopicCreation ? autoCreation.fault(name, principal) : undefined
     return {
       name, topicId, partitions: [], topicAuthorizedOperations: operationsOn(name),
@@ -154,9 +159,19 @@ function topicPartitions(
   const names = (request.topics.length > 0 ? request.topics : visibleTopics(access, who, image)).map(({ name }) => name)
   const wanted = [...new Set(names)].filter((name) => cursor === null || name >= cursor.topicName)
     .sort((a, b) => (a < b ? -1 : 1))
+  if (cursor !== null && (cursor.partitionIndex < 0 || (request.topics.length > 0 && !names.includes(cursor.topicName)))) {
+    throw weirError('INVALID_REQUEST', `the cursor ${cursor.topicName}-${cursor.partitionIndex} is not among the topics`)
+  }
   let left = Math.min(Math.max(request.responsePartitionLimit, 1), PARTITIONS_MAX)
-  const topics = []
+  // Every page names all of the topics that the caller may not describe.
+  const hidden = new Map(wanted.flatMap((name) => {
+    const refused = access.fault(who, 'describeTopic', name)
+    return refused === undefined ? [] : [[name, refused.code] as const]
+  }))
+  const topics: Sent<typeof describeTopicPartitions.response>['topics'][number][] = [...hidden].map(
+    ([name, errorCode]) => ({ errorCode, name, topicId: NO_UUID, partitions: [] }))
   for (const name of wanted) {
+    if (hidden.has(name)) continue
     const found = findTopic(access, who, image, name)
     const topicAuthorizedOperations = access.operations(who, 'TOPIC', name)
     if (!found.ok) {
@@ -166,7 +181,7 @@ function topicPartitions(
     }
     const topic = found.value
     if (left === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
-    const from = cursor?.topicName === name ? Math.max(cursor.partitionIndex, 0) : 0
+    const from = cursor?.topicName === name ? cursor.partitionIndex : 0
     const partitions = topic.partitions.slice(from, from + left)
       .map((partition, index) => ({ ...partitionMetadata(image, partition, from + index), ...NO_ELIGIBLE_LEADERS }))
     left -= partitions.length

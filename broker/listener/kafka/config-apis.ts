@@ -1,7 +1,8 @@
 // DescribeConfigs, AlterConfigs and IncrementalAlterConfigs, forwarded to the active controller.
 
-import { fault, weirError, type Fault } from '../../../src/base/error-code.ts'
+import { ErrorCode, fault, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { ADMIN_KEYS } from '../../../src/config/admin-keys.ts'
+import { defaultSynonymOf } from '../../../src/config/kafka-broker-keys.ts'
 import { formatValue, lookup } from '../../../src/config/keys.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
@@ -9,6 +10,7 @@ import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, checkItemCount, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Client, type Handler } from './dispatch.ts'
+import { repeatedIn } from './distinct.ts'
 
 type Described = Awaited<ReturnType<AdminCalls['describeConfigs']>>['resources'][number]
 type ConfigValue = Described['values'][number]
@@ -33,11 +35,15 @@ export function configHandlers(needs: AdminNeeds): readonly Handler[] {
       results: await forEachResource(resources, (known) => describe(needs, client, known),
         (resource, described, refused) => {
           const wanted = resource.configurationKeys
-          const values = (described?.values ?? []).filter(({ key }) => (
-            wanted === null || wanted.length === 0 || wanted.includes(key)))
-          const configs = configEntries(values, { documentation: includeDocumentation, synonyms: includeSynonyms })
+          // For all brokers together Kafka lists only what was set.
+          const values = (described?.values ?? []).filter(({ key, source }) => (
+            (wanted === null || wanted.length === 0 || wanted.includes(key))
+            && (resource.resourceName !== '' || source === 'cluster')))
+          const configs = configEntries(values, {
+            documentation: includeDocumentation, synonyms: includeSynonyms,
+            isTopic: resource.resourceType === TOPIC_RESOURCE })
           return { ...named(resource), ...errorFields(refused ?? described?.status), configs }
-        })
+        }, (resource) => descriptionFault(needs, client, resource))
     })),
     handler(alterConfigs, async (request, { client }) => (
       { responses: await alter(needs, client, request, (resource) => replacement(needs.image(), resource)) })),
@@ -58,20 +64,27 @@ function toConfigResource({ resourceType, resourceName }: Resource) {
 async function forEachResource<R extends Resource, A, Out>(
   resources: readonly R[], ask: (known: readonly R[]) => Promise<readonly A[]>,
   answer: (resource: R, found: A | undefined, refused: Fault | undefined) => Out,
-  check: (resource: R) => Fault | undefined = resourceFault): Promise<Out[]> {
+  check: (resource: R) => Fault | undefined): Promise<Out[]> {
   checkItemCount(resources)
-  const known = resources.filter((resource) => check(resource) === undefined)
+  const faults = resources.map(check)
+  const known = resources.filter((_, at) => faults[at] === undefined)
   const asked = await resultOf(ask(known))
   const indexes = new Map(known.map((resource, index) => [resource, index]))
-  return resources.map((resource) => {
+  return resources.map((resource, at) => {
     const index = indexes.get(resource)
-    if (index === undefined) return answer(resource, undefined, check(resource))
+    if (index === undefined) return answer(resource, undefined, faults[at])
     return asked.ok ? answer(resource, asked.value[index], undefined) : answer(resource, undefined, asked.fault)
   })
 }
 
-function resourceFault({ resourceType, resourceName }: Resource): Fault | undefined {
-  if (resourceType === TOPIC_RESOURCE) return topicNameFault(resourceName)
+/** As in Kafka, a missing permission is reported before an invalid name. */
+function descriptionFault({ access }: AdminNeeds, { principal }: Client, resource: Resource): Fault | undefined {
+  if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
+  const invalid = topicNameFault(resource.resourceName)
+  return invalid && (access.fault(principal, 'describeTopicConfigs', resource.resourceName) ?? invalid)
+}
+
+function typeFault({ resourceType }: Resource): Fault | undefined {
   return SCOPES.has(resourceType) ? undefined
     : fault('INVALID_REQUEST', `resource type ${resourceType}: there are topics (2) and brokers (4)`)
 }
@@ -86,31 +99,47 @@ async function describe(
 }
 
 /** Configuration values in the form of Kafka's responses. */
-export function configEntries(
-  values: readonly ConfigValue[], wants: { readonly documentation?: boolean; readonly synonyms?: boolean } = {}) {
+export function configEntries(values: readonly ConfigValue[],
+  wants: { readonly documentation?: boolean; readonly synonyms?: boolean; readonly isTopic?: boolean } = {}) {
   return values.map(({ key: name, value, source, type, doc, defaultValue, readOnly }) => {
-    const given = { name, value: asKafka(value), source: SOURCES[source] ?? 0 }
-    const byDefault = { name, value: asKafka(defaultValue), source: SOURCES['default']! }
+    const given = { name, value: asKafka(value, type), source: SOURCES[source] ?? 0 }
+    const synonym = wants.isTopic === true ? defaultSynonymOf(name) : name
+    const byDefault = synonym === undefined ? []
+      : [{ name: synonym, value: asKafka(defaultValue, type), source: SOURCES['default']! }]
     return {
       name, value: given.value, readOnly, configSource: given.source, isSensitive: false,
-      synonyms: wants.synonyms !== true ? [] : source === 'default' ? [byDefault] : [given, byDefault],
+      synonyms: wants.synonyms !== true ? [] : source === 'default' ? byDefault : [given, ...byDefault],
       configType: TYPES[type] ?? 0, documentation: wants.documentation === true ? doc : null }
   })
 }
 
-function asKafka(value: string): string { return value === FOREVER ? KAFKA_FOREVER : value }
+/** Kafka prints the parsed value, so that tools which compare settings find no change where there is none. */
+function asKafka(value: string, type: string): string {
+  if (type === 'list') return itemsOf(value).join()
+  if (type === 'double' && value !== '') return Number.isInteger(Number(value)) ? `${Number(value)}.0` : `${Number(value)}`
+  return value === FOREVER ? KAFKA_FOREVER : value
+}
 
 // ---- alter ------------------------------------------------------------------------------------------------
 
-async function alter<R extends Alterable>({ calls, random }: AdminNeeds, client: Client,
+async function alter<R extends Alterable>(needs: AdminNeeds, client: Client,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   alterationOf: (resource: R) => Alteration) {
+  const { calls, random } = needs
+  const keyOf = ({ resourceType, resourceName }: Resource) => `${resourceType} ${resourceName}`
+  const repeated = repeatedIn(resources.map(keyOf))
   return forEachResource(resources, async (known) => {
     if (known.length === 0) return []
     const request = { resources: known.map(alterationOf), validateOnly, requestId: random.id() }
     return (await calls.alterConfigs(request, adminCaller(client, TIMEOUT_MS))).resources
-  }, (resource, altered, refused) => ({ ...named(resource), ...errorFields(refused ?? altered?.status) }),
-  alterationFault)
+  }, (resource, altered, refused) => {
+    const { errorCode, errorMessage } = errorFields(refused ?? altered?.status)
+    // Kafka has INVALID_CONFIG only for topics.
+    const isOfBroker = errorCode === ErrorCode.INVALID_CONFIG && resource.resourceType !== TOPIC_RESOURCE
+    return { ...named(resource), errorCode: isOfBroker ? ErrorCode.INVALID_REQUEST : errorCode, errorMessage }
+  },
+  (resource) => (repeated.has(keyOf(resource)) ? fault('INVALID_REQUEST', `${resource.resourceName} is named twice`)
+    : alterationFault(needs, client, resource)))
 }
 
 interface Alterable extends Resource {
@@ -118,12 +147,25 @@ interface Alterable extends Resource {
     readonly name: string; readonly value: string | null; readonly configOperation?: number }[]
 }
 
-function alterationFault(resource: Alterable): Fault | undefined {
+function alterationFault(needs: AdminNeeds, client: Client, resource: Alterable): Fault | undefined {
+  const [twice] = repeatedIn(resource.configs.map(({ name }) => name))
+  if (twice !== undefined) return fault('INVALID_REQUEST', `${twice} is named twice`)
   const missing = resource.configs.find(({ configOperation, value }) => value === null && configOperation !== DELETE)
   if (missing !== undefined) return fault('INVALID_REQUEST', `${missing.name} is null: give it a value, or delete it`)
-  // An empty name means all brokers. Kafka refuses it for topics with this code, but only when it changes something.
-  return resource.resourceType === TOPIC_RESOURCE && resource.resourceName === ''
-    ? fault('INVALID_REQUEST', 'there is no configuration for all topics', 'name a topic') : resourceFault(resource)
+  if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
+  const noList = resource.configs.find(({ configOperation, name }) => (
+    (configOperation === APPEND || configOperation === SUBTRACT) && !isList(name)))
+  const invalid = noList !== undefined ? fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
+    // An empty name means all brokers. Kafka refuses it for topics with this code.
+    : resource.resourceName === '' ? fault('INVALID_REQUEST', 'there is no configuration for all topics', 'name a topic')
+      : topicNameFault(resource.resourceName)
+  return invalid === undefined ? undefined
+    : needs.access.fault(client.principal, 'alterTopicConfigs', resource.resourceName) ?? invalid
+}
+
+function isList(name: string): boolean {
+  const key = lookup(ADMIN_KEYS.topic, name)
+  return key !== undefined && 'list' in key
 }
 
 /** The values that are set for a resource, without defaults. */

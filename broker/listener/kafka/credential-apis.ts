@@ -9,6 +9,7 @@ import { scramKeys } from '../../../src/login/scram-keys.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { faultResponse } from './error-responses.ts'
 
 type UserAlteration = Parameters<AdminCalls['alterUsers']>[0]['users'][number]
 
@@ -22,7 +23,7 @@ export function credentialHandlers({ calls, random }: AdminNeeds): readonly Hand
   return [
     handler(describeUserScramCredentials, async ({ users }, { client }) => {
       const listed = await resultOf(calls.listUsers({}, adminCaller(client, TIMEOUT_MS)))
-      if (!listed.ok) return { ...errorFields(listed.fault), results: [] }
+      if (!listed.ok) return faultResponse(describeUserScramCredentials, { users }, listed.fault)
       const known = new Map(listed.value.users.map(({ mechanisms, name }) => [name, mechanisms]))
       const wanted = users === null || users.length === 0 ? [...known.keys()] : users.map(({ name }) => name)
       const isRepeated = new Map<string, boolean>()

@@ -13,3 +13,9 @@ export function partitionsByTopic<T>(
   }
   return topics
 }
+
+/** The values that occur more than once. */
+export function repeatedIn<T>(values: readonly T[]): ReadonlySet<T> {
+  const seen = new Set<T>()
+  return new Set(values.filter((value) => seen.size === seen.add(value).size))
+}

@@ -1,5 +1,6 @@
 // Builds the response to a request that failed as a whole: the error code stands wherever the client looks for one.
 
+import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import {
   alterClientQuotas, alterUserScramCredentials, createAcls, deleteAcls, describeAcls, describeClientQuotas,
@@ -24,6 +25,7 @@ import {
   addOffsetsToTxn, addPartitionsToTxn, describeTransactions, endTxn, listTransactions, txnOffsetCommit, writeTxnMarkers
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import { NO_UUID, type Received, type Sent, type Shape } from '../../../src/kafka/schema.ts'
+import { errorFields } from './admin-requests.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
@@ -108,7 +110,8 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
   row(describeQuorum, (_request, errorCode) => ({ errorCode, topics: [], nodes: [] })),
   // Versions below 3 have an error code for each directory only, and clients read an empty list as missing permission.
   row(describeLogDirs, (_request, errorCode) => ({
-    errorCode, results: [{ errorCode, logDir: '', topics: [] }] })),
+    errorCode,
+    results: errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED ? [] : [{ errorCode, logDir: '', topics: [] }] })),
 
   row(findCoordinator, ({ coordinatorKeys }, errorCode) => ({
     errorCode, nodeId: -1, host: '', port: -1,
@@ -161,7 +164,12 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
     responses: topics.map(({ name, partitions }) => (
       { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) }))
   })),
-  row(listPartitionReassignments, (_request, errorCode) => ({ errorCode, topics: [] })),
+  row(listPartitionReassignments, ({ topics }, errorCode) => ({
+    errorCode,
+    topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
+      name, partitions: partitionIndexes.map((partitionIndex) => (
+        { partitionIndex, replicas: [], addingReplicas: [], removingReplicas: [] })) }))
+  })),
   row(describeConfigs, ({ resources }, errorCode) => ({
     results: forResources(resources, errorCode).map((resource) => ({ ...resource, configs: [] })) })),
   row(alterConfigs, ({ resources }, errorCode) => ({ responses: forResources(resources, errorCode) })),
@@ -171,7 +179,8 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
   row(createAcls, ({ creations }, errorCode) => ({ results: creations.map(() => ({ errorCode })) })),
   row(deleteAcls, ({ filters }, errorCode) => ({
     filterResults: filters.map(() => ({ errorCode, matchingAcls: [] })) })),
-  row(describeUserScramCredentials, (_request, errorCode) => ({ errorCode, results: [] })),
+  row(describeUserScramCredentials, ({ users }, errorCode) => ({
+    errorCode, results: (users ?? []).map(() => ({ user: '', errorCode, credentialInfos: [] })) })),
   row(alterUserScramCredentials, ({ deletions, upsertions }, errorCode) => ({
     results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => ({ user, errorCode }))
   })),
@@ -183,4 +192,10 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
 /** Undefined when the response of this API has no place for an error. */
 export function errorResponse(api: Api, request: unknown, errorCode: number): Sent<Shape> | undefined {
   return RESPONSES.get(api.key)?.(request as never, errorCode)
+}
+
+/** As `errorResponse`, with the message, for an API whose response has an error of its own. */
+export function faultResponse<Req extends Shape, Res extends Shape>(
+  api: Api<Req, Res>, request: Received<Req>, fault: Fault): Sent<Res> {
+  return { ...errorResponse(api, request, fault.code), ...errorFields(fault) } as unknown as Sent<Res>
 }

@@ -64,7 +64,7 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
   const { tcp, clock, timers, random, logger, metrics, onInternalError } = ports
   const lookup = { access, replicas, image }
   const data = { ...lookup, quotas, clock, timers, logger, metrics, onInternalError, joinTransaction }
-  const admin = { calls, random, image }
+  const admin = { access, calls, random, image }
   const autoCreation = new AutoCreation({
     enabled: config['auto.create.topics.enable'], clock, timers, logger, calls, image, access })
   return new KafkaListener({
@@ -88,7 +88,7 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
       ...clusterHandlers({ brokerId: config['node.id'], autoCreation, access, image, timers }),
       ...groupHandlers({ access, groups, internalTopics, image, timers }),
       ...consumerGroupHandlers({ access, groups, image, timers }),
-      ...topicHandlers({ ...admin, access }),
+      ...topicHandlers(admin),
       ...aclHandlers(admin),
       ...quotaHandlers(admin),
       ...credentialHandlers(admin),

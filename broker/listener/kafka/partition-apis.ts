@@ -8,6 +8,7 @@ import { findLeader } from '../../replica/lookup.ts'
 import { deleteRecordsBefore, type DeleteRecordsNeeds } from '../../replica/delete-records.ts'
 import { adminCaller, byTopic, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { faultResponse } from './error-responses.ts'
 import { pacedHandler } from './pacer.ts'
 
 const PREFERRED = 0
@@ -15,7 +16,8 @@ const UNCLEAN = 1
 
 export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): readonly Handler[] {
   return [
-    handler(electLeaders, async ({ electionType, topicPartitions, timeoutMs }, { client }) => {
+    handler(electLeaders, async (request, { client }) => {
+      const { electionType, topicPartitions, timeoutMs } = request
       if (electionType !== PREFERRED && electionType !== UNCLEAN) {
         throw weirError('INVALID_REQUEST', `election type ${electionType}: there are preferred (0) and unclean (1)`)
       }
@@ -24,7 +26,7 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
         : topicPartitions.flatMap(({ topic, partitions: all }) => all.map((partition) => ({ topic, partition })))
       const elected = await resultOf(needs.calls.electLeaders(
         { partitions, unclean, requestId: needs.random.id() }, adminCaller(client, timeoutMs)))
-      if (!elected.ok) return { errorCode: elected.fault.code, replicaElectionResults: [] }
+      if (!elected.ok) return faultResponse(electLeaders, request, elected.fault)
       return {
         errorCode: 0,
         replicaElectionResults: byTopic(elected.value.partitions, ({ partition, status }) => (

@@ -20,6 +20,8 @@ export function quorumHandler({ calls, clock }: AdminNeeds & { readonly clock: C
     if (!found.ok) return { ...errorFields(found.fault), topics: [], nodes: [] }
     const [quorum, { brokers }] = found.value
     const nowMs = clock.wallMs()
+    const hasLog = topics.some(({ topicName, partitions }) => (
+      topicName === METADATA_TOPIC && partitions.some(({ partitionIndex }) => partitionIndex === 0)))
     return {
       errorCode: 0, errorMessage: null,
       topics: topics.map(({ topicName, partitions }) => ({
@@ -28,11 +30,11 @@ export function quorumHandler({ calls, clock }: AdminNeeds & { readonly clock: C
           topicName === METADATA_TOPIC && partitionIndex === 0
             ? metadataLog(quorum, brokers.map(({ id, metadataOffset }) => seen(id, metadataOffset, -1)), nowMs)
             : {
-                partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, leaderId: -1, leaderEpoch: -1,
-                highWatermark: -1, currentVoters: [], observers: []
+                partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, leaderId: 0, leaderEpoch: 0,
+                highWatermark: 0, currentVoters: [], observers: []
               }))
       })),
-      nodes: quorum.voters.map(({ id, address }) => {
+      nodes: (hasLog ? quorum.voters : []).map(({ id, address }) => {
         const { host, port } = parseAddress(address) ?? { host: '', port: 0 }
         return { nodeId: id, listeners: [{ name: LISTENER, host: bareHost(host), port }] }
       })

@@ -1,8 +1,9 @@
 // DescribeClientQuotas and AlterClientQuotas, forwarded to the active controller.
 
-import { weirError } from '../../../src/base/error-code.ts'
+import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { alterClientQuotas, describeClientQuotas } from '../../../src/kafka/messages/access-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
+import { quotaEntityOf } from '../../../src/metadata/quota.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
@@ -19,15 +20,10 @@ const ANY = 2
 export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
   return [
     handler(describeClientQuotas, async (filter, { client }) => {
-      if (filter.components.some(({ matchType }) => matchType < EXACT || matchType > ANY)) {
-        throw weirError('INVALID_REQUEST',
-          `match type: there are ${EXACT} (exact), ${DEFAULT} (default) and ${ANY} (any)`)
-      }
-      if (new Set(filter.components.map(({ entityType }) => entityType)).size < filter.components.length) {
-        throw weirError('INVALID_REQUEST', 'the filter names an entity type twice')
-      }
       const found = await resultOf(calls.describeQuotas({}, adminCaller(client, TIMEOUT_MS)))
       if (!found.ok) return { ...errorFields(found.fault), entries: null }
+      const invalid = filterFault(filter)
+      if (invalid !== undefined) return { ...errorFields(invalid), entries: null }
       return {
         errorCode: 0, errorMessage: null,
         entries: found.value.quotas.filter((quota) => matches(filter, quota)).map(({ entity, limits }) => ({
@@ -47,6 +43,26 @@ export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[]
           { ...errorFields(altered.ok ? altered.value.quotas[index] : altered.fault), entity })) }
     })
   ]
+}
+
+function filterFault({ components }: Filter): Fault | undefined {
+  const types = new Set<string>()
+  for (const { entityType, match, matchType } of components) {
+    if (types.has(entityType)) return fault('INVALID_REQUEST', 'the filter names an entity type twice')
+    types.add(entityType)
+    if (!quotaEntityOf([{ type: entityType }]).ok) {
+      return fault(entityType === '' ? 'INVALID_REQUEST' : 'UNSUPPORTED_VERSION',
+        `entity type ${JSON.stringify(entityType.slice(0, 100))}: there are user, client-id and ip`)
+    }
+    if (matchType < EXACT || matchType > ANY) {
+      return fault('INVALID_REQUEST', `match type: there are ${EXACT} (exact), ${DEFAULT} (default) and ${ANY} (any)`)
+    }
+    if ((matchType === EXACT) === (match === null)) {
+      return fault('INVALID_REQUEST', 'an exact match needs a name, and the other match types must have none')
+    }
+  }
+  return types.has('ip') && types.size > 1
+    ? fault('INVALID_REQUEST', 'the filter combines ip with another entity type') : undefined
 }
 
 /** `strict`: the quota has no other parts than those of the filter. */

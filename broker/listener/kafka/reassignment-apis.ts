@@ -4,30 +4,33 @@ import { alterPartitionReassignments, listPartitionReassignments } from '../../.
 import { adminCaller, byTopic, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
+import { faultResponse } from './error-responses.ts'
 
 /** No broker has this id, so the controller refuses the assignment. */
 const NOBODY = -1
 
 export function reassignmentHandlers({ calls, random, image }: AdminNeeds): readonly Handler[] {
   return [
-    handler(alterPartitionReassignments, async ({ topics, timeoutMs }, { client }) => {
+    handler(alterPartitionReassignments, async (request, { client }) => {
+      const { topics, timeoutMs } = request
       // Null cancels a reassignment. The controller expects an empty list for that, which from a client is invalid.
       const moves = topics.flatMap(({ name: topic, partitions }) => partitions.map(({ partitionIndex, replicas }) => (
         { topic, partition: partitionIndex, replicas: replicas?.length === 0 ? [NOBODY] : [...replicas ?? []] })))
       const begun = await resultOf(calls.movePartitions(
         { partitions: moves, requestId: random.id() }, adminCaller(client, timeoutMs)))
-      if (!begun.ok) return { ...errorFields(begun.fault), responses: [] }
+      if (!begun.ok) return faultResponse(alterPartitionReassignments, request, begun.fault)
       const responses = byTopic(begun.value.partitions, ({ partition, status }) => (
         { partitionIndex: partition, ...errorFields(status) }))
       return {
         errorCode: 0, errorMessage: null, responses: responses.map(([name, partitions]) => ({ name, partitions })) }
     }),
-    handler(listPartitionReassignments, async ({ topics, timeoutMs }, { client }) => {
+    handler(listPartitionReassignments, async (request, { client }) => {
+      const { topics, timeoutMs } = request
       const wanted = partitionsByTopic(topics ?? [], (one) => [one.name, one.partitionIndexes])
       // The controller would refuse topics that do not exist. They have no reassignments.
       const names = [...wanted.keys()].filter((name) => image().topicIdByName.has(name))
       const listed = await resultOf(calls.listMoves({ topics: names }, adminCaller(client, timeoutMs)))
-      if (!listed.ok) return { ...errorFields(listed.fault), topics: [] }
+      if (!listed.ok) return faultResponse(listPartitionReassignments, request, listed.fault)
       const asked = (topic: string, partition: number) => topics === null || wanted.get(topic)?.has(partition) === true
       const moves = byTopic(listed.value.moves.filter(({ topic, partition }) => asked(topic, partition)),
         ({ partition, replicas, adding, removing }) => (

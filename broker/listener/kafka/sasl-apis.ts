@@ -25,6 +25,10 @@ export function saslHandlers(needs: SaslNeeds | undefined): readonly Handler[] {
   const { logins, mechanisms, random } = needs
   return [
     handler(saslHandshake, ({ mechanism: wanted }, { client, version }) => {
+      if (client.exchange !== undefined) {
+        client.finish()
+        return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] }
+      }
       const mechanism = mechanisms.find((one) => one === wanted)
       if (mechanism === undefined) {
         client.finish()

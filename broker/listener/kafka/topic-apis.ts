@@ -1,15 +1,16 @@
 // CreateTopics, DeleteTopics and CreatePartitions, forwarded to the active controller.
 
-import type { Access } from '../../../src/access/authorizer.ts'
 import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
-import { ErrorCode, fault, ok, refuse, type Result } from '../../../src/base/error-code.ts'
-import { ADMIN_KEYS, describeValues } from '../../../src/config/admin-keys.ts'
+import { ErrorCode, fault, ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
+import { ADMIN_KEYS, checkTopicConfigs, describeValues, plainTopicValue } from '../../../src/config/admin-keys.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
+import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, checkItemCount, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { configEntries } from './config-apis.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { repeatedIn } from './distinct.ts'
 
 type NewTopic = Received<typeof createTopics.request>['topics'][number]
 type Created = Sent<typeof createTopics.response>['topics'][number]
@@ -18,9 +19,7 @@ type ControllerNewTopic = Parameters<AdminCalls['createTopics']>[0]['topics'][nu
 /** In a request: use the cluster's default. */
 const BY_DEFAULT = -1
 
-export interface TopicNeeds extends AdminNeeds { readonly access: Access }
-
-export function topicHandlers(needs: TopicNeeds): readonly Handler[] {
+export function topicHandlers(needs: AdminNeeds): readonly Handler[] {
   return [
     handler(createTopics, async ({ topics, timeoutMs, validateOnly }, { client }) => {
       checkItemCount(topics)
@@ -35,13 +34,7 @@ export function topicHandlers(needs: TopicNeeds): readonly Handler[] {
     }),
     handler(createPartitions, async ({ topics, timeoutMs, validateOnly }, { client }) => {
       checkItemCount(topics)
-      const made = await resultOf(needs.calls.addPartitions({
-        validateOnly, requestId: needs.random.id(),
-        topics: topics.map(({ name, count, assignments }) => ({
-          name, total: count, assignment: (assignments ?? []).map(({ brokerIds }) => ({ brokers: [...brokerIds] })) }))
-      }, adminCaller(client, timeoutMs)))
-      const results = topics.map(({ name }, index) => (
-        { name, ...errorFields(made.ok ? made.value.topics[index]?.status : made.fault) }))
+      const results = await grow(needs, topics, adminCaller(client, timeoutMs), validateOnly)
       return { results, throttleTimeMs: waitAfter(results) }
     })
   ]
@@ -57,11 +50,11 @@ function waitAfter(results: readonly { readonly errorCode: number }[]): number {
 // ---- create -----------------------------------------------------------------------------------------------
 
 async function create(
-  needs: TopicNeeds, topics: readonly NewTopic[], caller: AdminCaller, validateOnly: boolean): Promise<Created[]> {
+  needs: AdminNeeds, topics: readonly NewTopic[], caller: AdminCaller, validateOnly: boolean): Promise<Created[]> {
   const byName = new Map<string, Result<ControllerNewTopic>>()
   for (const topic of topics) {
     byName.set(topic.name, byName.has(topic.name)
-      ? refuse('INVALID_REQUEST', `topic ${topic.name} is named twice`) : toNewTopic(topic))
+      ? refuse('INVALID_REQUEST', `topic ${topic.name} is named twice`) : checked(needs, caller, topic))
   }
   const sound = [...byName.values()].flatMap((topic) => (topic.ok ? topic.value : []))
   const made = await resultOf(needs.calls.createTopics(
@@ -70,7 +63,9 @@ async function create(
   return [...byName].map(([name, topic]) => {
     if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
     const showsConfigs = needs.access.may(caller.principal, 'describeTopicConfigs', name)
-    return { name, configs: [], ...createdAs(made, indexes.get(name)!, topic.value, showsConfigs) }
+    const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
+    // Kafka returns the id that the topic would have had.
+    return { name, configs: [], ...created, ...validateOnly && created.errorCode === 0 && { topicId: needs.random.id() } }
   })
 }
 
@@ -91,16 +86,31 @@ function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
   return configEntries(describeValues(ADMIN_KEYS.topic, [['topic', entries]]))
 }
 
+/** Kafka reports a missing permission, a wrong name and wrong settings before any other mistake. */
+function checked({ access, image }: AdminNeeds, { principal }: AdminCaller, topic: NewTopic): Result<ControllerNewTopic> {
+  const converted = toNewTopic(topic)
+  if (converted.ok) return converted
+  const { name, configs } = topic
+  return refuseWith(access.fault(principal, 'createTopic', name) ?? topicNameFault(name)
+    ?? (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`) : undefined)
+    ?? checkTopicConfigs(new Map(configs.flatMap(({ name: key, value }) => (
+      value === null ? [] : [[key, plainTopicValue(key, value)]]))))
+    ?? converted.fault)
+}
+
 function toNewTopic(
   { name, numPartitions, replicationFactor, assignments, configs }: NewTopic): Result<ControllerNewTopic> {
   const unset = configs.find(({ value }) => value === null)
   if (unset !== undefined) return refuse('INVALID_CONFIG', `${unset.name} is null: leave it out for the default`)
-  if (numPartitions === 0 || numPartitions < BY_DEFAULT) {
-    return refuse('INVALID_PARTITIONS', `${numPartitions} partitions: at least 1, or -1 for the default`)
+  if (assignments.length > 0 && (numPartitions !== BY_DEFAULT || replicationFactor !== BY_DEFAULT)) {
+    return refuse('INVALID_REQUEST', 'with an assignment, the number of partitions and the replication factor must be -1')
   }
   if (replicationFactor === 0 || replicationFactor < BY_DEFAULT) {
     return refuse('INVALID_REPLICATION_FACTOR',
       `replication factor ${replicationFactor}: at least 1, or -1 for the default`)
+  }
+  if (numPartitions === 0 || numPartitions < BY_DEFAULT) {
+    return refuse('INVALID_PARTITIONS', `${numPartitions} partitions: at least 1, or -1 for the default`)
   }
   const inOrder = [...assignments].sort((a, b) => a.partitionIndex - b.partitionIndex)
   if (inOrder.some(({ partitionIndex }, index) => partitionIndex !== index)) {
@@ -113,14 +123,32 @@ function toNewTopic(
   })
 }
 
+// ---- add partitions ---------------------------------------------------------------------------------------
+
+async function grow({ calls, random }: AdminNeeds, topics: Received<typeof createPartitions.request>['topics'],
+  caller: AdminCaller, validateOnly: boolean) {
+  const repeated = repeatedIn(topics.map(({ name }) => name))
+  const single = topics.filter(({ name }) => !repeated.has(name))
+  const made = await resultOf(calls.addPartitions({
+    validateOnly, requestId: random.id(),
+    // For the controller an empty assignment means none, so it gets an invalid one instead.
+    topics: single.map(({ name, count, assignments }) => ({
+      name, total: count, assignment: assignments?.length === 0 ? [{ brokers: [] }]
+        : (assignments ?? []).map(({ brokerIds }) => ({ brokers: [...brokerIds] })) }))
+  }, caller))
+  return [
+    ...[...repeated].map((name) => ({ name, ...errorFields(fault('INVALID_REQUEST', `topic ${name} is named twice`)) })),
+    ...single.map(({ name }, index) => ({ name, ...errorFields(made.ok ? made.value.topics[index]?.status : made.fault) }))]
+}
+
 // ---- delete -----------------------------------------------------------------------------------------------
 
 /** A topic by name, by id (`name` null), or by both when a request names it in both ways. */
 interface NamedTopic { readonly name: string | null; readonly topicId: string }
 
 async function remove(
-  { access, calls, random, image }: TopicNeeds, wanted: readonly NamedTopic[], caller: AdminCaller) {
-  const { topics } = image()
+  { access, calls, random, image }: AdminNeeds, wanted: readonly NamedTopic[], caller: AdminCaller) {
+  const { topics, topicIdByName } = image()
   const refused: (NamedTopic & ReturnType<typeof errorFields>)[] = []
   const toDelete = new Map<string, NamedTopic>()
   const repeated = new Set<string>()
@@ -151,6 +179,12 @@ async function remove(
   return [...refused, ...[...toDelete].map(([key, { topicId }]) => {
     const index = indexes.get(key)
     if (index === undefined) return { name: null, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
-    return { name: key, topicId, ...errorFields(deleted.ok ? deleted.value.topics[index]?.status : deleted.fault) }
+    const outcome = errorFields(deleted.ok ? deleted.value.topics[index]?.status : deleted.fault)
+    // Whoever may describe a topic learns that it does not exist, even without the right to delete it.
+    if (outcome.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED && !topicIdByName.has(key)
+      && access.may(caller.principal, 'describeTopic', key)) {
+      return { name: key, topicId, ...errorFields(fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${key}`)) }
+    }
+    return { name: key, topicId: outcome.errorCode === 0 ? topicIdByName.get(key) ?? topicId : topicId, ...outcome }
   })]
 }
