@@ -6,6 +6,7 @@ import { join } from 'node:path'
 
 import { createAcls } from '../../src/kafka/messages/access-messages.ts'
 import { describeGroups, findCoordinator } from '../../src/kafka/messages/group-messages.ts'
+import { initProducerId } from '../../src/kafka/messages/record-messages.ts'
 import { describeTransactions } from '../../src/kafka/messages/transaction-messages.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
@@ -113,7 +114,8 @@ async function loadCoordinators(client: KafkaClient): Promise<void> {
     for (const keyType of [0, 1]) await client.send(findCoordinator, 4, { keyType, coordinatorKeys: names })
     const { groups } = await client.send(describeGroups, 0, { groups: names })
     const { transactionStates } = await client.send(describeTransactions, 0, { transactionalIds: names })
-    const failed = [...groups, ...transactionStates].find(({ errorCode }) => (
+    const producer = await client.send(initProducerId, 0, { transactionTimeoutMs: 0 })
+    const failed = [...groups, ...transactionStates, producer].find(({ errorCode }) => (
       errorCode !== 0 && errorCode !== ErrorCode.TRANSACTIONAL_ID_NOT_FOUND))
     return failed === undefined ? undefined : `a coordinator responds with error ${failed.errorCode}`
   }, READY_MS)

@@ -23,6 +23,14 @@ export interface Difference extends Mismatch {
   readonly history: readonly Exchange[]
 }
 
+export interface Divergence {
+  /** Kafka's side, up to and including the step that differs. */
+  readonly exchanges: readonly Exchange[]
+  readonly weir: Outcome
+  /** Not empty. */
+  readonly differences: readonly Difference[]
+}
+
 export function differencesOf(
   step: RequestStep, kafka: Outcome, weir: Outcome, history: readonly Exchange[]): Difference[] {
   const { api, version, request, connection } = step

@@ -3,8 +3,8 @@
 import { NO_UUID } from '../../src/kafka/schema.ts'
 import type { Struct } from './script.ts'
 
-/** The topic and the group that a field is about, from the enclosing structs and from the request. */
-export interface Scope { readonly topic: string; readonly group: string }
+/** What a field is about, from the enclosing structs and from the request. */
+export interface Scope { readonly topic: string; readonly partition: string; readonly group: string }
 
 /** Values that a broker generates. A script has a symbol of the same type in their place. */
 export interface SymbolKind {
@@ -43,6 +43,13 @@ export const SYMBOL_KINDS: readonly SymbolKind[] = [
 export const MASKED: Struct = {
   throttleTimeMs: 0, host: 'host', port: 9092, clusterId: 'cluster', logDir: 'dir', totalBytes: 0, usableBytes: 0,
   finalizedFeaturesEpoch: 0
+}
+
+/** Fields of one API that are always replaced. The two metadata logs have nothing in common. */
+export const MASKED_IN: Readonly<Record<string, Struct>> = {
+  DescribeQuorum: {
+    leaderEpoch: 0, highWatermark: 0, logEndOffset: 0, lastFetchTimestamp: 0, lastCaughtUpTimestamp: 0,
+    replicaDirectoryId: NO_UUID, observers: [] }
 }
 
 /** Texts for people. */

@@ -26,8 +26,8 @@ export class Housekeeping {
   readonly #normalizer: Normalizer
   /** Names of this play by the field in which they were sent. */
   readonly #names = new Map<string, Set<string>>()
-  /** The id that each topic name had last. */
-  readonly #topicIds = new Map<string, string>()
+  /** The id that each topic name had first. */
+  readonly #firstIds = new Map<string, string>()
   #markers = 0
 
   constructor(admin: () => Promise<KafkaClient>, normalizer: Normalizer) {
@@ -48,8 +48,8 @@ export class Housekeeping {
     const admin = await this.#admin()
     const filters = [...this.#named('CreateAcls.resourceName'), ...(this.#markers > 0 ? [this.#marker] : [])]
     await admin.send(deleteGroups, 2, { groupsNames: this.#named('.groupId') })
-    if (this.#topicIds.size > 0) {
-      await admin.send(deleteTopics, 5, { topicNames: [...this.#topicIds.keys()], timeoutMs: SETTLE_MS })
+    if (this.#firstIds.size > 0) {
+      await admin.send(deleteTopics, 5, { topicNames: [...this.#firstIds.keys()], timeoutMs: SETTLE_MS })
     }
     if (filters.length > 0) await admin.send(deleteAcls, 3, { filters: filters.map(aclFilter) })
   }
@@ -77,9 +77,8 @@ export class Housekeeping {
       const existing = described.topics.filter(({ errorCode }) => errorCode === 0)
       for (const { name, topicId, partitions } of existing) {
         // Only a re-created topic may start above epoch 0: see the intended differences.
-        const previous = this.#topicIds.get(name!) ?? topicId
-        if (previous !== topicId) this.#normalizer.setFirstEpoch(name!, topicId, partitions[0]!.leaderEpoch)
-        this.#topicIds.set(name!, topicId)
+        if ((this.#firstIds.get(name!) ?? topicId) === topicId) this.#firstIds.set(name!, topicId)
+        else for (const one of partitions) this.#normalizer.setFirstEpoch(name!, topicId, one.partitionIndex, one.leaderEpoch)
       }
       const { topics } = await admin.send(listOffsets, 1, { replicaId: -1, topics: existing.map((topic) => ({
         name: topic.name!, partitions: topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, timestamp: -1 }))

@@ -2,7 +2,10 @@
 // writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
 
 import type { Difference } from './compare.ts'
+import { errorAt, hasErrors, hasRepeats, lastApiOf, nameOf, structsIn } from './difference-patterns.ts'
+import { NOW } from './fields.ts'
 import { isStruct } from './script.ts'
+import { NOBODY } from './users.ts'
 
 export interface IntendedDifference {
   /** These four are the columns of the table, in Markdown. */
@@ -16,7 +19,9 @@ export interface IntendedDifference {
   readonly changesState?: true
 }
 
-const nameOf = (element: unknown) => (isStruct(element) ? element['name'] : undefined)
+const ANSWERED_ONCE = new Set([
+  'DescribeGroups', 'ConsumerGroupDescribe', 'DescribeTransactions', 'DescribeProducers', 'ElectLeaders', 'OffsetFetch',
+  'ListOffsets'])
 
 export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
@@ -91,13 +96,16 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'the client\'s error does not name the setting; the broker\'s log does'
   },
   {
-    here: 'DescribeGroups, ConsumerGroupDescribe, DescribeTransactions, DescribeProducers, OffsetFetch and '
+    here: 'DescribeGroups, ConsumerGroupDescribe, DescribeTransactions, DescribeProducers, ElectLeaders, '
+      + 'OffsetFetch and '
       + 'ListOffsets answer once for what a request names several times; OffsetFetch at most twice for a partition',
     kafka: 'they may repeat the entry',
     why: 'a small request could ask for a response of gigabytes',
     cost: 'a program that repeats a name gets a shorter list from clients that pass the response on, such as '
       + '`describeGroups` and `fetchOffsets` of kafkajs. The admin clients of Java and librdkafka never send a group '
-      + 'twice, and Sarama finds groups by name'
+      + 'twice, and Sarama finds groups by name',
+    allows: ({ api, kafka, request, weir }) => ANSWERED_ONCE.has(api) && (kafka === undefined || weir === undefined)
+      && hasRepeats(request)
   },
   {
     here: 'A commit of more than 10,000 offsets stores only the last one of a repeated partition',
@@ -167,7 +175,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'Metadata returns `UNKNOWN_TOPIC_ID` for the id of a topic that the caller may not describe',
     kafka: '`TOPIC_AUTHORIZATION_FAILED`',
     why: 'the response does not confirm that the topic exists',
-    cost: 'a missing permission looks like a deleted topic'
+    cost: 'a missing permission looks like a deleted topic',
+    allows: (one) => one.api === 'Metadata' && hasErrors(one, 'TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_ID')
   },
   {
     here: 'ConsumerGroupDescribe leaves out subscribed topics that the caller may not describe',
@@ -224,7 +233,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'DeleteRecords (`weir topic trim`) works on a topic with `cleanup.policy=compact`',
     kafka: '`POLICY_VIOLATION`',
     why: 'it frees a full disk, or gives up corrupt records, without a change of policy',
-    cost: 'nothing stops a mistaken call: keys whose last value lies before the offset are lost'
+    cost: 'nothing stops a mistaken call: keys whose last value lies before the offset are lost',
+    allows: (one) => one.api === 'DeleteRecords' && errorAt(one.kafkaParents) === 'POLICY_VIOLATION',
+    changesState: true
   },
   {
     here: '`compression.lz4.level` and `preallocate` are accepted and have no effect',
@@ -292,7 +303,107 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'as a dynamic setting of the cluster',
     why: 'Kafka stores it there for its eligible leader replicas (KIP-966), which Weir does not have',
     cost: 'tools show another source for the same value',
-    allows: ({ path, kafka, weir, kafkaParents }) => (
-      path.endsWith('configSource') && nameOf(kafkaParents[0]) === 'min.insync.replicas' && kafka === 3 && weir === 5)
+    allows: ({ path, kafka, weir, kafkaParents }) => nameOf(kafkaParents[0]) === 'min.insync.replicas'
+      && (path.includes('synonyms') || (path.endsWith('configSource') && kafka === 3 && weir === 5))
+  },
+  {
+    here: 'ApiVersions lists [fewer APIs and versions](#apis-and-versions), and `transaction.version` as its only feature',
+    kafka: 'it also has share groups, streams groups, delegation tokens, and the features of KRaft',
+    why: 'a broker lists what it serves',
+    cost: 'clients use the newest version that both sides know; `kafka-features` shows one feature',
+    allows: ({ api, path, kafka, weir }) => api === 'ApiVersions' && (path === 'apiKeys.maxVersion'
+      ? Number(weir) < Number(kafka) : weir === undefined && nameOf(kafka) !== 'transaction.version')
+  },
+  {
+    here: 'ApiVersions accepts any name and version of the client software',
+    kafka: '`INVALID_REQUEST` unless both consist of letters, digits, `.` and `-`',
+    why: 'Kafka uses them in the names of metrics; Weir does not read them',
+    cost: 'a client with such a name works here and fails with Kafka',
+    allows: (one) => one.api === 'ApiVersions' && hasErrors(one, 'INVALID_REQUEST', 'NONE'),
+    changesState: true
+  },
+  {
+    here: 'The response to a repeated batch of an idempotent producer has no append time, unless the topic uses '
+      + '`LogAppendTime`',
+    kafka: 'it has the largest timestamp of the batch',
+    why: 'the repeat gets the same response as the first attempt',
+    cost: 'none: the producer reports the timestamp of each record, as it does without a retry',
+    allows: ({ api, path, kafka, weir }) => (
+      api === 'Produce' && path.endsWith('logAppendTimeMs') && weir === -1 && kafka !== NOW)
+  },
+  {
+    here: 'Fetch ignores `LastFetchedEpoch`',
+    kafka: 'it reports where the log of the caller diverges',
+    why: 'it is for followers, and those of Weir replicate over gRPC',
+    cost: 'none for Java, librdkafka and franz-go, which send -1 and detect truncation with OffsetForLeaderEpoch',
+    allows: ({ api, request, kafkaParents, weirParents }) => api === 'Fetch' && [...kafkaParents, ...weirParents]
+      .some(({ partitionIndex }) => structsIn(request).some(({ partition, lastFetchedEpoch }) => (
+        partition === partitionIndex && Number(lastFetchedEpoch) >= 0))),
+    changesState: true
+  },
+  {
+    here: '`CLUSTER_ACTION` on the cluster does not replace `DESCRIBE` on a topic in OffsetForLeaderEpoch',
+    kafka: 'it does, for followers',
+    why: 'nodes are recognised by their certificates, not by ACLs',
+    cost: 'a user with only that right gets `TOPIC_AUTHORIZATION_FAILED`',
+    allows: ({ api, user, weirParents }) => (
+      api === 'OffsetForLeaderEpoch' && user === 'operator' && errorAt(weirParents) === 'TOPIC_AUTHORIZATION_FAILED')
+  },
+  {
+    here: 'One request may change both SCRAM mechanisms of a user',
+    kafka: '`DUPLICATE_RESOURCE`',
+    why: 'both credentials of a new password take effect together',
+    cost: 'a script that relies on it fails with Kafka',
+    allows: (one) => one.api === 'AlterUserScramCredentials' && errorAt(one.kafkaParents) === 'DUPLICATE_RESOURCE'
+      && new Set(structsIn(one.request).filter(({ name }) => name === one.kafkaParents[0]!['user'])
+        .map(({ mechanism }) => mechanism)).size > 1,
+    changesState: true
+  },
+  {
+    here: 'A byte rate or connection rate in a quota may be a fraction',
+    kafka: '`INVALID_REQUEST`',
+    why: 'all quotas are stored and applied as floating-point numbers',
+    cost: 'such a quota cannot be copied to Kafka',
+    allows: (one) => one.api === 'AlterClientQuotas' && hasErrors(one, 'INVALID_REQUEST', 'NONE')
+      && structsIn(one.request).some(({ value }) => typeof value === 'number' && !Number.isInteger(value)),
+    changesState: true
+  },
+  {
+    here: 'In a fetch session, a partition of a deleted topic that is named by its id gets `UNKNOWN_TOPIC_ID`',
+    kafka: 'the session remembers the name, and the error is the one for that name',
+    why: 'sessions hold only what the client sent',
+    cost: 'none: after each of these errors a consumer refreshes its metadata',
+    allows: ({ api, request, weirParents, kafkaParents }) => api === 'Fetch' && Number(request['sessionEpoch']) > 0
+      && errorAt(weirParents) === 'UNKNOWN_TOPIC_ID' && errorAt(kafkaParents) !== 'NONE'
+  },
+  {
+    here: 'During SASL, ApiVersions is served at any time. Any other request out of order closes the connection, with '
+      + '`ILLEGAL_SASL_STATE` for the SASL requests',
+    kafka: 'ApiVersions only once and first; `ILLEGAL_SASL_STATE` for every request after the handshake, and for none '
+      + 'before it',
+    why: 'ApiVersions reveals nothing more the second time',
+    cost: 'none: clients send these requests in order',
+    allows: ({ api, path, user, kafka, weir, kafkaParents, history }) => user === NOBODY && (
+      api === 'ApiVersions' ? kafka === 'connection closed' || errorAt(kafkaParents) === 'ILLEGAL_SASL_STATE'
+        : path === '' && (api.startsWith('Sasl') ? isStruct(weir) && errorAt([weir]) === 'ILLEGAL_SASL_STATE'
+          : weir === 'connection closed' && lastApiOf(history) === 'SaslHandshake')),
+    changesState: true
+  },
+  {
+    here: 'ElectLeaders for all partitions lists only the topics that had an election',
+    kafka: 'it lists the others too, without partitions',
+    why: 'the caller may not be allowed to see their names',
+    cost: 'none: clients report partitions',
+    allows: ({ api, kafka, request, weir }) => api === 'ElectLeaders' && request['topicPartitions'] === null
+      && weir === undefined && isStruct(kafka) && structsIn(kafka).length === 1
+  },
+  {
+    here: '`segment.bytes` may be below 1 MiB',
+    kafka: '`INVALID_CONFIG`, since Kafka 4.0',
+    why: 'small segments let tests see retention and compaction, and topics of Kafka 3 can be mirrored',
+    cost: 'such a topic cannot be copied to Kafka 4, and has many files',
+    allows: (one) => hasErrors(one, 'INVALID_CONFIG', 'NONE') && structsIn(one.request).some(({ name, value }) => (
+      name === 'segment.bytes' && Number(value) < 2 ** 20)),
+    changesState: true
   }
 ]

@@ -5,10 +5,13 @@ import { once } from 'node:events'
 
 import { startProgress } from '../../src/cli/progress.ts'
 import { startKafka, startWeir } from './brokers.ts'
+import type { Divergence } from './compare.ts'
+import { covering, readCorpus, writeCorpus } from './corpus.ts'
 import { Coverage } from './coverage.ts'
 import { GENERATORS } from './generators/all.ts'
+import { PATIENT } from './player.ts'
 import { printDivergence, printExchanges } from './print.ts'
-import { signatureOf, type Divergence, type Replay } from './replay.ts'
+import { rerecord, signatureOf, type Replay } from './replay.ts'
 import { runSeed, type SeedResult } from './run-seed.ts'
 import { shrink, type Addresses } from './shrink.ts'
 
@@ -90,12 +93,30 @@ function report(results: readonly SeedResult[], findings: readonly Finding[], se
   console.log(`${results.length - failed} passed, ${failed} failed`)
 }
 
+function saveRegressions(findings: readonly Finding[]): void {
+  writeCorpus('regressions', [...readCorpus('regressions'),
+    ...findings.map(({ example }) => ({ title: signatureOf(example), exchanges: example.exchanges }))])
+}
+
+async function updateCorpus(kafka: string, results: readonly SeedResult[]): Promise<void> {
+  const stable = results.filter(({ divergence, unconfirmed }) => divergence === undefined && unconfirmed === undefined)
+  writeCorpus('random', covering(stable.map(({ recording: { seed, generator, exchanges }, compared }) => (
+    { title: `seed ${seed} of ${generator}`, exchanges: exchanges.slice(0, compared) }))))
+  const regressions = [...readCorpus('regressions')]
+  await inParallel([...regressions.entries()], async ([index, { title, exchanges }]) => {
+    regressions[index] = { title, exchanges: await rerecord(kafka, exchanges, PATIENT) }
+  })
+  writeCorpus('regressions', regressions)
+}
+
 async function compareWith(kafka: string): Promise<void> {
   const weir = await startWeir()
   try {
     const startedMs = performance.now()
     const { results, findings } = await runAll({ kafka, weir: weir.address })
     report(results, findings, Math.round((performance.now() - startedMs) / 1000))
+    if (process.env['SAVE'] === '1') saveRegressions(findings)
+    if (process.env['UPDATE'] === '1') await updateCorpus(kafka, results)
     process.exitCode = findings.length === 0 ? 0 : 1
   } finally {
     await weir.close()

@@ -4,8 +4,8 @@ import { randomInt } from 'node:crypto'
 
 import { decodeBatches, withProducerIds } from './batches.ts'
 import {
-  identityOf, LEADER_EPOCHS, MASKED, NOW, ORDERED, PRODUCER_IDS, REMOVED, SYMBOL_KINDS, TIMES, type Scope,
-  type SymbolKind
+  identityOf, LEADER_EPOCHS, MASKED, MASKED_IN, NOW, ORDERED, PRODUCER_IDS, REMOVED, SYMBOL_KINDS, TIMES,
+  type Scope, type SymbolKind
 } from './fields.ts'
 import { isStruct, OWN, toJson, type RequestStep, type Struct } from './script.ts'
 
@@ -20,13 +20,13 @@ interface Binding { readonly kind: SymbolKind; readonly scope: string; readonly 
 export class Normalizer {
   /** Begins the names of this play. */
   readonly prefix = `qz${randomInt(36 ** 6).toString(36).padStart(6, '0')}-`
-  /** The first leader epoch of topics that were re-created, by the name in the script and by the symbol of the id. */
+  /** The first leader epochs of re-created topics, by their name in the script or their id, and the partition. */
   readonly #firstEpochs = new Map<string, number>()
   #bindings: Binding[] = []
 
   /** `name` and `topicId` as the broker has them. */
-  setFirstEpoch(name: string, topicId: string, epoch: number): void {
-    this.#firstEpochs.set(name.replace(this.prefix, OWN), epoch).set(topicId, epoch)
+  setFirstEpoch(name: string, topicId: string, partition: number, epoch: number): void {
+    for (const topic of [name.replace(this.prefix, OWN), topicId]) this.#firstEpochs.set(`${topic} ${partition}`, epoch)
   }
 
   /** The request to send for `step`. A symbol that no response has defined is sent as it is. */
@@ -43,9 +43,9 @@ export class Normalizer {
   }
 
   /** Values that appear for the first time become symbols of the step `id`. */
-  response(id: number, { request }: RequestStep, response: Struct): Struct {
+  response(id: number, { api, request }: RequestStep, response: Struct): Struct {
     const scope = scopeOf(request)
-    const own = this.#own(response, '', toJson(request))
+    const own = this.#own(api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api]), '', toJson(request))
     // Symbols are numbered in order of appearance, so the order must not depend on the values that they replace.
     const known: Leaf = (value, field, within) => {
       const kind = KINDS.get(field)
@@ -72,6 +72,8 @@ export class Normalizer {
   /** Removes what belongs to other plays, or cannot be compared. */
   #own(value: unknown, field: string, request: string): unknown {
     if (field === 'records') return this.#own(decodeBatches((value ?? Buffer.of()) as Uint8Array), '', request)
+    // Clients treat null like an empty list here, and Kafka sends either.
+    if (field === 'abortedTransactions' && value === null) return []
     if (value instanceof Uint8Array) return replaceInBytes(value, this.prefix, OWN)
     if (Array.isArray(value)) {
       return value.filter((one) => !this.#isForeign(one, request)).map((one) => this.#own(one, field, request))
@@ -96,10 +98,10 @@ export class Normalizer {
       || identity.some((name) => typeof name === 'string' && name.startsWith('__') && !request.includes(name))
   }
 
-  #shiftEpoch(value: unknown, field: string, { topic }: Scope, sign: 1 | -1): unknown {
+  #shiftEpoch(value: unknown, field: string, { topic, partition }: Scope, sign: 1 | -1): unknown {
     if (!LEADER_EPOCHS.has(field) || (value as number) < 0) return value
     const topicId = this.#bindings.find(({ symbol }) => symbol === topic)?.actual as string | undefined
-    return value as number + sign * (this.#firstEpochs.get(topicId ?? topic) ?? 0)
+    return value as number + sign * (this.#firstEpochs.get(`${topicId ?? topic} ${partition}`) ?? 0)
   }
 
   #actual(kind: SymbolKind, symbol: unknown, scope: Scope): unknown {
@@ -119,10 +121,12 @@ export class Normalizer {
   }
 }
 
-function scopeOf(struct: Struct, outer: Scope = { topic: '', group: '' }): Scope {
+function scopeOf(struct: Struct, outer: Scope = { topic: '', partition: '', group: '' }): Scope {
   const text = (...fields: string[]) => fields.map((field) => struct[field]).find((value) => (
     typeof value === 'string' && !/^0*$/.test(value))) as string | undefined
-  return { topic: text('topicId', 'topic', 'name') ?? outer.topic, group: text('groupId') ?? outer.group }
+  return {
+    topic: text('topicId', 'topic', 'name') ?? outer.topic, group: text('groupId') ?? outer.group,
+    partition: String(struct['partitionIndex'] ?? struct['partition'] ?? struct['index'] ?? outer.partition) }
 }
 
 /** A copy with `leaf` applied to everything that is neither a list nor a struct. */
@@ -131,6 +135,23 @@ function walk(value: unknown, field: string, scope: Scope, leaf: Leaf): unknown 
   if (!isStruct(value)) return value === undefined ? value : leaf(value, field, scope)
   const inner = scopeOf(value, scope)
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, walk(one, name, inner, leaf)]))
+}
+
+/** A fetch response may list a topic several times, and Kafka lists partitions with errors separately. */
+function withMergedTopics(response: Struct): Struct {
+  const topics = new Map<string, Struct>()
+  for (const topic of response['responses'] as readonly Struct[]) {
+    const key = toJson(identityOf(topic))
+    topics.set(key, { ...topic, partitions: [topics.get(key)?.['partitions'] ?? [], topic['partitions']].flat() })
+  }
+  return { ...response, responses: [...topics.values()] }
+}
+
+function masked(value: unknown, masks: Struct | undefined): unknown {
+  if (masks === undefined) return value
+  if (Array.isArray(value)) return value.map((one) => masked(one, masks))
+  return !isStruct(value) ? value
+    : Object.fromEntries(Object.entries(value).map(([name, one]) => [name, masks[name] ?? masked(one, masks)]))
 }
 
 /** A copy in which lists are sorted by the `view` of their elements. */

@@ -78,7 +78,10 @@ export class Player {
   async #start(step: RequestStep): Promise<Pending> {
     const client = await this.#client(step.connection)
     const request = this.#normalizer.request(step)
-    const response = client.send(apiNamed(step.api), step.version, request).then(async (received): Promise<Raw> => {
+    // The broker may have closed the connection already, and then `send` never settles.
+    const closed = client.closed.then(() => { throw new Error('the connection is closed') })
+    const sent = Promise.race([client.send(apiNamed(step.api), step.version, request), closed])
+    const response = sent.then(async (received): Promise<Raw> => {
       await this.#housekeeping.settle(step.api, request)
       return received
     }, (): Raw => {

@@ -3,9 +3,8 @@
 import { ErrorCode } from '../../src/base/error-code.ts'
 import type { Shape, Type } from '../../src/kafka/schema.ts'
 import { decodeBatches } from './batches.ts'
-import type { Difference } from './compare.ts'
+import type { Difference, Divergence } from './compare.ts'
 import { identityOf, NOW } from './fields.ts'
-import type { Divergence } from './replay.ts'
 import { apiNamed, isStruct, OWN, requestOf, type Exchange, type Outcome, type RequestStep } from './script.ts'
 
 const CONTEXT_CHARS = 400

@@ -1,17 +1,10 @@
 // Replays what Kafka said with Weir, up to the first difference that is not intended.
 
-import { differencesOf, type Difference } from './compare.ts'
+import { differencesOf, type Difference, type Divergence } from './compare.ts'
 import { INTENDED_DIFFERENCES, type IntendedDifference } from './intended-differences.ts'
 import { Player, type Patience } from './player.ts'
+import { errorText } from './print.ts'
 import { requestOf, toJson, type Exchange, type Outcome, type Step } from './script.ts'
-
-export interface Divergence {
-  /** Kafka's side, up to and including the step that differs. */
-  readonly exchanges: readonly Exchange[]
-  readonly weir: Outcome
-  /** Not empty. */
-  readonly differences: readonly Difference[]
-}
 
 export interface Replay {
   /** The number of steps that were compared and had no unlisted difference. */
@@ -68,7 +61,9 @@ export async function rerecord(address: string, exchanges: readonly Exchange[], 
 /** Equal for divergences that probably have the same cause. */
 export function signatureOf({ differences }: Divergence): string {
   const { api, path, kafka, weir } = differences.find((one) => /errorCode$/i.test(one.path)) ?? differences[0]!
-  const kind = (value: unknown) => (value === undefined ? 'missing' : typeof value)
+  const kind = (value: unknown) => (value === undefined ? 'missing' : typeof value === 'string' && path === '' ? value
+    : typeof value)
   const isCode = /errorCode$/i.test(path)
-  return `${api} ${path}: ${isCode ? `${String(kafka)} ${String(weir)}` : `${kind(kafka)} ${kind(weir)}`}`
+  return `${api} ${path}: ${isCode ? `${errorText(kafka as number)}, not ${errorText(weir as number)}`
+    : `${kind(kafka)}, not ${kind(weir)}`}`
 }

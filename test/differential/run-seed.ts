@@ -21,7 +21,7 @@ export async function runSeed(addresses: Addresses, seed: number, generators: re
   const recording = await record(addresses.kafka, generator, seed)
   const first = await replay(addresses.weir, recording.exchanges, BRISK)
   if (first.divergence === undefined || known(first)) return { ...first, recording, unconfirmed: undefined }
-  const exchanges = await rerecord(addresses.kafka, first.divergence.exchanges, PATIENT)
+  const exchanges = await rerecord(addresses.kafka, recording.exchanges, PATIENT)
   const second = await replay(addresses.weir, exchanges, PATIENT)
   return {
     ...second, recording: { ...recording, exchanges },

@@ -1,7 +1,8 @@
 // Reduces a conversation with a difference to the few requests that the difference needs.
 
+import type { Divergence } from './compare.ts'
 import { BRISK } from './player.ts'
-import { replay, rerecord, signatureOf, type Divergence } from './replay.ts'
+import { replay, rerecord, signatureOf } from './replay.ts'
 import { isStruct, type Exchange } from './script.ts'
 
 export interface Addresses { readonly kafka: string; readonly weir: string }

@@ -21,15 +21,16 @@ export function validBatch(dice: Dice, records: readonly NewRecord[], options: B
   return buildBatch(records, { codec: dice.mostly(CODECS[0], CODECS, 0.4), ...options })
 }
 
-export function defectiveBatch(dice: Dice): Uint8Array | null {
+/** Never null, to which Kafka does not respond. */
+export function defectiveBatch(dice: Dice): Uint8Array {
   const batch = validBatch(dice, someRecords(dice))
   const header = headerOf(batch, 0)
   const withHeader = (changes: Partial<BatchHeader>) => () => {
     writeBatchHeader(batch, 0, { ...header, ...changes })
     return batch
   }
-  return dice.pick<() => Uint8Array | null>([
-    () => null, () => new Uint8Array(0), () => batch.subarray(0, -1), () => batch.subarray(0, 30),
+  return dice.pick<() => Uint8Array>([
+    () => new Uint8Array(0), () => batch.subarray(0, -1), () => batch.subarray(0, 30),
     () => batch.with(-1, batch.at(-1)! ^ 1), () => Buffer.concat([batch, batch]),
     () => buildControlBatch({
       type: 'COMMIT', producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, timestamp: RECORD_TIME }),

@@ -77,7 +77,8 @@ function describePartitions(scene: Scene) {
   const { dice } = scene.c
   // A page of all topics would depend on those of other conversations.
   if (dice.chance(0.1)) return scene.caller().send(describeTopicPartitions, { topics: [] })
-  const names = scene.someNames()
+  // Kafka fails with an internal error on an empty name.
+  const names = scene.someNames().map((name) => (name === '' ? '.' : name))
   return scene.caller().send(describeTopicPartitions, {
     topics: names.map((name) => ({ name })), responsePartitionLimit: dice.mostly(2000, [0, 1, 2, 3], 0.6),
     cursor: dice.chance(0.3)
