@@ -40,13 +40,15 @@ export function differencesOf(
 
 function* mismatches(place: Mismatch): Generator<Mismatch> {
   const { path, kafka, weir } = place
+  if (kafka === weir) return
   if (isStruct(kafka) && isStruct(weir)) {
     const [kafkaParents, weirParents] = [[kafka, ...place.kafkaParents], [weir, ...place.weirParents]]
     for (const field of new Set([...Object.keys(kafka), ...Object.keys(weir)])) {
-      yield* mismatches(
-        { path: path === '' ? field : `${path}.${field}`, kafka: kafka[field], weir: weir[field], kafkaParents, weirParents })
+      const inner = path === '' ? field : `${path}.${field}`
+      yield* mismatches({ path: inner, kafka: kafka[field], weir: weir[field], kafkaParents, weirParents })
     }
-  } else if (Array.isArray(kafka) && Array.isArray(weir) && [...kafka as unknown[], ...weir as unknown[]].every(isStruct)) {
+  } else if (Array.isArray(kafka) && Array.isArray(weir)
+    && [...kafka as unknown[], ...weir as unknown[]].every(isStruct)) {
     const isOrdered = ORDERED.has(path.split('.').at(-1)!)
     for (const pair of paired(kafka as Struct[], weir as Struct[], isOrdered)) yield* mismatches({ ...place, ...pair })
   } else if (toJson(kafka) !== toJson(weir)) yield place

@@ -119,7 +119,8 @@ export class Connection {
   /** The next request opens it again. */
   async close(): Promise<void> { await this.#conversation.play({ kind: 'close', connection: this.#name }) }
 
-  #play(kind: RequestKind, api: Api, request: object, version = this.#conversation.version(api), isSettled?: Condition) {
+  #play(kind: RequestKind, api: Api, request: object, version = this.#conversation.version(api),
+    isSettled?: Condition) {
     return this.#conversation.play(
       { kind, connection: this.#name, api: api.name, version, request: { ...request } }, isSettled)
   }

@@ -5,6 +5,7 @@ import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 
 import { repoPath } from '../support/paths.ts'
 import { cellsOf } from './coverage.ts'
+import { structsIn } from './difference-patterns.ts'
 import { fromJson, toJson, type Exchange } from './script.ts'
 
 /** `random`: generated conversations, chosen for their coverage. `regressions`: those that once showed a difference. */
@@ -22,11 +23,16 @@ export function writeCorpus(name: CorpusName, conversations: readonly Stored[]):
   writeFileSync(pathOf(name), brotliCompressSync(toJson(conversations)))
 }
 
-/** A few of `all` that between them have every error of every API, and a success in every version that had one. */
+/** Each error of each API, each version that succeeded, and each topic setting that was accepted. */
+function goalsOf({ exchanges }: Stored): Set<string> {
+  const settings = structsIn(exchanges.map(({ outcome }) => outcome)).filter((one) => one['configSource'] === 1)
+  return new Set([...settings.map(({ name }) => String(name)),
+    ...cellsOf(exchanges).map(({ api, version, error }) => `${api} ${error === 'NONE' ? version : error}`)])
+}
+
+/** A few of `all` that between them reach the same goals. */
 export function covering(all: readonly Stored[]): Stored[] {
-  const candidates = all.map((stored) => ({
-    stored, goals: new Set(cellsOf(stored.exchanges).map(({ api, version, error }) => (
-      `${api} ${error === 'NONE' ? version : error}`))) }))
+  const candidates = all.map((stored) => ({ stored, goals: goalsOf(stored) }))
   const chosen: Stored[] = []
   for (;;) {
     const [best] = candidates.sort((a, b) => b.goals.size - a.goals.size)

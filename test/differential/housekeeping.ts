@@ -77,8 +77,11 @@ export class Housekeeping {
       const existing = described.topics.filter(({ errorCode }) => errorCode === 0)
       for (const { name, topicId, partitions } of existing) {
         // Only a re-created topic may start above epoch 0: see the intended differences.
-        if ((this.#firstIds.get(name!) ?? topicId) === topicId) this.#firstIds.set(name!, topicId)
-        else for (const one of partitions) this.#normalizer.setFirstEpoch(name!, topicId, one.partitionIndex, one.leaderEpoch)
+        if (!this.#firstIds.has(name!)) this.#firstIds.set(name!, topicId)
+        if (this.#firstIds.get(name!) === topicId) continue
+        for (const { partitionIndex, leaderEpoch } of partitions) {
+          this.#normalizer.setFirstEpoch(name!, topicId, partitionIndex, leaderEpoch)
+        }
       }
       const { topics } = await admin.send(listOffsets, 1, { replicaId: -1, topics: existing.map((topic) => ({
         name: topic.name!, partitions: topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, timestamp: -1 }))

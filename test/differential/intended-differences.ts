@@ -4,7 +4,7 @@
 import type { Difference } from './compare.ts'
 import { errorAt, hasErrors, hasRepeats, lastApiOf, nameOf, structsIn } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
-import { isStruct } from './script.ts'
+import { isStruct, toJson } from './script.ts'
 import { NOBODY } from './users.ts'
 
 export interface IntendedDifference {
@@ -307,7 +307,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       && (path.includes('synonyms') || (path.endsWith('configSource') && kafka === 3 && weir === 5))
   },
   {
-    here: 'ApiVersions lists [fewer APIs and versions](#apis-and-versions), and `transaction.version` as its only feature',
+    here: 'ApiVersions lists [fewer APIs and versions](#apis-and-versions), and `transaction.version` as its only '
+      + 'feature',
     kafka: 'it also has share groups, streams groups, delegation tokens, and the features of KRaft',
     why: 'a broker lists what it serves',
     cost: 'clients use the newest version that both sides know; `kafka-features` shows one feature',
@@ -405,5 +406,21 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     allows: (one) => hasErrors(one, 'INVALID_CONFIG', 'NONE') && structsIn(one.request).some(({ name, value }) => (
       name === 'segment.bytes' && Number(value) < 2 ** 20)),
     changesState: true
+  },
+  {
+    here: 'A Fetch request of at most 10,000 partitions that names one twice gets it twice',
+    kafka: 'once',
+    why: 'searching every fetch for repeats would slow down consumers',
+    cost: 'none: clients keep their partitions in a map',
+    allows: ({ api, kafka, request }) => api === 'Fetch' && kafka === undefined && hasRepeats(request),
+    changesState: true
+  },
+  {
+    here: 'DeleteAcls reports an ACL only under the first filter that matches it',
+    kafka: 'under each',
+    why: 'a small request could ask for a response of gigabytes',
+    cost: 'a later filter appears to have matched less; the same ACLs are deleted',
+    allows: ({ api, kafka, weir, weirParents }) => api === 'DeleteAcls' && weir === undefined
+      && structsIn(weirParents.at(-1)).some((acl) => toJson(acl) === toJson(kafka))
   }
 ]

@@ -9,6 +9,7 @@ import type { Divergence } from './compare.ts'
 import { covering, readCorpus, writeCorpus } from './corpus.ts'
 import { Coverage } from './coverage.ts'
 import { GENERATORS } from './generators/all.ts'
+import { inParallel } from './in-parallel.ts'
 import { PATIENT } from './player.ts'
 import { printDivergence, printExchanges } from './print.ts'
 import { rerecord, signatureOf, type Replay } from './replay.ts'
@@ -25,6 +26,7 @@ const firstSeed = setting('SEED', 1)
 const runs = setting('RUNS', process.env['SEED'] === undefined ? 200 : 1)
 const concurrency = setting('CONCURRENCY', 8)
 const shrinkMs = 1000 * setting('SHRINK', 30)
+const limitMs = 1000 * setting('LIMIT', Number.MAX_SAFE_INTEGER)
 const port = setting('PORT', 22_200)
 const only = process.env['ONLY']?.split(',')
 const generators = GENERATORS.filter(({ name }) => only?.includes(name) ?? true)
@@ -35,19 +37,16 @@ if (generators.length < (only?.length ?? 0)) {
 /** The seeds that had the same kind of difference, and its shortest example. */
 interface Finding { readonly seeds: string[]; example: Divergence }
 
-async function inParallel<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
-  const queue = items.values()
-  await Promise.all(Array.from({ length: concurrency }, async () => { for (const item of queue) await work(item) }))
-}
-
 async function runAll(addresses: Addresses) {
   const results: SeedResult[] = []
   const findings = new Map<string, Finding>()
   const progress = await startProgress({
     total: runs, what: 'conversations', show: String, terminal: process.stderr.isTTY, nowMs: () => performance.now(),
     write: (text) => { process.stderr.write(text) } })
+  const endMs = performance.now() + limitMs
   const isKnown = ({ divergence }: Replay) => findings.has(signatureOf(divergence!))
-  await inParallel(Array.from({ length: runs }, (_, index) => firstSeed + index), async (seed) => {
+  await inParallel(Array.from({ length: runs }, (_, index) => firstSeed + index), concurrency, async (seed) => {
+    if (performance.now() > endMs) return
     const result = await runSeed(addresses, seed, generators, isKnown)
     const { divergence, recording } = result
     results.push(result)
@@ -61,7 +60,7 @@ async function runAll(addresses: Addresses) {
     progress.update(results.length, `${findings.size} kinds of difference`)
   })
   progress.stop()
-  await inParallel([...findings.values()], async (finding) => {
+  await inParallel([...findings.values()], concurrency, async (finding) => {
     finding.example = await shrink(addresses, finding.example, shrinkMs)
   })
   return { results: results.sort((a, b) => a.recording.seed - b.recording.seed), findings: [...findings.values()] }
@@ -83,7 +82,9 @@ function report(results: readonly SeedResult[], findings: readonly Finding[], se
     return
   }
   if (runs === 1) console.log(`${printExchanges(results[0]!.recording.exchanges)}\n`)
-  else if (only === undefined) console.log(`${coverage.toString()}\n\nNot covered: ${coverage.missing.join(', ') || 'nothing'}\n`)
+  else if (only === undefined) {
+    console.log(`${coverage.toString()}\n\nNot covered: ${coverage.missing.join(', ') || 'nothing'}\n`)
+  }
   for (const [here, count] of Object.entries(intended)) console.log(`Intended, ${count} times: ${here.slice(0, 90)}`)
   for (const { seed, kind } of unconfirmed) console.log(`Not reproduced with more time: seed ${seed}, ${kind}`)
   for (const { seeds, conversation } of differences) {
@@ -103,7 +104,7 @@ async function updateCorpus(kafka: string, results: readonly SeedResult[]): Prom
   writeCorpus('random', covering(stable.map(({ recording: { seed, generator, exchanges }, compared }) => (
     { title: `seed ${seed} of ${generator}`, exchanges: exchanges.slice(0, compared) }))))
   const regressions = [...readCorpus('regressions')]
-  await inParallel([...regressions.entries()], async ([index, { title, exchanges }]) => {
+  await inParallel([...regressions.entries()], concurrency, async ([index, { title, exchanges }]) => {
     regressions[index] = { title, exchanges: await rerecord(kafka, exchanges, PATIENT) }
   })
   writeCorpus('regressions', regressions)

@@ -45,7 +45,8 @@ export class Normalizer {
   /** Values that appear for the first time become symbols of the step `id`. */
   response(id: number, { api, request }: RequestStep, response: Struct): Struct {
     const scope = scopeOf(request)
-    const own = this.#own(api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api]), '', toJson(request))
+    const comparable = api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api])
+    const own = this.#own(comparable, '', toJson(request))
     // Symbols are numbered in order of appearance, so the order must not depend on the values that they replace.
     const known: Leaf = (value, field, within) => {
       const kind = KINDS.get(field)

@@ -1,12 +1,11 @@
 // Plays the steps of a script with one broker, under names of its own, and returns their normalised outcomes.
 
-import { setTimeout as delay } from 'node:timers/promises'
-
+import { deferred } from '../../src/base/async.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
 import { pause } from '../support/ledger.ts'
 import { Housekeeping } from './housekeeping.ts'
 import { Normalizer } from './normalize.ts'
-import { apiNamed, toJson, type Outcome, type RequestStep, type Step, type Struct } from './script.ts'
+import { apiNamed, isStruct, toJson, type Outcome, type RequestStep, type Step, type Struct } from './script.ts'
 import { connectAs } from './users.ts'
 
 export interface Patience {
@@ -79,12 +78,12 @@ export class Player {
     const client = await this.#client(step.connection)
     const request = this.#normalizer.request(step)
     // The broker may have closed the connection already, and then `send` never settles.
-    const closed = client.closed.then(() => { throw new Error('the connection is closed') })
-    const sent = Promise.race([client.send(apiNamed(step.api), step.version, request), closed])
-    const response = sent.then(async (received): Promise<Raw> => {
-      await this.#housekeeping.settle(step.api, request)
-      return received
-    }, (): Raw => {
+    const sent = Promise.race([client.send(apiNamed(step.api), step.version, request), client.closed])
+    const response = sent.catch(() => undefined).then(async (received): Promise<Raw> => {
+      if (isStruct(received)) {
+        await this.#housekeeping.settle(step.api, request)
+        return received
+      }
       if (this.#clients.get(step.connection) === client) this.#disconnect(step.connection)
       return 'connection closed'
     }).finally(() => { pending.isAnswered = true })
@@ -98,9 +97,9 @@ export class Player {
   }
 
   async #await({ step, response }: Pending): Promise<Raw | 'no response'> {
-    const timer = new AbortController()
-    const late = delay(this.#patience.responseMs, 'no response' as const, { signal: timer.signal })
-    const raw = await Promise.race([response, late]).finally(() => { timer.abort() })
+    const late = deferred<'no response'>()
+    const timer = setTimeout(() => { late.resolve('no response') }, this.#patience.responseMs)
+    const raw = await Promise.race([response, late.promise]).finally(() => { clearTimeout(timer) })
     if (raw === 'no response') this.#disconnect(step.connection)
     return raw
   }

@@ -33,7 +33,8 @@ export function printExchanges(exchanges: readonly Exchange[]): string {
         : `${step.connection} ${step.kind}s ${step.api} v${step.version} `
           + text(inVersion(step.request, apiNamed(step.api).request, step.version))
     return [`${String(step.id).padStart(4)}. ${cut(action, LINE_CHARS)}`,
-      ...(outcome === null || request === undefined ? [] : [`      Kafka: ${cut(outcomeText(outcome, request), limit)}`])]
+      ...(outcome === null || request === undefined ? []
+        : [`      Kafka: ${cut(outcomeText(outcome, request), limit)}`])]
   }).join('\n')
 }
 

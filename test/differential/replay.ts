@@ -2,7 +2,7 @@
 
 import { differencesOf, type Difference, type Divergence } from './compare.ts'
 import { INTENDED_DIFFERENCES, type IntendedDifference } from './intended-differences.ts'
-import { Player, type Patience } from './player.ts'
+import { BRISK, PATIENT, Player, type Patience } from './player.ts'
 import { errorText } from './print.ts'
 import { requestOf, toJson, type Exchange, type Outcome, type Step } from './script.ts'
 
@@ -35,6 +35,12 @@ export async function replay(address: string, exchanges: readonly Exchange[], pa
   } finally {
     await player.close()
   }
+}
+
+/** For a recording that cannot be made again: a difference counts only if it stays when Weir has more time. */
+export async function replayStored(address: string, exchanges: readonly Exchange[]): Promise<Replay> {
+  const first = await replay(address, exchanges, BRISK)
+  return first.divergence === undefined ? first : replay(address, exchanges, PATIENT)
 }
 
 function classify(differences: readonly Difference[]) {

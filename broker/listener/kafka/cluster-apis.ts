@@ -159,8 +159,10 @@ function topicPartitions(
   const names = (request.topics.length > 0 ? request.topics : visibleTopics(access, who, image)).map(({ name }) => name)
   const wanted = [...new Set(names)].filter((name) => cursor === null || name >= cursor.topicName)
     .sort((a, b) => (a < b ? -1 : 1))
-  if (cursor !== null && (cursor.partitionIndex < 0 || (request.topics.length > 0 && !names.includes(cursor.topicName)))) {
-    throw weirError('INVALID_REQUEST', `the cursor ${cursor.topicName}-${cursor.partitionIndex} is not among the topics`)
+  if (cursor !== null
+    && (cursor.partitionIndex < 0 || (request.topics.length > 0 && !names.includes(cursor.topicName)))) {
+    throw weirError('INVALID_REQUEST',
+      `the cursor ${cursor.topicName}-${cursor.partitionIndex} is not among the topics`)
   }
   let left = Math.min(Math.max(request.responsePartitionLimit, 1), PARTITIONS_MAX)
   // Every page names all of the topics that the caller may not describe.

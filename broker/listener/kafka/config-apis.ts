@@ -116,7 +116,10 @@ export function configEntries(values: readonly ConfigValue[],
 /** Kafka prints the parsed value, so that tools which compare settings find no change where there is none. */
 function asKafka(value: string, type: string): string {
   if (type === 'list') return itemsOf(value).join()
-  if (type === 'double' && value !== '') return Number.isInteger(Number(value)) ? `${Number(value)}.0` : `${Number(value)}`
+  if (type === 'double' && value !== '') {
+    const number = Number(value)
+    return Number.isInteger(number) ? number.toFixed(1) : String(number)
+  }
   return value === FOREVER ? KAFKA_FOREVER : value
 }
 
@@ -155,12 +158,13 @@ function alterationFault(needs: AdminNeeds, client: Client, resource: Alterable)
   if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
   const noList = resource.configs.find(({ configOperation, name }) => (
     (configOperation === APPEND || configOperation === SUBTRACT) && !isList(name)))
-  const invalid = noList !== undefined ? fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
-    // An empty name means all brokers. Kafka refuses it for topics with this code.
-    : resource.resourceName === '' ? fault('INVALID_REQUEST', 'there is no configuration for all topics', 'name a topic')
-      : topicNameFault(resource.resourceName)
-  return invalid === undefined ? undefined
-    : needs.access.fault(client.principal, 'alterTopicConfigs', resource.resourceName) ?? invalid
+  // An empty name means all brokers. Kafka refuses it for topics with this code.
+  const invalid = resource.resourceName === ''
+    ? fault('INVALID_REQUEST', 'there is no configuration for all topics', 'name a topic')
+    : topicNameFault(resource.resourceName)
+  const wrong = noList === undefined ? invalid
+    : fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
+  return wrong && (needs.access.fault(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
 }
 
 function isList(name: string): boolean {

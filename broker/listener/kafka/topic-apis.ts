@@ -65,7 +65,8 @@ async function create(
     const showsConfigs = needs.access.may(caller.principal, 'describeTopicConfigs', name)
     const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
     // Kafka returns the id that the topic would have had.
-    return { name, configs: [], ...created, ...validateOnly && created.errorCode === 0 && { topicId: needs.random.id() } }
+    const hasId = validateOnly && created.errorCode === 0
+    return { name, configs: [], ...created, ...hasId ? { topicId: needs.random.id() } : {} }
   })
 }
 
@@ -80,14 +81,16 @@ function createdAs(
     : { ...outcome, topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
 }
 
-/** The whole configuration of a topic that has the values `set`. */
+/** The whole configuration of a topic that has the values `set`, which are returned as they were spelt. */
 function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
   const entries = new Map(set.map(({ key, value }) => [key, value]))
   return configEntries(describeValues(ADMIN_KEYS.topic, [['topic', entries]]))
+    .map((entry) => ({ ...entry, value: entries.get(entry.name) ?? entry.value }))
 }
 
 /** Kafka reports a missing permission, a wrong name and wrong settings before any other mistake. */
-function checked({ access, image }: AdminNeeds, { principal }: AdminCaller, topic: NewTopic): Result<ControllerNewTopic> {
+function checked({ access, image }: AdminNeeds, { principal }: AdminCaller,
+  topic: NewTopic): Result<ControllerNewTopic> {
   const converted = toNewTopic(topic)
   if (converted.ok) return converted
   const { name, configs } = topic
@@ -103,7 +106,8 @@ function toNewTopic(
   const unset = configs.find(({ value }) => value === null)
   if (unset !== undefined) return refuse('INVALID_CONFIG', `${unset.name} is null: leave it out for the default`)
   if (assignments.length > 0 && (numPartitions !== BY_DEFAULT || replicationFactor !== BY_DEFAULT)) {
-    return refuse('INVALID_REQUEST', 'with an assignment, the number of partitions and the replication factor must be -1')
+    return refuse('INVALID_REQUEST',
+      'with an assignment, the number of partitions and the replication factor must be -1')
   }
   if (replicationFactor === 0 || replicationFactor < BY_DEFAULT) {
     return refuse('INVALID_REPLICATION_FACTOR',
@@ -136,9 +140,9 @@ async function grow({ calls, random }: AdminNeeds, topics: Received<typeof creat
       name, total: count, assignment: assignments?.length === 0 ? [{ brokers: [] }]
         : (assignments ?? []).map(({ brokerIds }) => ({ brokers: [...brokerIds] })) }))
   }, caller))
-  return [
-    ...[...repeated].map((name) => ({ name, ...errorFields(fault('INVALID_REQUEST', `topic ${name} is named twice`)) })),
-    ...single.map(({ name }, index) => ({ name, ...errorFields(made.ok ? made.value.topics[index]?.status : made.fault) }))]
+  const twice = (name: string) => ({ name, ...errorFields(fault('INVALID_REQUEST', `topic ${name} is named twice`)) })
+  return [...[...repeated].map(twice), ...single.map(({ name }, index) => (
+    { name, ...errorFields(made.ok ? made.value.topics[index]?.status : made.fault) }))]
 }
 
 // ---- delete -----------------------------------------------------------------------------------------------

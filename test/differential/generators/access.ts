@@ -80,7 +80,8 @@ export const QUOTAS: Generator = {
     const { dice } = c
     const scene = new Scene(c)
     const name = () => c.name(dice.pick(['u', 'v']))
-    const types = () => dice.mostly(dice.some(['user', 'client-id']), [['user', 'user'], ['group'], ['user', 'ip']], 0.1)
+    const types = () => dice.mostly(
+      dice.some(['user', 'client-id']), [['user', 'user'], ['group'], ['user', 'ip']], 0.1)
     // The first part of an entity has a name of this conversation, so that no quota applies to a real connection.
     const entity = () => [...new Set(types())].map((entityType, index) => (
       { entityType, entityName: index > 0 && dice.chance(0.3) ? null : name() }))

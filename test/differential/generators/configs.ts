@@ -20,7 +20,9 @@ export const CONFIGS: Generator = {
   }
 }
 
-function resources(scene: Scene) { return scene.someNames(2).map((resourceName) => ({ resourceType: TOPIC, resourceName })) }
+function resources(scene: Scene) {
+  return scene.someNames(2).map((resourceName) => ({ resourceType: TOPIC, resourceName }))
+}
 
 function describe(scene: Scene) {
   const { dice } = scene.c
@@ -65,5 +67,6 @@ function validateForBroker(scene: Scene) {
   const { dice } = scene.c
   const [name, value] = dice.pick([['log.cleanup.policy', 'delete'], ['message.max.bytes', 'many'], ['node.id', '5']])
   return scene.caller().send(incrementalAlterConfigs, { validateOnly: true, resources: [{
-    resourceType: BROKER, resourceName: dice.pick(['1', '', 'one']), configs: [{ name, value, configOperation: SET }] }] })
+    resourceType: BROKER, resourceName: dice.pick(['1', '', 'one']),
+    configs: [{ name, value, configOperation: SET }] }] })
 }

@@ -109,9 +109,10 @@ function reconfigure(scene: Scene) {
 }
 
 function trim(scene: Scene) {
-  return scene.caller().send(deleteRecords, { timeoutMs: TIMEOUT_MS, topics: [...new Set(scene.someNames(2))].map((name) => ({
+  const topics = [...new Set(scene.someNames(2))].map((name) => ({
     name, partitions: [...new Set(scene.somePartitions())].map((partitionIndex) => (
-      { partitionIndex, offset: scene.c.dice.mostly(offset(scene), [-1, -2]) })) })) })
+      { partitionIndex, offset: scene.c.dice.mostly(offset(scene), [-1, -2]) })) }))
+  return scene.caller().send(deleteRecords, { timeoutMs: TIMEOUT_MS, topics })
 }
 
 // ---- idempotence ------------------------------------------------------------------------------------------
@@ -209,5 +210,6 @@ function findEpochEnd(scene: Scene) {
   return scene.caller().send(offsetForLeaderEpoch, {
     replicaId: -1, topics: [...new Set(scene.someNames(2))].map((topic) => ({
       topic, partitions: scene.somePartitions().map((partition) => (
-        { partition, currentLeaderEpoch: leaderEpoch(scene), leaderEpoch: scene.c.dice.mostly(0, [-1, 1], 0.3) })) })) })
+        { partition, currentLeaderEpoch: leaderEpoch(scene),
+          leaderEpoch: scene.c.dice.mostly(0, [-1, 1], 0.3) })) })) })
 }

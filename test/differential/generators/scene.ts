@@ -26,7 +26,9 @@ export class Scene {
   /** Creates the first two topics, and gives alice random rights. */
   static async create(c: Conversation, configs: () => Record<string, string> = () => ({})): Promise<Scene> {
     const scene = new Scene(c)
-    for (const name of scene.names.slice(0, 2)) scene.topics.push(await createTopic(c, name, c.dice.int(1, 3), configs()))
+    for (const name of scene.names.slice(0, 2)) {
+      scene.topics.push(await createTopic(c, name, c.dice.int(1, 3), configs()))
+    }
     await grant(c, 'alice', scene.names.flatMap((name) => (
       c.dice.some(TOPIC_OPERATIONS, 0, 3).map((operation) => ['TOPIC', name, operation] as const))))
     return scene

@@ -37,5 +37,6 @@ export async function grant({ admin }: Conversation, user: User, rights: readonl
 /** One record for each value. `options.producerId` may be a symbol. */
 export function batchOf(values: readonly string[], options: BatchOptions = {}): Uint8Array {
   return buildBatch(values.map((value, index) => (
-    { key: Buffer.from(`k${index}`), value: Buffer.from(value), headers: [], timestamp: RECORD_TIME + index })), options)
+    { key: Buffer.from(`k${index}`), value: Buffer.from(value), headers: [], timestamp: RECORD_TIME + index })),
+      options)
 }

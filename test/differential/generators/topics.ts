@@ -69,7 +69,8 @@ function describe(scene: Scene) {
   const byId = version >= 12 && dice.chance(0.4)
   const named = scene.someNames().map((name) => (byId ? { name: null, topicId: scene.idOf(name) } : { name }))
   return scene.caller().send(metadata, {
-    topics: dice.mostly(named, version === 0 ? [[]] : [[], null]), allowAutoTopicCreation: version < 4 || dice.chance(0.3),
+    topics: dice.mostly(named, version === 0 ? [[]] : [[], null]),
+    allowAutoTopicCreation: version < 4 || dice.chance(0.3),
     includeClusterAuthorizedOperations: dice.chance(0.5), includeTopicAuthorizedOperations: dice.chance(0.5) }, version)
 }
 
