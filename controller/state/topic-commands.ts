@@ -7,7 +7,7 @@ import { topicByName, type MetadataImage, type TopicImage } from '../../src/meta
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { isInternalTopic, topicNameFault } from '../../src/metadata/topic-name.ts'
+import { isInternalTopic, topicCollisionFault, topicNameFault } from '../../src/metadata/topic-name.ts'
 import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacity.ts'
 import { activeIn, type CanLead } from './election.ts'
 import { accept, type CommandResult } from './command-result.ts'
@@ -154,15 +154,7 @@ function checkName(
   const exists = image.topicIdByName.has(name) && replaced === undefined
   if (exists) return fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
   if (takenNames.has(name)) return fault('INVALID_REQUEST', `topic ${name} is named twice`)
-  // In names of metrics both characters become an underscore (KAFKA-2337).
-  if (!/[._]/.test(name)) return undefined
-  const folded = name.replaceAll('.', '_')
-  for (const other of [...image.topicIdByName.keys(), ...takenNames]) {
-    if (other !== name && other.length === name.length && other.replaceAll('.', '_') === folded) {
-      return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with a topic whose name differs only in . and _`)
-    }
-  }
-  return undefined
+  return topicCollisionFault(name, image.topicIdByName.keys()) ?? topicCollisionFault(name, takenNames)
 }
 
 function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<Assignment> {

@@ -24,3 +24,15 @@ export function topicNameFault(name: string): Fault | undefined {
   return fault('INVALID_TOPIC_EXCEPTION', `topic name ${JSON.stringify(name.slice(0, LENGTH_MAX))} is not `
     + `1 to ${LENGTH_MAX} of [A-Za-z0-9._-], other than . and ..`)
 }
+
+/** In names of metrics both `.` and `_` become an underscore (KAFKA-2337). */
+export function topicCollisionFault(name: string, others: Iterable<string>): Fault | undefined {
+  if (!/[._]/.test(name)) return undefined
+  const folded = name.replaceAll('.', '_')
+  for (const other of others) {
+    if (other !== name && other.length === name.length && other.replaceAll('.', '_') === folded) {
+      return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with a topic whose name differs only in . and _`)
+    }
+  }
+  return undefined
+}

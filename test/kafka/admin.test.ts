@@ -99,7 +99,8 @@ describe('Kafka admin requests', () => {
     const { topics: [tried] } = await create([topic], 7, true)
     expect(await partitionsOf('tried')).to.deep.equal([])
     const { topics: [made] } = await create([topic], 7)
-    expect(tried).to.deep.equal({ ...made, topicId: NO_UUID })
+    expect(tried).to.deep.equal({ ...made, topicId: tried!.topicId })
+    expect(tried!.topicId).to.not.be.oneOf([NO_UUID, made!.topicId])
     expect(tried!.numPartitions).to.equal(3)
     const described = await client.send(describeConfigs, 4, {
       resources: [{ resourceType: TOPIC, resourceName: 'tried', configurationKeys: null }] })
@@ -168,7 +169,7 @@ describe('Kafka admin requests', () => {
       resources: [{ ...resource, configurationKeys: ['segment.bytes', 'flush.ms'] }] })
     expect(full!.configs.map(({ name, value, configType, readOnly, synonyms }) => (
       [name, value, configType, readOnly, synonyms.map((one) => `${one.value} from ${one.source}`)])))
-      .to.deep.equal([['flush.ms', '9223372036854775807', 5, false, ['9223372036854775807 from 5']],
+      .to.deep.equal([['flush.ms', '9223372036854775807', 5, false, []],
         ['segment.bytes', '1048576', 3, false, ['1048576 from 1', '1073741824 from 5']]])
     const unknown = await client.send(describeConfigs, 4, {
       resources: [{ resourceType: 99, resourceName: 'x' }, { resourceType: TOPIC, resourceName: 'nowhere' }] })

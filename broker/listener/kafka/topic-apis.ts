@@ -5,7 +5,7 @@ import { ErrorCode, fault, ok, refuse, refuseWith, type Result } from '../../../
 import { ADMIN_KEYS, checkTopicConfigs, describeValues, plainTopicValue } from '../../../src/config/admin-keys.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
-import { topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { topicCollisionFault, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, checkItemCount, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { configEntries } from './config-apis.ts'
@@ -96,6 +96,7 @@ function checked({ access, image }: AdminNeeds, { principal }: AdminCaller,
   const { name, configs } = topic
   return refuseWith(access.fault(principal, 'createTopic', name) ?? topicNameFault(name)
     ?? (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`) : undefined)
+    ?? topicCollisionFault(name, image().topicIdByName.keys())
     ?? checkTopicConfigs(new Map(configs.flatMap(({ name: key, value }) => (
       value === null ? [] : [[key, plainTopicValue(key, value)]]))))
     ?? converted.fault)

@@ -70,7 +70,9 @@ export const CREDENTIALS: Generator = {
         deletions: dice.times(0, 1, () => ({ name: name(), mechanism: mechanism() })),
         upsertions: dice.times(0, 2, upsertion) })],
       [1, () => scene.caller().send(describeUserScramCredentials, {
-        users: dice.chance(0.2) ? null : dice.times(0, 3, () => ({ name: name() })) })]])
+        users: dice.times(0, 3, () => ({ name: name() })) })],
+      // Kafka does not respond to this when it rejects the caller.
+      [0.2, () => c.admin.send(describeUserScramCredentials, { users: null })]])
   }
 }
 
