@@ -4,9 +4,11 @@ import type { Generator } from '../conversation.ts'
 import { ACLS, CREDENTIALS, QUOTAS } from './access.ts'
 import { CONFIGS } from './configs.ts'
 import { AUTHENTICATION, CLUSTER } from './connections.ts'
+import { COORDINATORS } from './coordinators.ts'
 import { FETCH_SESSIONS, IDEMPOTENCE, RECORDS } from './records.ts'
 import { TOPICS } from './topics.ts'
 
 export const GENERATORS: readonly Generator[] = [
-  TOPICS, CONFIGS, RECORDS, IDEMPOTENCE, FETCH_SESSIONS, ACLS, CREDENTIALS, QUOTAS, CLUSTER, AUTHENTICATION
+  TOPICS, CONFIGS, RECORDS, IDEMPOTENCE, FETCH_SESSIONS, ACLS, CREDENTIALS, QUOTAS, CLUSTER, AUTHENTICATION,
+  ...COORDINATORS
 ]

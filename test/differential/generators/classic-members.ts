@@ -1,0 +1,166 @@
+// Members of the classic group protocol. Each has its own connection, because JoinGroup and SyncGroup stay pending.
+
+import { ErrorCode } from '../../../src/base/error-code.ts'
+import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src/kafka/consumer-protocol.ts'
+import {
+  describeGroups, heartbeat, joinGroup, leaveGroup, syncGroup
+} from '../../../src/kafka/messages/group-messages.ts'
+import type { Received } from '../../../src/kafka/schema.ts'
+import type { Connection } from '../conversation.ts'
+import { LONG_TIMEOUT_MS, NO_MEMBER, type Action, type GroupScene, type Identity } from './group-scene.ts'
+
+/** The first versions with instance ids. */
+const STATIC_FROM = { join: 5, others: 3 }
+const KNOWN_IDS_FROM = 4
+/** All in the same order of preference: Kafka breaks a tied vote by the hashes of the names. */
+const PROTOCOLS = [['range', 'sticky'], ['sticky'], ['other'], []]
+
+interface Member {
+  readonly connection: Connection
+  readonly groupInstanceId: string | null
+  memberId: string
+  generationId: number
+  protocolName: string
+  topics: readonly string[]
+  /** The members that its last JoinGroup response listed. */
+  followers: readonly string[]
+  needsSync: boolean
+  pending: { readonly isAnswered: () => boolean; readonly receive: () => Promise<void> } | undefined
+}
+
+export class ClassicMembers {
+  readonly #scene: GroupScene
+  readonly #members: readonly Member[]
+  readonly #generations: number[] = []
+  #state = 'Dead'
+
+  /** One member for each instance id; null for a dynamic one. */
+  constructor(scene: GroupScene, instanceIds: readonly (string | null)[]) {
+    const { conversation } = scene
+    this.#scene = scene
+    this.#members = instanceIds.map((groupInstanceId) => ({
+      connection: conversation.connect('admin'), groupInstanceId, memberId: '', generationId: -1, protocolName: 'range',
+      topics: this.#someTopics(), followers: [], needsSync: false, pending: undefined }))
+  }
+
+  sender(): Identity {
+    const { dice } = this.#scene.conversation
+    return dice.chance(0.2) ? NO_MEMBER : this.#identity(dice.pick(this.#members))
+  }
+
+  actions(): Action[] {
+    const { dice } = this.#scene.conversation
+    const withIdle = (act: (member: Member) => Promise<unknown>) => async () => {
+      const idle = this.#members.filter(({ pending }) => pending === undefined)
+      if (idle.length > 0) await act(dice.pick(idle))
+    }
+    return [
+      [3, () => this.rebalance()], [3, withIdle((member) => this.#join(member, true))],
+      [2, withIdle((member) => this.#sync(member, this.#identity(member)))],
+      [3, () => this.#heartbeat()], [1.5, withIdle((member) => this.#leave(member))]]
+  }
+
+  /** Every member does what a correct client would do next. */
+  async rebalance(): Promise<void> {
+    const { dice } = this.#scene.conversation
+    for (const member of dice.some(this.#members, this.#members.length)) {
+      if (member.pending === undefined && !member.needsSync) await this.#join(member, false)
+    }
+    for (const member of dice.some(this.#members, this.#members.length)) {
+      if (member.pending === undefined && member.needsSync) await this.#sync(member, identityOf(member))
+    }
+  }
+
+  async #join(member: Member, mayVary: boolean): Promise<void> {
+    const { conversation, groupId } = this.#scene
+    const { dice } = conversation
+    const vary = <T>(usual: T, unusual: readonly T[], probability: number) => (
+      dice.mostly(usual, unusual, mayVary ? probability : 0))
+    const { groupInstanceId } = member
+    // A static member restarts without its member id.
+    if (groupInstanceId !== null) member.memberId = vary(member.memberId, [''], 0.4)
+    member.topics = vary(member.topics, [this.#someTopics()], 0.2)
+    const metadata = writeConsumerSubscription({ topics: member.topics, userData: null }, 1)
+    const version = conversation.version(joinGroup, groupInstanceId === null ? 0 : STATIC_FROM.join)
+    const request = {
+      groupId: vary(groupId, [''], 0.03), groupInstanceId, sessionTimeoutMs: vary(LONG_TIMEOUT_MS, [1, 2e9], 0.05),
+      rebalanceTimeoutMs: LONG_TIMEOUT_MS, protocolType: vary('consumer', ['connect', ''], 0.08), reason: null,
+      protocols: vary(['range'], PROTOCOLS, 0.25).map((name) => ({ name, metadata })) }
+    if (member.memberId === '' && groupInstanceId === null && version >= KNOWN_IDS_FROM) {
+      const first = await member.connection.send(joinGroup, { ...request, memberId: '' }, version)
+      if (first.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) return
+      member.memberId = first.memberId
+    } else if (groupInstanceId === null) member.memberId = vary(member.memberId, ['stranger'], 0.04)
+    const complete = { ...request, memberId: member.memberId }
+    if (this.#state === 'Dead' || this.#state === 'Empty') {
+      this.#joined(member, await member.connection.send(joinGroup, complete, version))
+    } else {
+      const started = await member.connection.start(joinGroup, complete, version)
+      member.pending = {
+        isAnswered: () => started.isAnswered, receive: async () => { this.#joined(member, await started.response()) } }
+    }
+    await this.#settle()
+  }
+
+  #joined(member: Member, response: Received<typeof joinGroup.response>): void {
+    const { errorCode, generationId, memberId, members, protocolName } = response
+    if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.FENCED_INSTANCE_ID) member.memberId = ''
+    if (errorCode !== 0) return
+    Object.assign(member, { generationId, memberId, protocolName, needsSync: true })
+    member.followers = members.map((one) => one.memberId)
+    if (!this.#generations.includes(generationId)) this.#generations.push(generationId)
+  }
+
+  /** The leader gives each partition to one of the first two members. */
+  async #sync(member: Member, identity: Identity): Promise<void> {
+    const { conversation, groupId, topics } = this.#scene
+    const { dice } = conversation
+    const assignments = member.followers.slice(0, topics.length).map((memberId, index) => ({
+      memberId, assignment: writeConsumerAssignment(
+        { assignedPartitions: [{ topic: topics[index]!.name, partitions: [0] }], userData: null }, 1) }))
+    const started = await member.connection.start(syncGroup, {
+      groupId, ...identity, generationId: identity.generationIdOrMemberEpoch, assignments,
+      protocolType: dice.mostly('consumer', ['connect', null], 0.04),
+      protocolName: dice.mostly(member.protocolName, ['other', null], 0.04)
+    }, conversation.version(syncGroup, member.groupInstanceId === null ? 0 : STATIC_FROM.others))
+    member.needsSync = false
+    member.pending = { isAnswered: () => started.isAnswered, receive: async () => { await started.response() } }
+    await this.#settle()
+  }
+
+  #heartbeat(): Promise<unknown> {
+    const { conversation: { dice }, groupId } = this.#scene
+    const identity = this.#identity(dice.pick(this.#members))
+    return this.#scene.caller().send(heartbeat, {
+      groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05), ...identity,
+      generationId: identity.generationIdOrMemberEpoch })
+  }
+
+  async #leave(member: Member): Promise<void> {
+    const { conversation: { dice }, groupId } = this.#scene
+    const members = [member, ...dice.some(this.#members, 0, 1).filter((other) => other.pending === undefined)]
+      .map((one) => this.#identity(one)).map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId }))
+    await this.#scene.caller().send(
+      leaveGroup, { groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05), memberId: members[0]!.memberId, members })
+    await this.#settle()
+  }
+
+  /** Waits until the group has stopped changing, and receives the responses that have arrived. */
+  async #settle(): Promise<void> {
+    const { conversation, groupId } = this.#scene
+    this.#state = (await conversation.admin.poll(describeGroups, { groups: [groupId] })).groups[0]!.groupState
+    for (const member of this.#members) {
+      if (member.pending?.isAnswered() !== true) continue
+      await member.pending.receive()
+      member.pending = undefined
+    }
+  }
+
+  #identity(member: Member): Identity { return this.#scene.mistaken(identityOf(member), this.#generations) }
+
+  #someTopics(): readonly string[] { return this.#scene.conversation.dice.some(this.#scene.topics).map(({ name }) => name) }
+}
+
+function identityOf({ generationId, groupInstanceId, memberId }: Member): Identity {
+  return { memberId, groupInstanceId, generationIdOrMemberEpoch: generationId }
+}

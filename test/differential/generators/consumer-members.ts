@@ -1,0 +1,140 @@
+// Members of the consumer group protocol (KIP-848).
+//
+// Kafka's uniform assignor depends on the hashes of random ids. So several members use the range assignor and choose
+// their own member ids, and only a single member may use the default assignor or let the broker choose its id.
+
+import { ErrorCode } from '../../../src/base/error-code.ts'
+import { consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
+import type { Sent } from '../../../src/kafka/schema.ts'
+import {
+  FUTURE_EPOCH, LONG_TIMEOUT_MS, NO_MEMBER, type Action, type GroupScene, type Identity
+} from './group-scene.ts'
+
+type Request = Sent<typeof consumerGroupHeartbeat.request>
+type Partitions = NonNullable<Request['topicPartitions']>
+
+interface Member {
+  readonly instanceId: string | null
+  memberId: string
+  /** 0 while it is not in the group. */
+  memberEpoch: number
+  readonly epochs: number[]
+  assigned: Partitions
+  /** What it last reported to own. */
+  reported: Partitions
+}
+
+/** Requests that every broker must reject. */
+const INVALID: readonly Partial<Request>[] = [
+  { groupId: '' }, { memberEpoch: -3 }, { instanceId: '' }, { rackId: '' }, { instanceId: ' ' }, { rackId: ' ' },
+  { serverAssignor: 'unknown' }, { memberEpoch: 0, rebalanceTimeoutMs: -1 }, { memberEpoch: 0, topicPartitions: null },
+  { memberEpoch: 0, subscribedTopicNames: null }, { memberEpoch: -2, instanceId: null },
+  { memberEpoch: FUTURE_EPOCH }, { memberEpoch: FUTURE_EPOCH, memberId: '' },
+  { memberEpoch: FUTURE_EPOCH, memberId: 'stranger' }, { memberEpoch: -1, memberId: 'stranger' },
+  { memberEpoch: FUTURE_EPOCH, instanceId: 'stranger' }, { memberEpoch: -1, instanceId: 'stranger' }]
+
+export class ConsumerMembers {
+  readonly #scene: GroupScene
+  readonly #members: readonly Member[]
+  readonly #serverAssignor: string | null
+  #lastId = 0
+
+  /** One member for each instance id; null for a dynamic one. */
+  constructor(scene: GroupScene, instanceIds: readonly (string | null)[], isAlone = instanceIds.length === 1) {
+    const { dice } = scene.conversation
+    this.#scene = scene
+    this.#serverAssignor = isAlone ? dice.pick([null, 'uniform', 'range']) : 'range'
+    this.#members = instanceIds.map((instanceId) => ({
+      instanceId, memberId: isAlone && dice.chance(0.3) ? '' : this.#newId(), memberEpoch: 0, epochs: [], assigned: [],
+      reported: [] }))
+  }
+
+  sender(): Identity {
+    const { dice } = this.#scene.conversation
+    const { epochs, instanceId, memberEpoch, memberId } = dice.pick(this.#members)
+    return dice.chance(0.15) ? NO_MEMBER : this.#scene.mistaken(
+      { memberId, groupInstanceId: instanceId, generationIdOrMemberEpoch: memberEpoch || -1 }, epochs)
+  }
+
+  actions(): Action[] {
+    const { dice } = this.#scene.conversation
+    const some = () => dice.pick(this.#members)
+    return [
+      [9, () => this.#heartbeat(some())], [1.5, () => this.#heartbeat(some(), this.#subscription())],
+      [1, () => this.#repeatEarlier(some())], [1, () => this.#leave(some())],
+      [1, () => this.#send(some(), { ...this.#join(some()), ...dice.pick(INVALID) })]]
+  }
+
+  /** Kafka assigns partitions only during a heartbeat, so one follows each change from outside. */
+  async notice(): Promise<void> {
+    await this.#heartbeat(this.#members.find(({ memberEpoch }) => memberEpoch !== 0) ?? this.#members[0]!)
+  }
+
+  async #heartbeat(member: Member, changes: Partial<Request> = {}): Promise<void> {
+    const { dice } = this.#scene.conversation
+    if (member.memberEpoch === 0) return this.#send(member, this.#join(member))
+    const isSlow = dice.chance(0.15)
+    const mustReport = member.assigned !== member.reported || dice.chance(0.3)
+    await this.#send(member, {
+      ...this.#identity(member), topicPartitions: !mustReport ? null : isSlow ? member.reported : member.assigned,
+      ...changes })
+  }
+
+  /** As after a lost response, or from a member that fell further behind. */
+  #repeatEarlier(member: Member): Promise<void> {
+    const memberEpoch = this.#scene.conversation.dice.pick([0, ...member.epochs.slice(-3)])
+    return this.#send(member, memberEpoch === 0 ? this.#join(member)
+      : { ...this.#identity(member), memberEpoch, topicPartitions: member.reported })
+  }
+
+  async #leave(member: Member): Promise<void> {
+    const memberEpoch = member.instanceId !== null && this.#scene.conversation.dice.chance(0.6) ? -2 : -1
+    await this.#send(member, { ...this.#identity(member), memberEpoch })
+    if (this.#members.some((one) => one.memberEpoch !== 0)) await this.notice()
+  }
+
+  async #send(member: Member, request: Request): Promise<void> {
+    const { conversation } = this.#scene
+    const version = member.memberId === '' ? 0 : conversation.version(consumerGroupHeartbeat)
+    const isJoin = request.memberEpoch === 0
+    const caller = isJoin ? this.#scene.caller() : conversation.admin
+    const response = await caller.send(consumerGroupHeartbeat, request, version)
+    // Members that were drawn for an invalid request may differ from the one that it names.
+    const sender = this.#members.find(({ memberId }) => memberId === request.memberId)
+    if (sender === undefined) return
+    if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID && request.instanceId === sender.instanceId) {
+      sender.memberEpoch = 0
+    }
+    if (response.errorCode !== 0) return
+    if (response.memberEpoch < 0) {
+      Object.assign(sender, { memberId: this.#newId(), memberEpoch: 0, assigned: [], reported: [] })
+      return
+    }
+    sender.memberId = response.memberId ?? sender.memberId
+    sender.memberEpoch = response.memberEpoch
+    sender.reported = request.topicPartitions ?? sender.reported
+    sender.assigned = response.assignment?.topicPartitions ?? sender.assigned
+    if (!sender.epochs.includes(sender.memberEpoch)) sender.epochs.push(sender.memberEpoch)
+  }
+
+  #join(member: Member): Request {
+    return {
+      ...this.#identity(member), memberEpoch: 0, rebalanceTimeoutMs: LONG_TIMEOUT_MS, ...this.#subscription(),
+      rackId: this.#scene.conversation.dice.mostly(null, ['rack']), serverAssignor: this.#serverAssignor,
+      topicPartitions: [] }
+  }
+
+  #identity({ instanceId, memberEpoch, memberId }: Member): Request {
+    return { groupId: this.#scene.groupId, memberId, memberEpoch, instanceId }
+  }
+
+  #subscription(): Partial<Request> {
+    const { conversation, topics } = this.#scene
+    const { dice } = conversation
+    return { subscribedTopicNames: [
+      ...dice.some(topics).map(({ name }) => name), ...dice.mostly([], [[conversation.name('none')]], 0.1)] }
+  }
+
+  /** Sorts before every id that a broker generates. */
+  #newId(): string { return `!${++this.#lastId}` }
+}
