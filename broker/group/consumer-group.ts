@@ -325,9 +325,13 @@ export class ConsumerGroup implements Group {
 
   subscribedTopics(): ReadonlySet<string> { return subscribedTopics(this.#state, this.#needs.permissions) }
 
-  checkCommit({ generationIdOrMemberEpoch: memberEpoch, memberId, offsets }: CommitRequest): Fault | undefined {
+  checkCommit(request: CommitRequest): Fault | undefined {
+    const { generationIdOrMemberEpoch: memberEpoch, memberId, offsets } = request
     if (memberEpoch < 0 && this.#state.members.size === 0) return undefined
     const member = this.#state.members.get(memberId)
+    if (request.isClassicOnly === true && member?.metadata.classicMemberMetadata === null) {
+      return fault('UNSUPPORTED_VERSION', 'members of the new group protocol need OffsetCommit version 9 or later')
+    }
     // It has not heard of its new epoch yet, which changes nothing for what it had and keeps.
     if (memberEpoch === member?.current.previousMemberEpoch) {
       const { topicIdByName } = this.#needs.context.image()

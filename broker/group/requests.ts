@@ -139,6 +139,8 @@ export interface CommitRequest {
   readonly retentionTimeMs: number
   /** Kafka's TxnOffsetCommit is accepted during a rebalance, and without a member while the group has members. */
   readonly isTxnOffsetCommit?: boolean
+  /** The request has a version that members of the new group protocol may not use. */
+  readonly isClassicOnly?: boolean
   readonly offsets: readonly OffsetToCommit[]
 }
 

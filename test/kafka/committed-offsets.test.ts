@@ -5,6 +5,7 @@ import { expect } from 'chai'
 
 import type { Call } from '../../broker/listener/kafka/dispatch.ts'
 import { offsetHandlers } from '../../broker/listener/kafka/offset-apis.ts'
+import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
@@ -100,7 +101,8 @@ describe('an OffsetCommit by topic id', () => {
     const [imageOnArrival, topicId] = [bench.image, bench.topicId(TOPIC)]
     bench.deleteTopic(TOPIC)
     bench.setTopic(TOPIC, 1)
-    const { run } = offsetHandlers({ groups: bench.groups, timers: bench.time, image: () => imageOnArrival })
+    const { run } = offsetHandlers(
+      { access: OPEN_ACCESS, groups: bench.groups, timers: bench.time, image: () => imageOnArrival })
       .find(({ api }) => api.key === offsetCommit.key)!
     const response = await run({
       groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null, retentionTimeMs: -1,

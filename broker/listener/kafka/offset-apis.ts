@@ -1,5 +1,6 @@
 // The APIs of committed offsets.
 
+import type { Access } from '../../../src/access/authorizer.ts'
 import { nextTurn } from '../../../src/base/async.ts'
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
@@ -9,11 +10,13 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Timers } from '../../../src/ports.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset } from '../../group/requests.ts'
+import { commitErrors } from './commit-errors.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
 import { OffsetResets } from './offset-resets.ts'
 import { pacedHandler, type MapPaced } from './pacer.ts'
 
 export interface OffsetNeeds {
+  readonly access: Access
   readonly groups: GroupCoordinator
   readonly timers: Timers
   image(): MetadataImage
@@ -21,6 +24,8 @@ export interface OffsetNeeds {
 
 /** First version of OffsetCommit and OffsetFetch that names topics by their ids only. */
 const TOPIC_IDS_FROM = 10
+/** First version of OffsetCommit that members of the new group protocol may use. */
+const MEMBER_EPOCHS_FROM = 9
 /** First version of OffsetFetch that asks for several groups at once. */
 const MANY_GROUPS_FROM = 8
 /** First version of OffsetFetch whose response has an error code for the whole group. */
@@ -36,21 +41,24 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
       const topics = isLarge ? await mapPaced(request.topics, (topic) => withName(needs.image(), topic, version))
         : request.topics.map((topic) => withName(needs.image(), topic, version))
       const commit = {
-        ...request, offsets: topics.flatMap(({ known, partitions, topicId }) => (known === undefined ? []
+        ...request, isClassicOnly: version < MEMBER_EPOCHS_FROM,
+        offsets: topics.flatMap(({ known, partitions, topicId }) => (known === undefined ? []
           : partitions.map((one) => ({
             topic: known, topicId: version < TOPIC_IDS_FROM ? undefined : topicId,
             partition: one.partitionIndex, offset: one.committedOffset,
             leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))))
       }
       if (isLarge) await nextTurn(needs.timers)
-      const committed = await resets.commit(client, commit)
+      const denied = needs.access.fault(client.principal, 'commitOffsets', request.groupId)?.code
+      const codes = denied !== undefined ? []
+        : await commitErrors(needs, client.principal, commit, () => resets.commit(client, commit))
       if (isLarge) await nextTurn(needs.timers)
       let next = 0
-      const nextCode = () => (committed.ok ? committed.value[next++]!.fault?.code ?? 0 : committed.fault.code)
       return {
         topics: topics.map(({ known, name, partitions, topicId }) => ({
           name, topicId, partitions: partitions.map(({ partitionIndex }) => (
-            { partitionIndex, errorCode: known === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : nextCode() })) }))
+            { partitionIndex, errorCode: denied ?? (known === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : codes[next++]!) }
+          )) }))
       }
     }),
     pacedHandler(needs.timers, offsetFetch, async (request, call, mapPaced) => {

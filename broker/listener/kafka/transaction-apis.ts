@@ -1,7 +1,7 @@
 // What a producer sends about its transactions, but for Produce and InitProducerId.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { fault, type Fault } from '../../../src/base/error-code.ts'
+import { fault, refuse, type Fault } from '../../../src/base/error-code.ts'
 import {
   addOffsetsToTxn, addPartitionsToTxn, endTxn, txnOffsetCommit
 } from '../../../src/kafka/messages/transaction-messages.ts'
@@ -12,6 +12,7 @@ import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { byTopic } from './admin-requests.ts'
+import { commitErrors } from './commit-errors.ts'
 import { handler, type Handler } from './dispatch.ts'
 
 export interface TransactionApiNeeds {
@@ -54,14 +55,19 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
     }),
     handler(txnOffsetCommit, async (request, { client, version }) => {
       const { producerEpoch, producerId, topics, transactionalId } = request
-      const committed = await needs.groups.commit({
+      const { principal: who } = client
+      const commit = {
         ...request, retentionTimeMs: -1, isTxnOffsetCommit: true,
         offsets: topics.flatMap(({ name, partitions }) => partitions.map((one) => ({
           topic: name, partition: one.partitionIndex, offset: one.committedOffset,
-          leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))) }, client.principal, {
-        transactionalId, joins: version >= RAISING_FROM, producerId, producerEpoch })
+          leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))) }
+      const denied = needs.access.fault(who, 'commitInTransaction', transactionalId)
+        ?? needs.access.fault(who, 'commitOffsets', request.groupId)
+      const codes = denied !== undefined ? [] : await commitErrors(needs, who, commit, async () => (
+        request.groupId === '' ? refuse('INVALID_GROUP_ID', 'the group id is empty') : needs.groups.commit(
+          commit, who, { transactionalId, joins: version >= RAISING_FROM, producerId, producerEpoch })))
       let next = 0
-      const codeOfNext = () => (committed.ok ? committed.value[next++]!.fault?.code ?? 0 : committed.fault.code)
+      const codeOfNext = () => denied?.code ?? codes[next++]!
       return { topics: topics.map(({ name, partitions }) => ({
         name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: codeOfNext() })) })) }
     })
