@@ -7,6 +7,7 @@
 
 import { fault, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Timer } from '../../src/ports.ts'
+import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
 import { deliveryAfter, mustSendAssignment } from './assignment-delivery.ts'
 import { ConsumerMembers } from './consumer-members.ts'
@@ -16,7 +17,7 @@ import {
 import { describeConsumerGroup, wantsSame } from './consumer-view.ts'
 import type { Group } from './group.ts'
 import { PartitionOwners } from './partition-owners.ts'
-import { includedIn, samePartitions, type Partitions } from './partitions.ts'
+import { includedIn, samePartitions, union, type Partitions } from './partitions.ts'
 import { RebalanceHistory } from './rebalance-history.ts'
 import { isReconciled, reconcile, UNASSIGNED } from './reconciliation.ts'
 import { MemberState, type ConsumerMemberRecord, type CurrentAssignment, type GroupRecord } from './records.ts'
@@ -332,11 +333,14 @@ export class ConsumerGroup implements Group {
     if (request.isClassicOnly === true && member?.metadata.classicMemberMetadata === null) {
       return fault('UNSUPPORTED_VERSION', 'members of the new group protocol need OffsetCommit version 9 or later')
     }
-    // It has not heard of its new epoch yet, which changes nothing for what it had and keeps.
-    if (memberEpoch === member?.current.previousMemberEpoch) {
-      const { topicIdByName } = this.#needs.context.image()
-      const isKept = includedIn(member.kept)
-      if (offsets.every(({ partition, topic }) => isKept(topicIdByName.get(topic) ?? '', partition))) return undefined
+    // An earlier epoch is valid for partitions that the member has held ever since (KIP-1251).
+    if (member !== undefined && memberEpoch < member.current.memberEpoch) {
+      const image = this.#needs.context.image()
+      const isKept = includedIn(
+        member.held.reduce<Partitions>((all, one) => (one.since <= memberEpoch ? union(all, one.partitions) : all), []))
+      const isValid = offsets.every((one) => checkPartitionExists(image, one) !== undefined
+        || isKept(image.topicIdByName.get(one.topic)!, one.partition))
+      if (isValid) return undefined
     }
     return this.#checkMember(memberId, memberEpoch)
   }

@@ -1,7 +1,7 @@
 // A group of the new protocol as its records tell it. Replaying them is the only way to change it, so every coordinator
 // of the group comes to the same state.
 
-import { intersection, type Partitions } from './partitions.ts'
+import { difference, intersection, union, type Partitions } from './partitions.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import type { ConsumerMemberRecord, CurrentAssignment, GroupRecord } from './records.ts'
 
@@ -13,8 +13,11 @@ export interface ConsumerMember {
   readonly current: CurrentAssignment
   /** What it shall have. */
   readonly target: Partitions
-  /** What it has had without a break since `current.previousMemberEpoch`, as far as the records still tell. */
-  readonly kept: Partitions
+  /**
+   * Its assigned and unrevoked partitions, by the epoch since which it has held them. After compaction of the records
+   * that epoch may be a later one.
+   */
+  readonly held: readonly { readonly since: number; readonly partitions: Partitions }[]
 }
 
 export type ConsumerRecord = Exclude<GroupRecord, { readonly kind: 'classicGroup' | 'offset' }>
@@ -29,7 +32,7 @@ const UNKNOWN_METADATA: ConsumerMemberRecord = {
 }
 
 export function unknownMember(id: string): ConsumerMember {
-  return { id, metadata: UNKNOWN_METADATA, current: UNASSIGNED, target: [], kept: [] }
+  return { id, metadata: UNKNOWN_METADATA, current: UNASSIGNED, target: [], held: [] }
 }
 
 export class ConsumerState {
@@ -92,16 +95,23 @@ export class ConsumerState {
   }
 }
 
-function changeOf(record: MemberRecord, { current: before, kept }: ConsumerMember): Partial<ConsumerMember> {
+function changeOf(record: MemberRecord, { current: before, held }: ConsumerMember): Partial<ConsumerMember> {
   switch (record.kind) {
     case 'member': return { metadata: record.value ?? UNKNOWN_METADATA }
     case 'targetAssignment': return { target: record.value?.topicPartitions ?? [] }
     case 'currentAssignment': {
       const current = record.value ?? UNASSIGNED
-      const had = current.memberEpoch === before.memberEpoch ? kept : before.assignedPartitions
-      return { current, kept: intersection(had, current.assignedPartitions) }
+      const now = ownedBy(current)
+      return { current, held: [
+        ...held.map(({ partitions, since }) => ({ since, partitions: intersection(partitions, now) })),
+        { since: current.memberEpoch, partitions: difference(now, ownedBy(before)) }
+      ].filter(({ partitions }) => partitions.length > 0) }
     }
   }
+}
+
+function ownedBy({ assignedPartitions, partitionsPendingRevocation }: CurrentAssignment): Partitions {
+  return union(assignedPartitions, partitionsPendingRevocation)
 }
 
 // ---- changes ----------------------------------------------------------------------------------------------
