@@ -26,7 +26,8 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
     const bytes = texts.map((text) => Buffer.byteLength(text ?? '')).find((length) => length > STRING_BYTES_MAX)
     if (bytes !== undefined) return invalid(`the ${what} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
   }
-  if (instanceId === '') return invalid('an empty instanceId: leave it out')
+  if (instanceId?.trim() === '') return invalid('an empty instanceId: leave it out')
+  if (rackId?.trim() === '') return invalid('an empty rackId: leave it out')
   if (memberEpoch < STATIC_LEAVE_EPOCH) return invalid(`member epoch ${memberEpoch}: at least ${STATIC_LEAVE_EPOCH}`)
   if (memberId === '' && memberEpoch !== JOIN_EPOCH) return invalid('memberId is empty')
   if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) {

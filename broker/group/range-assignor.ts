@@ -5,7 +5,9 @@ import { subscriptionsOf, type Assignor } from './assignor.ts'
 import type { TopicPartitions } from './records.ts'
 
 export const assignRanges: Assignor = (members, partitionsOf) => {
-  const sorted = members.toSorted((a, b) => compareText(a.instanceId ?? a.id, b.instanceId ?? b.id))
+  // Static members come first, as in Kafka.
+  const sorted = members.toSorted((a, b) => Number(a.instanceId === null) - Number(b.instanceId === null)
+    || compareText(a.instanceId ?? a.id, b.instanceId ?? b.id))
   const assigned = new Map(members.map(({ id }) => [id, [] as TopicPartitions[]]))
   for (const [topicId, subscriptions] of subscriptionsOf(sorted).ofTopic) {
     const count = partitionsOf(topicId)

@@ -32,15 +32,13 @@ export function reconcile({ current, target, assignmentEpoch, owned, isFree }: R
   if (isReconciled(current, assignmentEpoch)) return current
   const hasGivenUp = (revoked: Partitions) => (
     revoked.length === 0 || (owned !== null && intersection(owned, revoked).length === 0))
-  let epoch = current.memberEpoch
-  if (current.state === MemberState.unrevokedPartitions) {
-    if (!hasGivenUp(current.partitionsPendingRevocation)) return current
-    epoch = Math.min(epoch + 1, assignmentEpoch)
+  if (current.state === MemberState.unrevokedPartitions && !hasGivenUp(current.partitionsPendingRevocation)) {
+    return current
   }
   const kept = intersection(current.assignedPartitions, target)
   const revoked = difference(current.assignedPartitions, kept)
   if (!hasGivenUp(revoked)) {
-    return changed(current, epoch, MemberState.unrevokedPartitions, kept, revoked)
+    return changed(current, current.memberEpoch, MemberState.unrevokedPartitions, kept, revoked)
   }
   const missing = difference(target, kept)
   const free = filterPartitions(missing, isFree)
