@@ -6,7 +6,7 @@
 // requests wait for the leader's assignment, which is replicated before anybody gets it. Each round is a generation:
 // requests of older ones are refused.
 
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Timer } from '../../src/ports.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
 import { checkClassicJoin, refusedJoin } from './classic-join.ts'
@@ -409,7 +409,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.members.delete(member)
     this.#unsynced.delete(member.id)
     if (this.#leader === member.id) this.#leader = this.members.all[0]?.id ?? null
-    member.join?.(refusedJoin(reason, member.id))
+    member.join?.(refusedJoin(reason, reason.code === ErrorCode.UNKNOWN_MEMBER_ID ? '' : member.id))
     member.sync?.(refuseWith(reason))
   }
 

@@ -35,9 +35,9 @@ export async function joinConsumerGroup(
   needs: ClassicRequestNeeds, group: ConsumerGroup, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
   const { memberId, protocols } = request
   const subscription = readSubscription(group, request)
-  if (!subscription.ok) return refusedJoin(subscription.fault, memberId)
+  if (!subscription.ok) return refusedJoin(subscription.fault, '')
   const found = findJoining(needs, group, request)
-  if (!found.ok) return refusedJoin(found.fault, memberId)
+  if (!found.ok) return refusedJoin(found.fault, '')
   const { member } = found.value
   if (memberId === '' && request.groupInstanceId === null && request.requiresKnownMemberId) {
     return refusedJoin(fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer'), member.id)
@@ -112,11 +112,14 @@ export function syncWithConsumerGroup(
   if (!found.ok) return found
   const member = found.value
   const { assignedPartitions, memberEpoch, state } = member.current
+  const [protocol] = member.metadata.classicMemberMetadata!.supportedProtocols
+  if ((request.protocolType ?? CONSUMER) !== CONSUMER || (request.protocolName ?? protocol!.name) !== protocol!.name) {
+    return refuse('INCONSISTENT_GROUP_PROTOCOL', `the member has joined with ${CONSUMER}/${protocol!.name}`)
+  }
   group.heard(member, client)
   const isRevoking = state === MemberState.unrevokedPartitions
   if (group.epoch > memberEpoch && !isRevoking) return refuseWith(rebalancing(group, member))
   if (!isRevoking) group.hasActed(member)
-  const [protocol] = member.metadata.classicMemberMetadata!.supportedProtocols
   const named = { assignedPartitions: toTopicNames(assignedPartitions, needs.image()), userData: null }
   const assignment = writeConsumerAssignment(named, versionOf(protocol!.metadata))
   return ok({ protocolType: CONSUMER, protocolName: protocol!.name, assignment })

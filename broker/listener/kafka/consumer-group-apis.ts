@@ -41,11 +41,11 @@ export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handl
         assignment: assignment === null ? null : { topicPartitions: assignment } }
     }),
     pacedHandler(needs.timers, consumerGroupDescribe, async (request, { client: { principal } }, mapPaced) => ({
-      groups: await mapPaced(await distinctNames(request.groupIds, mapPaced), (groupId) => ({
-        groupId, ...describe(groups.describe(groupId, principal), groupId, needs.image()),
-        authorizedOperations: request.includeAuthorizedOperations
-          ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
-      }))
+      groups: await mapPaced(await distinctNames(request.groupIds, mapPaced), (groupId) => {
+        const group = describe(groups.describe(groupId, principal), groupId, needs.image())
+        return { groupId, ...group, authorizedOperations: request.includeAuthorizedOperations && group.errorCode === 0
+          ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED }
+      })
     }))
   ]
 }

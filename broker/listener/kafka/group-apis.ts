@@ -93,10 +93,11 @@ function memberHandlers({ groups }: GroupNeeds): readonly Handler[] {
     }),
     handler(syncGroup, async (request, call) => {
       const { assignments, protocolName, protocolType } = request
-      const unnamed = call.version < NAMED_PROTOCOL_FROM ? null : ''
+      if (call.version >= NAMED_PROTOCOL_FROM && (protocolType === null || protocolName === null)) {
+        return { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, assignment: NO_BYTES }
+      }
       const synced = await groups.sync({
-        ...request, protocolType: protocolType ?? unnamed, protocolName: protocolName ?? unnamed,
-        assignments: assignments.map((one) => ({ ...one, assignment: kept(one.assignment) }))
+        ...request, assignments: assignments.map((one) => ({ ...one, assignment: kept(one.assignment) }))
       }, groupClient(call))
       return synced.ok ? { errorCode: 0, ...synced.value } : { errorCode: synced.fault.code, assignment: NO_BYTES }
     }),
@@ -137,11 +138,11 @@ function adminHandlers({ access, groups, timers }: GroupNeeds): readonly Handler
       }
     }),
     pacedHandler(timers, describeGroups, async (request, { client: { principal }, version }, mapPaced) => ({
-      groups: await mapPaced(await distinctNames(request.groups, mapPaced), (groupId) => ({
-        groupId, ...describeGroup(groups.describe(groupId, principal), version),
-        authorizedOperations: request.includeAuthorizedOperations
-          ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED
-      }))
+      groups: await mapPaced(await distinctNames(request.groups, mapPaced), (groupId) => {
+        const group = describeGroup(groups.describe(groupId, principal), version)
+        return { groupId, ...group, authorizedOperations: request.includeAuthorizedOperations && group.errorCode === 0
+          ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED }
+      })
     })),
     pacedHandler(timers, deleteGroups, async ({ groupsNames }, { client }, mapPaced) => ({
       results: await mapPaced(groupsNames, async (groupId) => (
