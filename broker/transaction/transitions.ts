@@ -129,7 +129,8 @@ export function ended(
   const isOver = ending(state) === undefined
   if (raisesEpoch && (!isRepeated || needsNewId) && !isCommitted && isOver) {
     return ok({
-      ...initialized(state, state.timeoutMs, nowMs, nextId, true), status: 'CompleteAbort', raisesEpoch })
+      ...initialized(state, state.timeoutMs, nowMs, nextId, true), status: 'CompleteAbort', raisesEpoch,
+      startMs: nowMs })
   }
   return refuse('INVALID_TXN_STATE',
     `a transaction in state ${state.status} cannot be ${isCommitted ? 'committed' : 'aborted'}`)

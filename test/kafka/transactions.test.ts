@@ -144,7 +144,8 @@ describe('transactions of Kafka clients', function () {
 
   it('take no record for a partition that was never added, nor without a name', async () => {
     const producer = await begin()
-    expect(await send(producer, 0, 'stray')).to.equal('INVALID_TXN_STATE')
+    expect(await send(producer, 0, 'stray', 10)).to.equal('INVALID_TXN_STATE')
+    expect(await send(producer, 0, 'stray', 11)).to.equal('TRANSACTION_ABORTABLE')
     expect(await end(producer, true)).to.include({ error: 'INVALID_TXN_STATE' })
     expect(await endOf(0)).to.equal(0)
   })

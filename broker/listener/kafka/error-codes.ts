@@ -27,6 +27,8 @@ interface Rule {
   readonly apis: readonly { readonly key: number }[]
   readonly errors: readonly ErrorName[]
   readonly told: ErrorName
+  /** First version to which the rule applies; default: every version. */
+  readonly from?: number
   /** Last version to which the rule applies; default: every version. */
   readonly upTo?: number
 }
@@ -68,6 +70,9 @@ const RULES: readonly Rule[] = [
     apis: [addPartitionsToTxn, addOffsetsToTxn, endTxn], upTo: 1, errors: ['PRODUCER_FENCED'],
     told: 'INVALID_PRODUCER_EPOCH'
   },
+  // The partition is not in the transaction. Clients of these versions recover by aborting it.
+  { apis: [produce], from: 11, upTo: 11, errors: ['INVALID_TXN_STATE'], told: 'TRANSACTION_ABORTABLE' },
+  { apis: [txnOffsetCommit], from: 4, upTo: 4, errors: ['INVALID_TXN_STATE'], told: 'TRANSACTION_ABORTABLE' },
   // Producers older than Kafka 2.3 fail at the other code.
   { apis: [txnOffsetCommit], upTo: 1, errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'COORDINATOR_NOT_AVAILABLE' },
   // In these versions commits are for groups of the classic protocol alone.
@@ -111,7 +116,8 @@ function translationsOf({ key }: Api, version: number): Codes {
   const id = (key << 16) | version
   let codes = known.get(id)
   if (codes === undefined) {
-    const rules = RULES.filter(({ apis, upTo = Infinity }) => version <= upTo && apis.some((api) => api.key === key))
+    const rules = RULES.filter(({ apis, from = 0, upTo = Infinity }) => (
+      version >= from && version <= upTo && apis.some((api) => api.key === key)))
     codes = new Map(rules.flatMap(({ errors, told }) => errors.map((error) => [ErrorCode[error], ErrorCode[told]])))
     known.set(id, codes)
   }

@@ -14,8 +14,10 @@ export interface TransactionAdminNeeds extends MarkerNeeds { readonly transactio
 
 const MARKER_TIMEOUT_MS = 10_000
 
+const KAFKA_STATES: ReadonlySet<string> = new Set([...STATUSES, 'Dead', 'PrepareEpochFence'])
+
 const UNKNOWN = {
-  transactionState: '', transactionTimeoutMs: 0, transactionStartTimeMs: -1, producerId: -1, producerEpoch: -1,
+  transactionState: '', transactionTimeoutMs: 0, transactionStartTimeMs: 0, producerId: 0, producerEpoch: 0,
   topics: [] }
 
 export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly Handler[] {
@@ -47,7 +49,7 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
       })
     })),
     handler(listTransactions, ({ durationFilter, producerIdFilters, stateFilters }, { client }) => {
-      const unknownStateFilters = stateFilters.filter((state) => !(STATUSES as readonly string[]).includes(state))
+      const unknownStateFilters = stateFilters.filter((state) => !KAFKA_STATES.has(state))
       const found = transactions.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, unknownStateFilters, transactionStates: [] }
       const [states, producerIds] = [new Set(stateFilters), new Set(producerIdFilters)]
@@ -55,7 +57,7 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
       return { errorCode: 0, unknownStateFilters, transactionStates: found.value
         .filter(({ state }) => (states.size === 0 || states.has(state.status))
           && (producerIds.size === 0 || producerIds.has(state.producerId))
-          && (durationFilter < 0 || (state.startMs >= 0 && nowMs - state.startMs > durationFilter)))
+          && (durationFilter < 0 || nowMs - state.startMs > durationFilter))
         .map(({ state: { producerId, status }, transactionalId }) => (
           { transactionalId, producerId, transactionState: status })) }
     })

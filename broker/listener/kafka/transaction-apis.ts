@@ -43,7 +43,8 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
     handler(addOffsetsToTxn, async ({ groupId, transactionalId, ...producer }, { client: { principal: who } }) => {
       await needs.internalTopics.ensure(OFFSETS_TOPIC)
       const place = coordinatorPartition(needs.image(), OFFSETS_TOPIC, groupId)
-      const refused = needs.access.fault(who, 'joinGroup', groupId)
+      const refused = needs.access.fault(who, 'addOffsetsToTransaction', transactionalId)
+        ?? needs.access.fault(who, 'joinGroup', groupId)
         ?? (place === undefined ? NO_GROUPS : await transactions.addOffsets(transactionalId, producer, place, who))
       return { errorCode: refused?.code ?? 0 }
     }),
