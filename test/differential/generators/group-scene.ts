@@ -22,6 +22,8 @@ export const NO_MEMBER: Identity = { memberId: '', groupInstanceId: null, genera
 export const FUTURE_EPOCH = 1_000_000
 /** Longer than any conversation, ms. */
 export const LONG_TIMEOUT_MS = 600_000
+/** Markers are years younger than the records. Kafka would roll a segment for them, and end each fetch there. */
+const ONE_SEGMENT = { 'segment.ms': '9000000000000' }
 
 export class GroupScene {
   readonly conversation: Conversation
@@ -46,7 +48,7 @@ export class GroupScene {
     const isRestricted = dice.chance(0.35)
     const scene = new GroupScene(conversation, isRestricted ? conversation.connect('alice') : conversation.admin)
     for (const name of ['a', 'b']) {
-      scene.topics.push(await createTopic(conversation, conversation.name(name), dice.int(1, 3)))
+      scene.topics.push(await createTopic(conversation, conversation.name(name), dice.int(1, 3), ONE_SEGMENT))
     }
     const rights: Right[] = [
       ...(['READ', 'DESCRIBE', 'DELETE'] as const).map((one): Right => ['GROUP', scene.groupId, one]),
@@ -137,7 +139,7 @@ export class GroupScene {
     }
     await admin.send(deleteTopics, { topicNames: [topic.name], timeoutMs: 30_000 }, 5)
     this.#missing.push(topic)
-    this.topics[index] = await createTopic(this.conversation, topic.name, dice.int(1, 3))
+    this.topics[index] = await createTopic(this.conversation, topic.name, dice.int(1, 3), ONE_SEGMENT)
   }
 
   get #otherGroupIds(): readonly string[] { return [this.conversation.name('other')] }
