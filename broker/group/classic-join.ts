@@ -37,12 +37,12 @@ export function checkClassicJoin(
     return fault('GROUP_MAX_SIZE_REACHED',
       `the members of group ${id} would have ${bytes} bytes of metadata: at most ${METADATA_BYTES_MAX}`)
   }
-  if (others.length === 0) return undefined
+  if (members.size === 0) return undefined
   if (protocolType !== group.protocolType) {
     return fault('INCONSISTENT_GROUP_PROTOCOL',
       `group ${id} is of type ${group.protocolType}, not ${protocolType.slice(0, 100)}`)
   }
-  const common = commonProtocols(others)
+  const common = commonProtocols(members.all)
   if (protocols.some(({ name }) => common.includes(name))) return undefined
   return fault('INCONSISTENT_GROUP_PROTOCOL',
     `the members of group ${id} share the protocols ${common.join(', ')}: the new one knows none of them`,

@@ -78,18 +78,18 @@ function findJoining(
 }
 
 function readSubscription(
-  group: ConsumerGroup, { memberId, protocolType, protocols }: JoinRequest): Result<ConsumerSubscription> {
+  group: ConsumerGroup, { protocolType, protocols }: JoinRequest): Result<ConsumerSubscription> {
   const [first] = protocols
   const read = protocolType === CONSUMER && first !== undefined ? readConsumerSubscription(first.metadata) : undefined
-  if (read?.ok === true && sharesProtocol(group, memberId, protocols)) return read
+  if (read?.ok === true && sharesProtocol(group, protocols)) return read
   return refuse('INCONSISTENT_GROUP_PROTOCOL',
     `group ${group.id} has members of the new protocol: only consumers that share an assignor may join`)
 }
 
 /** Whether all classic members could go on without the others: they need one assignor that all of them know. */
-function sharesProtocol(group: ConsumerGroup, memberId: string, protocols: JoinRequest['protocols']): boolean {
-  const others = [...group.members.values()].flatMap(({ id, metadata: { classicMemberMetadata: classic } }) => (
-    classic === null || id === memberId ? [] : [{ protocols: classic.supportedProtocols }]))
+function sharesProtocol(group: ConsumerGroup, protocols: JoinRequest['protocols']): boolean {
+  const others = [...group.members.values()].flatMap(({ metadata: { classicMemberMetadata: classic } }) => (
+    classic === null ? [] : [{ protocols: classic.supportedProtocols }]))
   return commonProtocols([{ protocols }, ...others]).length > 0
 }
 
@@ -136,11 +136,16 @@ export function heartbeatToConsumerGroup(
   return mustJoin ? rebalancing(group, member) : undefined
 }
 
-export function leaveConsumerGroup(
-  group: ConsumerGroup, { groupInstanceId, memberId }: LeavingMember): LeftMember {
+export function findLeaving(
+  group: ConsumerGroup, { groupInstanceId, memberId }: LeavingMember): Result<ConsumerMember> {
   // An admin removes a static member by its instance id alone.
   const holder = memberId === '' && groupInstanceId !== null ? group.ofInstance(groupInstanceId) : undefined
-  const found = findMember(group, { instanceId: groupInstanceId, memberId: holder?.id ?? memberId })
+  return findMember(group, { instanceId: groupInstanceId, memberId: holder?.id ?? memberId })
+}
+
+export function leaveConsumerGroup(group: ConsumerGroup, leaving: LeavingMember): LeftMember {
+  const { groupInstanceId, memberId } = leaving
+  const found = findLeaving(group, leaving)
   if (!found.ok) return { memberId, groupInstanceId, fault: found.fault }
   const { id } = found.value
   group.expel(id, 'left')
