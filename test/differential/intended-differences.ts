@@ -2,6 +2,7 @@
 // writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
 
 import type { Difference } from './compare.ts'
+import { COORDINATOR_DIFFERENCES } from './coordinator-differences.ts'
 import { errorAt, hasErrors, hasRepeats, lastApiOf, nameOf, structsIn } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
 import { isStruct, toJson } from './script.ts'
@@ -79,14 +80,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       + 'partition counts with that transaction, where Kafka drops it as a duplicate. Producers with an epoch for each '
       + 'transaction (KIP-890) are not affected'
   },
-  {
-    here: 'A producer that commits a transaction which has timed out gets `PRODUCER_FENCED` in version 5 of EndTxn '
-      + 'too',
-    kafka: '`INVALID_TXN_STATE` from version 5 on',
-    why: 'Kafka Streams recovers only from `PRODUCER_FENCED`',
-    cost: 'the error does not tell a timeout from a newer instance. Java and franz-go treat both codes as fatal for '
-      + 'the producer'
-  },
+  ...COORDINATOR_DIFFERENCES,
   {
     here: 'A broker rejects new groups beyond `max.groups` with `GROUP_MAX_SIZE_REACHED`, new transactional ids '
       + 'beyond `max.transactional.ids` with `POLICY_VIOLATION`, and a JoinGroup with more than 32 protocols with '
@@ -141,22 +135,6 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       + 'longer fits. Java and kafkajs do not retry it, nor does librdkafka in the new protocol'
   },
   {
-    here: 'A static member of the new group protocol can join again at once: under its own member id, or under a new '
-      + 'one when the old member\'s connection is closed',
-    kafka: 'it fails with `UNRELEASED_INSTANCE_ID` until the old session has expired',
-    why: 'that error is fatal for Java and librdkafka',
-    cost: 'if two live processes share an instance id and the older one has no connection, that one is fenced instead '
-      + 'of the newer; both read until its next heartbeat. A coordinator that has not yet heard from the old member '
-      + 'behaves as Kafka does'
-  },
-  {
-    here: 'An assignment of the new group protocol is repeated until the member has acknowledged it, and is not '
-      + 'revoked before that',
-    kafka: 'it is sent once',
-    why: 'librdkafka does not ask again after a heartbeat timed out, and its partitions would stay unread',
-    cost: 'larger responses during a rebalance; a revocation can wait for one more heartbeat'
-  },
-  {
     here: 'The heartbeat interval of the new group protocol is capped at a third of '
       + '`group.consumer.session.timeout.ms`',
     kafka: 'the interval is used as set, and must be below the session timeout',
@@ -177,12 +155,6 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'the response does not confirm that the topic exists',
     cost: 'a missing permission looks like a deleted topic',
     allows: (one) => one.api === 'Metadata' && hasErrors(one, 'TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_ID')
-  },
-  {
-    here: 'ConsumerGroupDescribe leaves out subscribed topics that the caller may not describe',
-    kafka: 'it checks only the assigned topics',
-    why: 'a subscription reveals the name too',
-    cost: 'such a caller sees a shorter subscription'
   },
   {
     here: 'A static member of a classic group that restarts with other topics starts a rebalance',

@@ -77,9 +77,9 @@ export class ClassicMembers {
     const vary = <T>(usual: T, unusual: readonly T[], probability: number) => (
       dice.mostly(usual, unusual, mayVary ? probability : 0))
     const { groupInstanceId } = member
-    // A static member restarts without its member id.
+    // A static member restarts without its member id. With other topics that would be an intended difference.
     if (groupInstanceId !== null) member.memberId = vary(member.memberId, [''], 0.4)
-    member.topics = vary(member.topics, [this.#someTopics()], 0.2)
+    else member.topics = vary(member.topics, [this.#someTopics()], 0.2)
     const metadata = writeConsumerSubscription({ topics: member.topics, userData: null }, 1)
     const version = conversation.version(joinGroup, groupInstanceId === null ? 0 : STATIC_FROM.join)
     const request = {
@@ -90,7 +90,7 @@ export class ClassicMembers {
       const first = await member.connection.send(joinGroup, { ...request, memberId: '' }, version)
       if (first.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) return
       member.memberId = first.memberId
-    } else if (groupInstanceId === null) member.memberId = vary(member.memberId, ['stranger'], 0.04)
+    }
     const complete = { ...request, memberId: member.memberId }
     if (this.#state === 'Dead' || this.#state === 'Empty') {
       this.#joined(member, await member.connection.send(joinGroup, complete, version))
@@ -140,8 +140,8 @@ export class ClassicMembers {
     const { conversation: { dice }, groupId } = this.#scene
     const members = [member, ...dice.some(this.#members, 0, 1).filter((other) => other.pending === undefined)]
       .map((one) => this.#identity(one)).map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId }))
-    await this.#scene.caller().send(
-      leaveGroup, { groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05), memberId: members[0]!.memberId, members })
+    await this.#scene.caller().send(leaveGroup, {
+      groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05), memberId: members[0]!.memberId, members })
     await this.#settle()
   }
 
@@ -158,7 +158,9 @@ export class ClassicMembers {
 
   #identity(member: Member): Identity { return this.#scene.mistaken(identityOf(member), this.#generations) }
 
-  #someTopics(): readonly string[] { return this.#scene.conversation.dice.some(this.#scene.topics).map(({ name }) => name) }
+  #someTopics(): readonly string[] {
+    return this.#scene.conversation.dice.some(this.#scene.topics).map(({ name }) => name)
+  }
 }
 
 function identityOf({ generationId, groupInstanceId, memberId }: Member): Identity {

@@ -67,7 +67,8 @@ export class ConsumerMembers {
 
   /** Kafka assigns partitions only during a heartbeat, so one follows each change from outside. */
   async notice(): Promise<void> {
-    await this.#heartbeat(this.#members.find(({ memberEpoch }) => memberEpoch !== 0) ?? this.#members[0]!)
+    const member = this.#members.find(({ memberEpoch }) => memberEpoch !== 0)
+    if (member !== undefined) await this.#heartbeat(member)
   }
 
   async #heartbeat(member: Member, changes: Partial<Request> = {}): Promise<void> {
@@ -90,7 +91,7 @@ export class ConsumerMembers {
   async #leave(member: Member): Promise<void> {
     const memberEpoch = member.instanceId !== null && this.#scene.conversation.dice.chance(0.6) ? -2 : -1
     await this.#send(member, { ...this.#identity(member), memberEpoch })
-    if (this.#members.some((one) => one.memberEpoch !== 0)) await this.notice()
+    await this.notice()
   }
 
   async #send(member: Member, request: Request): Promise<void> {
@@ -107,7 +108,7 @@ export class ConsumerMembers {
     }
     if (response.errorCode !== 0) return
     if (response.memberEpoch < 0) {
-      Object.assign(sender, { memberId: this.#newId(), memberEpoch: 0, assigned: [], reported: [] })
+      Object.assign(sender, { memberId: this.#newId(), memberEpoch: 0, epochs: [], assigned: [], reported: [] })
       return
     }
     sender.memberId = response.memberId ?? sender.memberId

@@ -53,7 +53,8 @@ export const COORDINATORS: readonly Generator[] = [{
     await classic.rebalance()
     await classic.rebalance()
     await conversation.repeat(15, 35, [
-      ...consumers.actions(), ...classic.actions(),
+      ...consumers.actions(),
+      ...classic.actions().map(([weight, run]): Action => [weight, () => run().then(() => consumers.notice())]),
       ...await groupActions(scene, () => dice.pick([classic, consumers]).sender())])
   }
 }, {

@@ -2,7 +2,8 @@
 // It also sends the requests that are the same for both group protocols: those for offsets and for administration.
 
 import {
-  consumerGroupDescribe, deleteGroups, describeGroups, findCoordinator, listGroups, offsetCommit, offsetDelete, offsetFetch
+  consumerGroupDescribe, deleteGroups, describeGroups, findCoordinator, listGroups, offsetCommit, offsetDelete,
+  offsetFetch
 } from '../../../src/kafka/messages/group-messages.ts'
 import { createPartitions, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Connection, Conversation } from '../conversation.ts'

@@ -48,6 +48,7 @@ export class TransactionalProducer {
       initProducerId, { transactionalId, transactionTimeoutMs, ...former },
       (response) => response.errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS)
     if (errorCode === 0) this.#history.push({ producerId, producerEpoch })
+    else await conversation.admin.poll(describeTransactions, { transactionalIds: [transactionalId] })
   }
 
   async #reinitialize(): Promise<void> {

@@ -1,0 +1,195 @@
+// The intended differences of the group and transaction coordinators that conversations can show. They are part of the
+// list in intended-differences.ts.
+
+import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
+import type { Difference } from './compare.ts'
+import { errorAt, hasErrors, structsIn } from './difference-patterns.ts'
+import { NOW } from './fields.ts'
+import type { IntendedDifference } from './intended-differences.ts'
+import { isStruct, toJson, type Struct } from './script.ts'
+
+const ABORTABLE_FROM: Readonly<Record<string, number>> = { Produce: 11, TxnOffsetCommit: 4 }
+
+/** Kafka's earlier responses to the heartbeats of the member that sends `request`. */
+function heartbeatResponses({ history, request }: Difference): Struct[] {
+  return history.flatMap(({ outcome }) => (isStruct(outcome) && 'heartbeatIntervalMs' in outcome
+    && outcome['memberId'] === request['memberId'] ? [outcome] : []))
+}
+
+function isRepeatedAssignment(one: Difference): boolean {
+  if (one.api !== 'ConsumerGroupHeartbeat' || one.path !== 'assignment' || one.kafka !== null) return false
+  const last = heartbeatResponses(one).findLast(({ assignment }) => assignment !== null)
+  return toJson(last?.['assignment']) === toJson(one.weir)
+}
+
+function isPreviousEpoch(one: Difference): boolean {
+  const epochs = [...new Set(heartbeatResponses(one).map(({ memberEpoch }) => memberEpoch))]
+  return epochs.at(-2) === one.request['memberEpoch']
+}
+
+/** The first epoch after a classic group may equal one of its generations on one broker and not on the other. */
+function isFirstEpoch(one: Difference): boolean {
+  return one.path === 'memberEpoch' && one.request['memberEpoch'] === 0 && lastState(one) === 'Empty'
+}
+
+/** The state of the classic group when it was last polled. */
+function lastState({ history }: Difference): unknown {
+  const polls = history.filter(({ step }) => step.kind === 'poll' && step.api === 'DescribeGroups')
+  return structsIn(polls.at(-1)?.outcome).find((one) => 'groupState' in one)?.['groupState']
+}
+
+/** Whether the heartbeat reports other partitions than Kafka last assigned to the member. */
+function isRevoking(one: Difference): boolean {
+  const last = heartbeatResponses(one).findLast(({ assignment }) => assignment !== null)
+  return toJson(last?.['assignment']) !== toJson({ topicPartitions: one.request['topicPartitions'] })
+}
+
+/** Whether the last successful commit for the partition was outside a transaction. */
+function isSuperseded({ history, kafkaParents: [partition, topic] }: Difference): boolean {
+  const isSame = (one: Struct) => one['name'] === topic!['name'] || one['topicId'] === topic!['topicId']
+  const last = history.findLast(({ step, outcome }) => {
+    if (!('api' in step) || !step.api.endsWith('OffsetCommit') || !String(step.request['groupId']).endsWith('group')) {
+      return false
+    }
+    const sent = structsIn(step.request).find(isSame)
+    const answered = structsIn(outcome).find((one) => sent !== undefined && 'partitions' in one
+      && (one['name'] === sent['name'] || one['topicId'] === sent['topicId']))
+    return structsIn(answered).some((one) => (
+      one['partitionIndex'] === partition!['partitionIndex'] && one['errorCode'] === 0))
+  })
+  return last !== undefined && 'api' in last.step && last.step.api === 'OffsetCommit'
+}
+
+function sortedAssignment(bytes: unknown): string | undefined {
+  const read = bytes instanceof Uint8Array ? readConsumerAssignment(bytes) : undefined
+  return read?.ok !== true ? undefined : read.value.assignedPartitions
+    .flatMap(({ partitions, topic }) => partitions.map((partition) => `${topic}-${partition}`)).sort().join()
+}
+
+export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
+  {
+    here: 'A producer that commits a transaction which has timed out gets `PRODUCER_FENCED` in version 5 of EndTxn '
+      + 'too',
+    kafka: '`INVALID_TXN_STATE` from version 5 on',
+    why: 'Kafka Streams recovers only from `PRODUCER_FENCED`',
+    cost: 'the error does not tell a timeout from a newer instance. Java and franz-go treat both codes as fatal for '
+      + 'the producer',
+    allows: (one) => one.api === 'EndTxn' && one.version >= 5 && one.request['committed'] === true
+      && hasErrors(one, 'INVALID_TXN_STATE', 'PRODUCER_FENCED')
+  },
+  {
+    here: 'A static member of the new group protocol can join again at once: under its own member id, or under a new '
+      + 'one when the old member\'s connection is closed',
+    kafka: 'it fails with `UNRELEASED_INSTANCE_ID` until the old session has expired',
+    why: 'that error is fatal for Java and librdkafka',
+    cost: 'if two live processes share an instance id and the older one has no connection, that one is fenced instead '
+      + 'of the newer; both read until its next heartbeat. A coordinator that has not yet heard from the old member '
+      + 'behaves as Kafka does',
+    allows: (one) => hasErrors(one, 'UNRELEASED_INSTANCE_ID', 'NONE'),
+    changesState: true
+  },
+  {
+    here: 'An assignment of the new group protocol is repeated until the member has acknowledged it, and is not '
+      + 'revoked before that',
+    kafka: 'it is sent once',
+    why: 'librdkafka does not ask again after a heartbeat timed out, and its partitions would stay unread',
+    cost: 'larger responses during a rebalance; a revocation can wait for one more heartbeat',
+    allows: isRepeatedAssignment
+  },
+  {
+    here: 'A heartbeat of the new group protocol may have the member\'s previous epoch until the epoch changes again',
+    kafka: 'only until the member\'s next step of reconciliation, then `FENCED_MEMBER_EPOCH`',
+    why: 'a member that has lost several responses keeps its partitions',
+    cost: 'none: as in Kafka, the heartbeat must report only partitions that the member is assigned',
+    allows: (one) => hasErrors(one, 'FENCED_MEMBER_EPOCH', 'NONE') && isPreviousEpoch(one),
+    changesState: true
+  },
+  {
+    here: 'A group of the new protocol gets its next assignment as soon as a member leaves or a topic changes, and its '
+      + 'epochs start at 1',
+    kafka: 'at the next heartbeat of a member; they start at 2',
+    why: 'gRPC members are told of a change without a heartbeat',
+    cost: 'tools seldom show the state `Assigning`, and classic members of such a group rejoin sooner',
+    allows: (one) => one.kafkaParents.some(({ groupState }) => groupState === 'Assigning') || isFirstEpoch(one),
+    changesState: true
+  },
+  {
+    here: 'An assignment that the broker computes for a classic member may list its topics in another order',
+    kafka: 'in the order of the hashes of their ids',
+    why: 'the order has no meaning',
+    cost: 'none',
+    allows: ({ path, kafka, weir }) => /^assignment$|\.memberAssignment$/.test(path)
+      && sortedAssignment(kafka) !== undefined && sortedAssignment(kafka) === sortedAssignment(weir)
+  },
+  {
+    here: 'OffsetFetch with `RequireStable` returns an offset that was committed after the one of an open transaction',
+    kafka: '`UNSTABLE_OFFSET_COMMIT` until that transaction ends',
+    why: 'the later commit counts whether the transaction commits or aborts',
+    cost: 'none: the client gets at once what its retries would get',
+    allows: (one) => hasErrors(one, 'UNSTABLE_OFFSET_COMMIT', 'NONE') && isSuperseded(one)
+  },
+  {
+    here: 'ConsumerGroupDescribe leaves out subscribed topics that the caller may not describe',
+    kafka: 'it checks only the assigned topics',
+    why: 'a subscription reveals the name too',
+    cost: 'such a caller sees a shorter subscription',
+    allows: ({ path, user, kafka, weir }) => path.endsWith('subscribedTopicNames') && user !== 'admin'
+      && (weir as string[]).every((topic) => (kafka as string[]).includes(topic))
+  },
+  {
+    here: 'A member of the new protocol that drops a topic from its subscription during a revocation loses the '
+      + 'topic\'s partitions after that revocation',
+    kafka: 'at once',
+    why: 'a member has one revocation at a time',
+    cost: 'those partitions reach their next owner one heartbeat later',
+    allows: (one) => one.path.startsWith('assignment') && Array.isArray(one.request['subscribedTopicNames'])
+      && isRevoking(one),
+    changesState: true
+  },
+  {
+    here: 'While a classic group rebalances, OffsetDelete protects the topics that its members subscribe to now',
+    kafka: 'those of the last completed generation',
+    why: 'a member that is joining is about to read the offsets',
+    cost: 'during a rebalance `GROUP_SUBSCRIBED_TO_TOPIC` begins and ends sooner',
+    allows: (one) => lastState(one) === 'PreparingRebalance' && (
+      hasErrors(one, 'GROUP_SUBSCRIBED_TO_TOPIC', 'NONE') || hasErrors(one, 'NONE', 'GROUP_SUBSCRIBED_TO_TOPIC')),
+    changesState: true
+  },
+  {
+    here: 'An InitProducerId that gets `PRODUCER_FENCED` leaves the open transaction of the current producer alone',
+    kafka: 'it aborts that transaction first, and fences the current producer too',
+    why: 'a replaced instance must not stop its successor',
+    cost: 'none: the sender gets the same error',
+    allows: ({ api, history, weirParents }) => api === 'DescribeTransactions'
+      && weirParents[0]?.['transactionState'] === 'Ongoing' && structsIn(history.at(-1)).some((one) => (
+      one['api'] === 'InitProducerId')) && errorAt(structsIn(history.at(-1)?.outcome)) === 'PRODUCER_FENCED',
+    changesState: true
+  },
+  {
+    here: 'A write outside its transaction always gets `TRANSACTION_ABORTABLE` in Produce v11 and TxnOffsetCommit v4, '
+      + 'and `INVALID_TXN_STATE` in earlier versions',
+    kafka: 'usually, but requests that it verifies together all get the code of the first',
+    why: 'the error must not depend on other clients',
+    cost: 'none',
+    allows: (one) => (one.version === ABORTABLE_FROM[one.api]
+      ? hasErrors(one, 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE')
+      : one.version < (ABORTABLE_FROM[one.api] ?? 0)
+        && hasErrors(one, 'TRANSACTION_ABORTABLE', 'INVALID_TXN_STATE'))
+  },
+  {
+    here: 'A transactional batch that the coordinator rejects gets the log start offset in its response',
+    kafka: '-1',
+    why: 'the leader reports it with every error of a partition that it leads',
+    cost: 'none: Java and librdkafka read it only after `UNKNOWN_PRODUCER_ID`',
+    allows: ({ api, path, kafka, kafkaParents, request }) => api === 'Produce' && path.endsWith('logStartOffset')
+      && kafka === -1 && typeof request['transactionalId'] === 'string' && errorAt(kafkaParents) !== 'NONE'
+  },
+  {
+    here: 'DescribeProducers reports the timestamp of a producer\'s last batch, also after its transaction has ended',
+    kafka: 'that of the transaction marker',
+    why: 'the leader keeps only the timestamps of batches',
+    cost: '`kafka-transactions describe-producers` shows an earlier time; `find-hanging` reads it only for open '
+      + 'transactions',
+    allows: ({ api, path, kafka }) => api === 'DescribeProducers' && path.endsWith('lastTimestamp') && kafka === NOW
+  }
+]
