@@ -198,10 +198,13 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const wait = ending(state)
     if (wait !== undefined) return refuseWith(wait)
     if (state.status === 'Ongoing') return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
-    // The answer to this request was lost.
+    // The producer already has its next epoch: the abort raised it, or the response to this request was lost.
     if (former?.producerId === state.producerId && former.producerEpoch !== state.producerEpoch
       && hasUsableEpoch(state)) {
-      return this.#answer(this.#context.replicated(), transaction)
+      const isReady = state.status === 'Empty' && state.timeoutMs === timeoutMs
+      return this.#answer(isReady ? this.#context.replicated() : this.#save(transaction, {
+        ...initialized(state, timeoutMs, this.#context.clock.wallMs(), undefined, true),
+        producerEpoch: state.producerEpoch }), transaction)
     }
     const newId = isExhausted(state) ? await this.#needs.newProducerId() : ok(undefined)
     if (!newId.ok) return newId
