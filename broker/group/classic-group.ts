@@ -208,6 +208,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (this.#state !== 'PreparingRebalance') {
       this.#history.begin(cause, memberId)
       if (this.#state === 'CompletingRebalance') {
+        for (const member of this.members.all) member.assignment = NO_BYTES
         this.#answerSyncs(refuse('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances again`))
       }
       const isFirst = this.#state === 'Empty'
