@@ -1,0 +1,155 @@
+// Cases in which `make differential` found that the coordinators responded differently from Kafka 4.4.
+
+import { expect } from 'chai'
+
+import { errorName } from '../../src/base/error-code.ts'
+import { writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
+import {
+  consumerGroupDescribe, consumerGroupHeartbeat, describeGroups, joinGroup, leaveGroup, offsetCommit, syncGroup
+} from '../../src/kafka/messages/group-messages.ts'
+import { initProducerId } from '../../src/kafka/messages/record-messages.ts'
+import { createTopics } from '../../src/kafka/messages/topic-messages.ts'
+import {
+  addOffsetsToTxn, describeTransactions, listTransactions, txnOffsetCommit
+} from '../../src/kafka/messages/transaction-messages.ts'
+import type { Sent } from '../../src/kafka/schema.ts'
+import { startWeir, type Broker } from '../differential/brokers.ts'
+import { connectAs } from '../differential/users.ts'
+import type { KafkaClient } from '../support/kafka-client.ts'
+
+describe('coordinators, where they once differed from Kafka', function () {
+  this.timeout(120_000)
+  let weir: Broker
+  let client: KafkaClient
+  let groupId: string
+  let count = 0
+
+  before(async () => {
+    weir = await startWeir()
+    client = await connectAs(weir.address, 'admin')
+    await client.send(createTopics, 7, { timeoutMs: 30_000, topics: [
+      { name: 't', numPartitions: 3, replicationFactor: 1, assignments: [], configs: [] }] })
+  })
+  beforeEach(() => { groupId = `g${++count}` })
+  after(async () => {
+    client.close()
+    await weir.close()
+  })
+
+  const offsets = (...names: string[]) => names.map((name) => (
+    { name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }))
+  const errors = ({ topics }: { topics: readonly { partitions: readonly { errorCode: number }[] }[] }) => (
+    topics.map(({ partitions }) => errorName(partitions[0]!.errorCode)))
+  const commit = async (memberId: string, generationIdOrMemberEpoch: number, names: string[], version = 9) => errors(
+    await client.send(offsetCommit, version, {
+      groupId, memberId, generationIdOrMemberEpoch, topics: offsets(...names) }))
+  const enter = (memberId: string, changes: Partial<Sent<typeof consumerGroupHeartbeat.request>> = {}) => client.send(
+    consumerGroupHeartbeat, 1, {
+      groupId, memberId, memberEpoch: 0, rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['t'], topicPartitions: [],
+      serverAssignor: 'range', ...changes })
+  const join = (memberId: string, name = 'range') => client.send(joinGroup, 5, {
+    groupId, memberId, groupInstanceId: 'classic', sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000,
+    protocolType: 'consumer',
+    protocols: [{ name, metadata: writeConsumerSubscription({ topics: ['t'], userData: null }) }] })
+  const describeGroup = async () => (
+    await client.send(describeGroups, 6, { groups: [groupId], includeAuthorizedOperations: true })).groups[0]!
+  const initialize = async (changes = {}) => {
+    const { producerEpoch, producerId } = await client.send(
+      initProducerId, 4, { transactionalId: groupId, transactionTimeoutMs: 60_000, ...changes })
+    return { transactionalId: groupId, producerId, producerEpoch }
+  }
+
+  it('give an unknown partition its own error when the group rejects a commit', async () => {
+    expect(await commit('stranger', 5, ['t', 'none']))
+      .to.deep.equal(['GROUP_ID_NOT_FOUND', 'UNKNOWN_TOPIC_OR_PARTITION'])
+  })
+
+  it('create no group for a commit of unknown partitions', async () => {
+    await commit('', -1, ['none'])
+    expect(await describeGroup()).to.include({ groupState: 'Dead' })
+  })
+
+  it('reject an OffsetCommit below version 9 from a member of the new protocol', async () => {
+    expect(await commit('a', (await enter('a')).memberEpoch, ['t'], 8)).to.deep.equal(['UNSUPPORTED_VERSION'])
+  })
+
+  it('accept a commit from two epochs ago for a partition that the member has kept', async () => {
+    const first = await enter('a')
+    let { memberEpoch } = first
+    for (const other of ['b', 'c']) {
+      await enter(other, { subscribedTopicNames: ['none'] })
+      memberEpoch = (await client.send(consumerGroupHeartbeat, 1, { groupId, memberId: 'a', memberEpoch })).memberEpoch
+    }
+    expect(memberEpoch).to.equal(first.memberEpoch + 2)
+    expect(await commit('a', first.memberEpoch, ['t', 'none'])).to.deep.equal(['NONE', 'UNKNOWN_TOPIC_OR_PARTITION'])
+  })
+
+  it('give the first range to a static member', async () => {
+    await enter('a')
+    await enter('b', { instanceId: 'z' })
+    const { groups } = await client.send(
+      consumerGroupDescribe, 1, { groupIds: [groupId], includeAuthorizedOperations: false })
+    const { targetAssignment } = groups[0]!.members.find(({ memberId }) => memberId === 'b')!
+    expect(targetAssignment.topicPartitions[0]!.partitions).to.deep.equal([0, 1])
+  })
+
+  it('reject a blank instance id or rack', async () => {
+    for (const changes of [{ instanceId: ' ' }, { rackId: '' }]) {
+      expect(errorName((await enter('a', changes)).errorCode)).to.equal('INVALID_REQUEST')
+    }
+  })
+
+  it('report all authorized operations of a group, and none with an error', async () => {
+    expect((await describeGroup()).authorizedOperations).to.equal(-(2 ** 31))
+    await commit('', -1, ['t'])
+    expect((await describeGroup()).authorizedOperations).to.equal(3400)
+  })
+
+  it('check the protocol of a SyncGroup in a migrating group', async () => {
+    await enter('a')
+    const { generationId, memberId } = await join('')
+    const synced = await client.send(syncGroup, 5, {
+      groupId, generationId, memberId, protocolType: 'consumer', protocolName: 'other', assignments: [] })
+    expect(errorName(synced.errorCode)).to.equal('INCONSISTENT_GROUP_PROTOCOL')
+  })
+
+  it('reject a rejoin that shares no protocol with the group', async () => {
+    const { memberId } = await join('')
+    expect(errorName((await join(memberId, 'other')).errorCode)).to.equal('INCONSISTENT_GROUP_PROTOCOL')
+  })
+
+  it('accept a LeaveGroup that names a member of a consumer group twice', async () => {
+    await enter('a')
+    const { members } = await client.send(leaveGroup, 4, { groupId, members: [{ memberId: 'a' }, { memberId: 'a' }] })
+    expect(members.map(({ errorCode }) => errorCode)).to.deep.equal([0, 0])
+  })
+
+  it('clear the assignments when a rebalance interrupts another', async () => {
+    const { generationId, memberId } = await join('')
+    await client.send(syncGroup, 3, {
+      groupId, generationId, memberId, assignments: [{ memberId, assignment: Buffer.from('old') }] })
+    await join(memberId)
+    await join('')
+    expect((await describeGroup()).members[0]!.memberAssignment).to.have.length(0)
+  })
+
+  it('let a producer abort after offsets that are outside its transaction, and reject an empty group id', async () => {
+    const request = { ...await initialize(), groupId, topics: offsets('t') }
+    expect(errors(await client.send(txnOffsetCommit, 4, request))).to.deep.equal(['TRANSACTION_ABORTABLE'])
+    expect(errors(await client.send(txnOffsetCommit, 5, { ...request, groupId: '' })))
+      .to.deep.equal(['INVALID_GROUP_ID'])
+  })
+
+  it('apply the new timeout of a producer that reinitializes itself within a transaction', async () => {
+    const producer = await initialize()
+    await client.send(addOffsetsToTxn, 3, { ...producer, groupId })
+    await initialize({ ...producer, transactionTimeoutMs: 70_000 })
+    const { transactionStates } = await client.send(describeTransactions, 0, { transactionalIds: [groupId] })
+    expect(transactionStates[0]).to.include({ transactionState: 'Empty', transactionTimeoutMs: 70_000 })
+  })
+
+  it('know every state that Kafka accepts as a filter', async () => {
+    const listed = await client.send(listTransactions, 0, { stateFilters: ['Dead', 'x'], producerIdFilters: [] })
+    expect(listed.unknownStateFilters).to.deep.equal(['x'])
+  })
+})
