@@ -10,7 +10,7 @@ import type { Principal } from '../../src/base/principal.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryNeeds } from '../../src/error-boundary.ts'
 import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
-import { isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
+import { baseSequence, isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
 import { validateProduceBatch } from '../../src/records/validate.ts'
 import { compressionLevel } from './batch-recompression.ts'
 import { findLeader, leadershipFault, type LookupNeeds } from './lookup.ts'
@@ -141,10 +141,17 @@ function admit(
   const place = { topic: partition.topic, partition: partition.index }
   const join = () => needs.joinTransaction(transaction, producer, place)
   pending.boundary.spawn(partition.admission.run(producer, join, pending.boundary.guard((why) => {
-    const rejected = why ?? checkSameLeader(needs, request, valid)
+    const rejected = why ?? checkSameLeader(needs, request, valid) ?? checkFirstSequence(transaction, valid)
     if (rejected === undefined) store(needs, request, valid, pending, index)
     else pending.settle(index, rejectAfterWait(valid, rejected))
   })))
+}
+
+/** Otherwise a batch that overtook a failed one would be stored first, and the failed one could never follow. */
+function checkFirstSequence({ startsAtZero }: TransactionName, { batch, partition }: ValidBatch): Fault | undefined {
+  if (startsAtZero !== true || baseSequence(batch) === 0) return undefined
+  return partition.log.producer(producerId(batch)) !== undefined ? undefined : fault('OUT_OF_ORDER_SEQUENCE_NUMBER',
+    `the first batch of producer ${producerId(batch)} has sequence ${baseSequence(batch)}, expected 0`)
 }
 
 function producerOf(batch: Uint8Array): TransactionalProducer {

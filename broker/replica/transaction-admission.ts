@@ -10,6 +10,8 @@ export interface TransactionName {
   readonly transactionalId: string
   /** The new protocol (KIP-890): the leader puts the partition on the list. Otherwise the client has done so. */
   readonly joins: boolean
+  /** Even a producer that the partition does not know must begin with sequence 0. */
+  readonly startsAtZero?: boolean
 }
 
 export interface TransactionalProducer { readonly producerId: number; readonly producerEpoch: number }

@@ -7,13 +7,14 @@ import { writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
 import {
   consumerGroupDescribe, consumerGroupHeartbeat, describeGroups, joinGroup, leaveGroup, offsetCommit, syncGroup
 } from '../../src/kafka/messages/group-messages.ts'
-import { initProducerId } from '../../src/kafka/messages/record-messages.ts'
+import { initProducerId, produce } from '../../src/kafka/messages/record-messages.ts'
 import { createTopics } from '../../src/kafka/messages/topic-messages.ts'
 import {
   addOffsetsToTxn, describeTransactions, listTransactions, txnOffsetCommit
 } from '../../src/kafka/messages/transaction-messages.ts'
 import type { Sent } from '../../src/kafka/schema.ts'
 import { startWeir, type Broker } from '../differential/brokers.ts'
+import { batchOf } from '../differential/generators/setup.ts'
 import { connectAs } from '../differential/users.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
 
@@ -146,6 +147,19 @@ describe('coordinators, where they once differed from Kafka', function () {
     await initialize({ ...producer, transactionTimeoutMs: 70_000 })
     const { transactionStates } = await client.send(describeTransactions, 0, { transactionalIds: [groupId] })
     expect(transactionStates[0]).to.include({ transactionState: 'Empty', transactionTimeoutMs: 70_000 })
+  })
+
+  it('reject a first batch of the new transaction protocol unless its sequence is 0', async () => {
+    const { transactionalId, ...producer } = await initialize()
+    const send = async (baseSequence: number) => {
+      const records = batchOf(['v'], { ...producer, baseSequence, transactional: true })
+      const { responses } = await client.send(produce, 12, {
+        transactionalId, acks: -1, timeoutMs: 30_000, topicData: [{ name: 't', partitionData: [{ index: 0, records }] }]
+      })
+      return errorName(responses[0]!.partitionResponses[0]!.errorCode)
+    }
+    expect([await send(1), await send(0), await send(1)])
+      .to.deep.equal(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE', 'NONE'])
   })
 
   it('know every state that Kafka accepts as a filter', async () => {

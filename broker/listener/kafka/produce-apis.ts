@@ -39,12 +39,13 @@ export function produceHandler(needs: ProduceNeeds): Handler {
   return handler(produceApi, async (request, { version, client, frame, isLarge }) => {
     checkTransactionalId(needs, client.principal, request)
     const all = partitionsOf(request, version)
+    const joins = version >= JOINING_FROM
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
     const append = (partitions: readonly ProducePartition[]) => new Promise<ProduceOutcome[]>((resolve) => {
       produce(needs, {
         principal: client.principal, clientId: client.clientId, acks: request.acks, timeoutMs, partitions,
         transaction: request.transactionalId === null ? undefined
-          : { transactionalId: request.transactionalId, joins: version >= JOINING_FROM }
+          : { transactionalId: request.transactionalId, joins, startsAtZero: joins }
       }, resolve)
     })
     const outcomes = await (isLarge ? appendInTurns(needs, all, append) : append(all))
