@@ -184,7 +184,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
   async #saveReplaced(member: ClassicMember, leader: string | null): Promise<JoinAnswer> {
     const saved = await this.#save()
     if (!saved.ok) return refusedJoin(saved.fault, member.id)
-    return { ...this.#joined(member), leader: leader ?? '', skipAssignment: leader === member.id }
+    const joined = this.#joined(member)
+    const isLeader = leader === member.id
+    return { ...joined, leader: leader ?? '', skipAssignment: isLeader, members: isLeader ? joined.members : [] }
   }
 
   #joined(member: ClassicMember): JoinAnswer {

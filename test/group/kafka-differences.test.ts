@@ -162,6 +162,12 @@ describe('coordinators, where they once differed from Kafka', function () {
       .to.deep.equal(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE', 'NONE'])
   })
 
+  it('list no members for a restarted static leader that is not told that it leads', async () => {
+    const { generationId, memberId } = await join('')
+    await client.send(syncGroup, 3, { groupId, generationId, memberId, assignments: [] })
+    expect(await join('')).to.deep.include({ errorCode: 0, leader: memberId, members: [] })
+  })
+
   it('know every state that Kafka accepts as a filter', async () => {
     const listed = await client.send(listTransactions, 0, { stateFilters: ['Dead', 'x'], producerIdFilters: [] })
     expect(listed.unknownStateFilters).to.deep.equal(['x'])
