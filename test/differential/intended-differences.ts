@@ -384,7 +384,17 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'once',
     why: 'searching every fetch for repeats would slow down consumers',
     cost: 'none: clients keep their partitions in a map',
-    allows: ({ api, kafka, request }) => api === 'Fetch' && kafka === undefined && hasRepeats(request),
+    allows: ({ api, kafka, request, version }) => api === 'Fetch' && kafka === undefined
+      && hasRepeats(version < 13 ? request : { ids: structsIn(request).flatMap(({ topicId }) => topicId ?? []) }),
+    changesState: true
+  },
+  {
+    here: 'A fetch that names a topic of more than 249 characters gets no session, or loses it',
+    kafka: 'the session keeps the name',
+    why: 'the memory of sessions is bounded, and no topic has such a name',
+    cost: 'that consumer sends full requests',
+    allows: ({ api, request }) => api === 'Fetch' && Number(request['sessionEpoch']) >= 0
+      && structsIn(request['topics']).some(({ topic }) => typeof topic === 'string' && topic.length > 249),
     changesState: true
   },
   {

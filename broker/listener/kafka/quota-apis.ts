@@ -7,6 +7,7 @@ import { quotaEntityOf } from '../../../src/metadata/quota.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { repeatedIn } from './distinct.ts'
 
 type Quota = Awaited<ReturnType<AdminCalls['describeQuotas']>>['quotas'][number]
 type Filter = Received<typeof describeClientQuotas.request>
@@ -16,6 +17,7 @@ const TIMEOUT_MS = 10_000
 const EXACT = 0
 const DEFAULT = 1
 const ANY = 2
+const REPEATED_ENTITY = fault('INVALID_REQUEST', 'the entity is named twice: all but its first entry were ignored')
 
 export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
   return [
@@ -31,16 +33,21 @@ export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[]
       }
     }),
     handler(alterClientQuotas, async ({ entries, validateOnly }, { client }) => {
-      const quotas = entries.map(({ entity, ops }) => ({
+      // As in Kafka, only the first entry of an entity is applied, and a repeat is reported in its place.
+      const keys = entries.map(({ entity }) => entity.map((part) => JSON.stringify(part)).sort().join())
+      const [repeated, unseen] = [repeatedIn(keys), new Set(keys)]
+      const firsts = entries.flatMap((entry, index) => (
+        unseen.delete(keys[index]!) ? { ...entry, isRepeated: repeated.has(keys[index]!) } : []))
+      const quotas = firsts.map(({ entity, ops }) => ({
         entity: entity.map(({ entityName, entityType }) => (
           entityName === null ? { type: entityType } : { type: entityType, name: entityName })),
         set: ops.filter(({ remove }) => !remove).map(({ key, value }) => ({ key, value })),
         unset: ops.filter(({ remove }) => remove).map(({ key }) => key) }))
       const altered = await resultOf(calls.alterQuotas(
         { quotas, validateOnly, requestId: random.id() }, adminCaller(client, TIMEOUT_MS)))
-      return {
-        entries: entries.map(({ entity }, index) => (
-          { ...errorFields(altered.ok ? altered.value.quotas[index] : altered.fault), entity })) }
+      if (!altered.ok) return { entries: entries.map(({ entity }) => ({ ...errorFields(altered.fault), entity })) }
+      return { entries: firsts.map(({ entity, isRepeated }, index) => (
+        { ...errorFields(isRepeated ? REPEATED_ENTITY : altered.value.quotas[index]), entity })) }
     })
   ]
 }
