@@ -4,7 +4,7 @@ import { differencesOf, type Difference, type Divergence } from './compare.ts'
 import { INTENDED_DIFFERENCES, type IntendedDifference } from './intended-differences.ts'
 import { BRISK, PATIENT, Player, type Patience } from './player.ts'
 import { errorText } from './print.ts'
-import { requestOf, toJson, type Exchange, type Outcome, type Step } from './script.ts'
+import { requestOf, toJson, type Exchange, type Outcome, type Step, type Struct } from './script.ts'
 
 export interface Replay {
   /** The number of steps that were compared and had no unlisted difference. */
@@ -50,13 +50,15 @@ function classify(differences: readonly Difference[]) {
     unlisted: differences.filter((_, index) => entries[index] === undefined) }
 }
 
-/** Plays some steps of a recording with Kafka again. A poll ends early when it gets its earlier response. */
+/** Plays some steps of a recording with Kafka again. A poll ends early when it gets its earlier response twice. */
 export async function rerecord(address: string, exchanges: readonly Exchange[], patience: Patience) {
   const player = new Player(address, patience)
   const played: { step: Step; outcome: Outcome }[] = []
   try {
     for (const { step, outcome } of exchanges) {
-      played.push({ step, outcome: await player.play(step, (response) => toJson(response) === toJson(outcome)) })
+      let matches = 0
+      const isSettled = (response: Struct) => (matches = toJson(response) === toJson(outcome) ? matches + 1 : 0) === 2
+      played.push({ step, outcome: await player.play(step, isSettled) })
     }
     return played
   } finally {
