@@ -1,6 +1,7 @@
 // All mutants. Those of Raft, replication, groups and transactions are defined here.
 
 import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
+import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { SWARM_MUTANTS } from './swarm-mutants.ts'
 
@@ -219,5 +220,6 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
 export const MUTANTS: readonly Mutant[] = [
   ...SIMULATOR_MUTANTS,
   ...SWARM_MUTANTS,
-  ...FUZZ_MUTANTS
+  ...FUZZ_MUTANTS,
+  ...DIFFERENTIAL_MUTANTS
 ]
