@@ -56,7 +56,7 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)
-    const partitions = session?.partitions ?? (isFull ? sessionRequest.wanted.map(neverSent) : [])
+    const partitions = session?.partitions ?? sessionRequest.wanted.map(neverSent)
     const readOf = (partition: SessionPartition) => toRead(needs, client.principal, partition, byId, request.rackId)
     if (isLarge) await nextTurn(needs.timers)
     const reads = isLarge ? await pacer(needs.timers)(partitions, readOf) : partitions.map(readOf)

@@ -32,7 +32,10 @@ export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[]
           entity: entity.map(({ name = null, type }) => ({ entityType: type, entityName: name })), values: limits }))
       }
     }),
-    handler(alterClientQuotas, async ({ entries, validateOnly }, { client }) => {
+    handler(alterClientQuotas, async ({ entries: given, validateOnly }, { client }) => {
+      // Kafka reads an entity as a map, in which the last name of a type counts.
+      const entries = given.map(({ entity, ops }) => (
+        { ops, entity: [...new Map(entity.map((part) => [part.entityType, part])).values()] }))
       // As in Kafka, only the first entry of an entity is applied, and a repeat is reported in its place.
       const keys = entries.map(({ entity }) => entity.map((part) => JSON.stringify(part)).sort().join())
       const [repeated, unseen] = [repeatedIn(keys), new Set(keys)]

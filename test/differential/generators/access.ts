@@ -84,9 +84,9 @@ export const QUOTAS: Generator = {
     const name = () => c.name(dice.pick(['u', 'v']))
     const types = () => dice.mostly(
       dice.some(['user', 'client-id']), [['user', 'user'], ['group'], ['user', 'ip']], 0.1)
-    // The first part of an entity has a name of this conversation, so that no quota applies to a real connection.
-    const entity = () => [...new Set(types())].map((entityType, index) => (
-      { entityType, entityName: index > 0 && dice.chance(0.3) ? null : name() }))
+    // One part of an entity has a name of this conversation, so that no quota applies to a real connection.
+    const entity = () => types().map((entityType, _, [first]) => (
+      { entityType, entityName: entityType !== first && dice.chance(0.3) ? null : name() }))
     const operation = () => ({
       key: dice.mostly(dice.pick(['producer_byte_rate', 'consumer_byte_rate']),
         ['request_percentage', 'controller_mutation_rate', 'connection_creation_rate', 'unknown']),
