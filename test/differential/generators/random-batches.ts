@@ -31,7 +31,7 @@ export function defectiveBatch(dice: Dice): Uint8Array {
   }
   return dice.pick<() => Uint8Array>([
     () => new Uint8Array(0), () => batch.subarray(0, -1), () => batch.subarray(0, 30),
-    () => batch.with(-1, batch.at(-1)! ^ 1), () => Buffer.concat([batch, batch]),
+    () => batch.with(batch.length - 1, batch.at(-1)! ^ 1), () => Buffer.concat([batch, batch]),
     () => buildControlBatch({
       type: 'COMMIT', producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, timestamp: RECORD_TIME }),
     withHeader({ baseOffset: 5 }), withHeader({ leaderEpoch: 3 }), withHeader({ maxTimestamp: RECORD_TIME + 500 }),

@@ -10,6 +10,8 @@ import { replayStored, signatureOf } from '../replay.ts'
 
 const corpus = readCorpus('random')
 let weir: Broker | undefined
+// The cluster would keep this process alive after the runner has ended.
+process.once('disconnect', () => { process.exit() })
 
 serve(async ({ seed }: MutantTask): Promise<MutantOutcome> => {
   const stored = corpus[seed - 1]
