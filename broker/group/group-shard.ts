@@ -173,6 +173,7 @@ export class GroupShard implements Shard<GroupRecord> {
       return { topic, partition, fault: wrong }
     })
     if (records.length === 0) return ok(answers)
+    this.groups.ensure(request.groupId)
     const written = await this.#context.write(
       records.length <= UNCHECKED_OFFSETS_MAX ? records : lastOfEachPartition(records), producer)
     return written.ok ? ok(answers) : written
@@ -192,9 +193,7 @@ export class GroupShard implements Shard<GroupRecord> {
     // TxnOffsetCommit has no member before version 3, and many clients leave it out later too.
     if (group !== undefined) return isTxnOffsetCommit && !namesMember ? undefined : group.checkCommit(request)
     if (generationIdOrMemberEpoch >= 0) return unknownGroup(request.groupId)
-    const exceeded = this.groups.checkLimit()
-    if (exceeded === undefined) this.groups.ensure(request.groupId)
-    return exceeded
+    return this.groups.checkLimit()
   }
 
   #checkOffset(image: MetadataImage, { metadata, partition, topic, topicId = '' }: OffsetToCommit): Fault | undefined {

@@ -80,7 +80,7 @@ function coordinatorOf(image: MetadataImage, id: string, topic: string, endpoint
 
 // ---- members ----------------------------------------------------------------------------------------------
 
-function memberHandlers({ groups }: GroupNeeds): readonly Handler[] {
+function memberHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
   return [
     handler(joinGroup, async (request, call) => {
       const { protocols, rebalanceTimeoutMs, sessionTimeoutMs } = request
@@ -93,7 +93,8 @@ function memberHandlers({ groups }: GroupNeeds): readonly Handler[] {
     }),
     handler(syncGroup, async (request, call) => {
       const { assignments, protocolName, protocolType } = request
-      if (call.version >= NAMED_PROTOCOL_FROM && (protocolType === null || protocolName === null)) {
+      const isUnnamed = call.version >= NAMED_PROTOCOL_FROM && (protocolType === null || protocolName === null)
+      if (isUnnamed && access.may(call.client.principal, 'joinGroup', request.groupId)) {
         return { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, assignment: NO_BYTES }
       }
       const synced = await groups.sync({

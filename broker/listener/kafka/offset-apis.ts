@@ -49,10 +49,11 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
             leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))))
       }
       if (isLarge) await nextTurn(needs.timers)
-      const denied = needs.access.fault(client.principal, 'commitOffsets', request.groupId)?.code
-      const codes = denied !== undefined ? []
-        : await commitErrors(needs, client.principal, commit, () => resets.commit(client, commit))
+      const committed = await resets.commit(client, commit)
       if (isLarge) await nextTurn(needs.timers)
+      const denied = committed.ok || needs.access.may(client.principal, 'commitOffsets', request.groupId) ? undefined
+        : committed.fault.code
+      const codes = commitErrors(needs, client.principal, commit.offsets, committed)
       let next = 0
       return {
         topics: topics.map(({ known, name, partitions, topicId }) => ({

@@ -12,7 +12,7 @@ import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { byTopic } from './admin-requests.ts'
-import { commitErrors } from './commit-errors.ts'
+import { commitErrors, partitionError } from './commit-errors.ts'
 import { handler, type Handler } from './dispatch.ts'
 
 export interface TransactionApiNeeds {
@@ -64,9 +64,15 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
           leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))) }
       const denied = needs.access.fault(who, 'commitInTransaction', transactionalId)
         ?? needs.access.fault(who, 'commitOffsets', request.groupId)
-      const codes = denied !== undefined ? [] : await commitErrors(needs, who, commit, async () => (
-        request.groupId === '' ? refuse('INVALID_GROUP_ID', 'the group id is empty') : needs.groups.commit(
-          commit, who, { transactionalId, joins: version >= RAISING_FROM, producerId, producerEpoch })))
+      // Without a valid partition the request must not begin a transaction.
+      const ownErrors = commit.offsets.map((offset) => partitionError(needs, who, offset))
+      const transaction = { transactionalId, joins: version >= RAISING_FROM, producerId, producerEpoch }
+      const codes = denied !== undefined ? []
+        : !ownErrors.includes(undefined) ? commit.offsets.map(({ topic }, index) => (
+          // Unlike `partitionError`, this logs a denial.
+          needs.access.fault(who, 'fetch', topic)?.code ?? ownErrors[index]))
+          : commitErrors(needs, who, commit.offsets, request.groupId === ''
+            ? refuse('INVALID_GROUP_ID', 'the group id is empty') : await needs.groups.commit(commit, who, transaction))
       let next = 0
       const codeOfNext = () => denied?.code ?? codes[next++]!
       return { topics: topics.map(({ name, partitions }) => ({
