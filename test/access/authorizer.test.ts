@@ -125,7 +125,7 @@ describe('an authorizer', () => {
 
   it('tells clients what they may do by the numbers of Kafka', () => {
     expect(['TOPIC', 'GROUP', 'CLUSTER'].map((type) => OPEN_ACCESS.operations(alice, type as 'TOPIC')))
-      .to.deep.equal([0b1101_1111_1000, 0b1_0100_1000, 0b1_1111_1010_0000])
+      .to.deep.equal([0b1101_1111_1000, 0b1101_0100_1000, 0b1_1111_1010_0000])
     set({})
     expect(authorizer.operations(alice, 'TOPIC', 'orders')).to.equal(0b1_0000_1000)
   })
