@@ -88,10 +88,12 @@ export class GroupScene {
   /** `identity`, or now and then with one mistake. `epochs` are earlier ones of the group. */
   mistaken(identity: Identity, epochs: readonly number[]): Identity {
     const { dice } = this.conversation
+    if (dice.chance(0.2)) {
+      return { ...identity, generationIdOrMemberEpoch: dice.pick([FUTURE_EPOCH, ...epochs.slice(-3, -1)]) }
+    }
     return { ...identity, ...dice.mostly<Partial<Identity>>({}, [
       { memberId: 'stranger' }, { memberId: '' }, { groupInstanceId: 'stranger' }, { groupInstanceId: null },
-      { generationIdOrMemberEpoch: -1 }, { generationIdOrMemberEpoch: FUTURE_EPOCH },
-      ...epochs.slice(-4).map((generationIdOrMemberEpoch) => ({ generationIdOrMemberEpoch }))], 0.2) }
+      { generationIdOrMemberEpoch: -1 }]) }
   }
 
   offsetActions(sender: () => Identity): Action[] {
