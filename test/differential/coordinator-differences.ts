@@ -46,7 +46,8 @@ function isRevoking(one: Difference): boolean {
 
 /** Whether the last successful commit for the partition was outside a transaction. */
 function isSuperseded({ history, kafkaParents: [partition, topic] }: Difference): boolean {
-  const isSame = (one: Struct) => one['name'] === topic!['name'] || one['topicId'] === topic!['topicId']
+  const isSame = (one: Struct) => 'partitions' in one
+    && (one['name'] === topic!['name'] || one['topicId'] === topic!['topicId'])
   const last = history.findLast(({ step, outcome }) => {
     if (!('api' in step) || !step.api.endsWith('OffsetCommit') || !String(step.request['groupId']).endsWith('group')) {
       return false
