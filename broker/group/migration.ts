@@ -74,7 +74,9 @@ export function classicRecordOf(group: ConsumerGroup, image: MetadataImage, nowM
   const [first] = members
   const protocol = commonProtocols(members.map(({ classic }) => ({ protocols: classic.supportedProtocols })))[0]!
   return {
-    protocolType: CONSUMER, generation: Math.max(...members.map(({ current }) => current.memberEpoch)), protocol,
+    // No member has seen the last epoch, which the departure of the last other member began.
+    generation: Math.max(group.epoch - 1, ...members.map(({ current }) => current.memberEpoch)),
+    protocolType: CONSUMER, protocol,
     leader: first!.id, currentStateTimestamp: nowMs,
     members: members.map(({ classic, current, id, metadata }) => ({
       memberId: id, groupInstanceId: metadata.instanceId, clientId: metadata.clientId, clientHost: metadata.clientHost,

@@ -168,6 +168,13 @@ describe('coordinators, where they once differed from Kafka', function () {
     expect(await join('')).to.deep.include({ errorCode: 0, leader: memberId, members: [] })
   })
 
+  it('reuse no epoch when a group changes its protocol back and forth', async () => {
+    await join('')
+    const { memberEpoch } = await enter('a')
+    await client.send(consumerGroupHeartbeat, 1, { groupId, memberId: 'a', memberEpoch: -1 })
+    expect((await enter('b')).memberEpoch).to.be.above(memberEpoch)
+  })
+
   it('know every state that Kafka accepts as a filter', async () => {
     const listed = await client.send(listTransactions, 0, { stateFilters: ['Dead', 'x'], producerIdFilters: [] })
     expect(listed.unknownStateFilters).to.deep.equal(['x'])
