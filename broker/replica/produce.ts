@@ -138,6 +138,11 @@ function admit(
   if (refused !== undefined) return pending.settle(index, refused)
   const producer = producerOf(batch)
   if (!partition.admission.mustWait(producer)) return store(needs, request, valid, pending, index)
+  const knownEpoch = partition.log.producer(producer.producerId)?.epoch ?? -1
+  if (producer.producerEpoch < knownEpoch) {
+    return pending.settle(index, fault('INVALID_PRODUCER_EPOCH',
+      `producer fenced: epoch ${producer.producerEpoch} is older than ${knownEpoch}`))
+  }
   const place = { topic: partition.topic, partition: partition.index }
   const join = () => needs.joinTransaction(transaction, producer, place)
   pending.boundary.spawn(partition.admission.run(producer, join, pending.boundary.guard((why) => {

@@ -175,6 +175,19 @@ describe('coordinators, where they once differed from Kafka', function () {
     expect((await enter('b')).memberEpoch).to.be.above(memberEpoch)
   })
 
+  it('reject a batch of an epoch that the partition knows to be stale, whatever its transactional id', async () => {
+    const send = async ({ transactionalId, ...producer }: Awaited<ReturnType<typeof initialize>>) => {
+      const records = batchOf(['v'], { ...producer, baseSequence: 0, transactional: true })
+      const { responses } = await client.send(produce, 12, {
+        transactionalId, acks: -1, timeoutMs: 30_000, topicData: [{ name: 't', partitionData: [{ index: 1, records }] }]
+      })
+      return errorName(responses[0]!.partitionResponses[0]!.errorCode)
+    }
+    const stale = await initialize()
+    expect(await send(await initialize())).to.equal('NONE')
+    expect(await send({ ...stale, transactionalId: 'none' })).to.equal('INVALID_PRODUCER_EPOCH')
+  })
+
   it('know every state that Kafka accepts as a filter', async () => {
     const listed = await client.send(listTransactions, 0, { stateFilters: ['Dead', 'x'], producerIdFilters: [] })
     expect(listed.unknownStateFilters).to.deep.equal(['x'])
