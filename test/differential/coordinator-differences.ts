@@ -167,6 +167,16 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
+    here: 'A group that returns to the classic protocol keeps the partitions that its members hold, until they rejoin',
+    kafka: 'it takes their target assignments',
+    why: 'members may not have reached their targets',
+    cost: 'DescribeGroups shows other partitions during that rebalance',
+    // Only the broker writes version 3 of an assignment in these conversations.
+    allows: ({ path, weir, weirParents }) => path.endsWith('memberAssignment') && (weir as Uint8Array)[1] === 3
+      && weirParents.some(({ groupState }) => groupState !== undefined && groupState !== 'Stable'),
+    changesState: true
+  },
+  {
     here: 'A write outside its transaction always gets `TRANSACTION_ABORTABLE` in Produce v11 and TxnOffsetCommit v4, '
       + 'and `INVALID_TXN_STATE` in earlier versions',
     kafka: 'usually, but requests that it verifies together all get the code of the first',

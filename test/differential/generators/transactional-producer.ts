@@ -120,11 +120,11 @@ export class TransactionalProducer {
       ({ transactionStates }) => transactionStates[0]!.transactionState.startsWith('Complete'))
   }
 
-  /** As Kafka's tool aborts a hanging transaction. */
+  /** As Kafka's tool aborts a hanging transaction. After a marker of a future epoch Kafka could end none again. */
   #writeMarker(): Promise<unknown> {
     const { indexes, name } = this.#scene.somePartitions()[0]!
     return this.#scene.caller().send(writeTxnMarkers, { markers: [{
-      ...this.#producer(), transactionResult: false, topics: [{ name, partitionIndexes: indexes }],
+      ...this.#history.at(-1)!, transactionResult: false, topics: [{ name, partitionIndexes: indexes }],
       coordinatorEpoch: 0 }] })
   }
 
