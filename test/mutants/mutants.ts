@@ -1,6 +1,7 @@
 // All mutants. Those of Raft, replication, groups and transactions are defined here.
 
 import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
+import { COORDINATOR_MUTANTS } from './coordinator-mutants.ts'
 import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { SWARM_MUTANTS } from './swarm-mutants.ts'
@@ -221,5 +222,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...SIMULATOR_MUTANTS,
   ...SWARM_MUTANTS,
   ...FUZZ_MUTANTS,
-  ...DIFFERENTIAL_MUTANTS
+  ...DIFFERENTIAL_MUTANTS,
+  ...COORDINATOR_MUTANTS
 ]
