@@ -29,7 +29,7 @@ export const DIFFERENTIAL_MUTANTS: readonly Mutant[] = [
     id: 203, title: 'segment.jitter.ms can only be 0', breaks: 'the topic settings of Kafka are accepted',
     tool: 'differential', budget,
     edits: [{
-      file: 'src/config/keys.ts', find: "'segment.jitter.ms': { type: 'int', unit: 'ms', min: 0, max: FOREVER,",
-      replace: "'segment.jitter.ms': { type: 'int', unit: 'ms', min: 0, max: 0," }]
+      file: 'src/config/admin-keys.ts', find: "if (config['compression.gzip.level'] === 0) {",
+      replace: "if (config['compression.gzip.level'] === 0 || config['segment.jitter.ms'] !== 0) {" }]
   }
 ]
