@@ -250,7 +250,7 @@ describe('Kafka error codes', function () {
           configs: [{ name, configOperation, value: configOperation === 0 ? '1' : null }] }] })
         told.push(errorName(responses[0]!.errorCode))
       }
-      expect(told).to.deep.equal(['INVALID_CONFIG', 'NONE'])
+      expect(told).to.deep.equal([resourceType === 2 ? 'INVALID_CONFIG' : 'INVALID_REQUEST', 'NONE'])
     }
   })
 
