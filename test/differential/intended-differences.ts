@@ -398,6 +398,27 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
+    here: 'CreateTopics accepts a number of partitions and a replication factor that agree with its assignment',
+    kafka: '`INVALID_REQUEST` unless both are -1',
+    why: 'the meaning is clear, and programs written for earlier releases must keep working',
+    cost: 'such a program fails with Kafka',
+    allows: ({ api, kafkaParents, request }) => api === 'CreateTopics' && errorAt(kafkaParents) === 'INVALID_REQUEST'
+      && structsIn(request).some(({ name, assignments, numPartitions, replicationFactor }) => (
+        kafkaParents.some((topic) => topic['name'] === name) && Array.isArray(assignments) && assignments.length > 0
+        && (numPartitions === assignments.length || (numPartitions === -1 && replicationFactor !== -1)))),
+    changesState: true
+  },
+  {
+    here: 'CreatePartitions reads an empty list of assignments as none',
+    kafka: '`INVALID_REPLICA_ASSIGNMENT`',
+    why: 'the meaning is clear, and programs written for earlier releases must keep working',
+    cost: 'such a program fails with Kafka',
+    allows: (one) => one.api === 'CreatePartitions' && hasErrors(one, 'INVALID_REPLICA_ASSIGNMENT', 'NONE')
+      && structsIn(one.request).some(({ name, assignments }) => (
+        name === nameOf(one.kafkaParents[0]) && toJson(assignments) === '[]')),
+    changesState: true
+  },
+  {
     here: 'DeleteAcls reports an ACL only under the first filter that matches it',
     kafka: 'under each',
     why: 'a small request could ask for a response of gigabytes',

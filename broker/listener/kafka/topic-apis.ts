@@ -106,9 +106,10 @@ function toNewTopic(
   { name, numPartitions, replicationFactor, assignments, configs }: NewTopic): Result<ControllerNewTopic> {
   const unset = configs.find(({ value }) => value === null)
   if (unset !== undefined) return refuse('INVALID_CONFIG', `${unset.name} is null: leave it out for the default`)
-  if (assignments.length > 0 && (numPartitions !== BY_DEFAULT || replicationFactor !== BY_DEFAULT)) {
+  if (assignments.some(({ brokerIds }) => ![BY_DEFAULT, assignments.length].includes(numPartitions)
+    || ![BY_DEFAULT, brokerIds.length].includes(replicationFactor))) {
     return refuse('INVALID_REQUEST',
-      'with an assignment, the number of partitions and the replication factor must be -1')
+      `${numPartitions} partitions and replication factor ${replicationFactor} contradict the assignment`, 'give -1')
   }
   if (replicationFactor === 0 || replicationFactor < BY_DEFAULT) {
     return refuse('INVALID_REPLICATION_FACTOR',
@@ -136,10 +137,8 @@ async function grow({ calls, random }: AdminNeeds, topics: Received<typeof creat
   const single = topics.filter(({ name }) => !repeated.has(name))
   const made = await resultOf(calls.addPartitions({
     validateOnly, requestId: random.id(),
-    // For the controller an empty assignment means none, so it gets an invalid one instead.
     topics: single.map(({ name, count, assignments }) => ({
-      name, total: count, assignment: assignments?.length === 0 ? [{ brokers: [] }]
-        : (assignments ?? []).map(({ brokerIds }) => ({ brokers: [...brokerIds] })) }))
+      name, total: count, assignment: (assignments ?? []).map(({ brokerIds }) => ({ brokers: [...brokerIds] })) }))
   }, caller))
   const twice = (name: string) => ({ name, ...errorFields(fault('INVALID_REQUEST', `topic ${name} is named twice`)) })
   return [...[...repeated].map(twice), ...single.map(({ name }, index) => (
