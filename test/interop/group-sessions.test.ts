@@ -10,6 +10,7 @@ import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { readResponse } from '../../src/kafka/api.ts'
 import { consumerGroupHeartbeat } from '../../src/kafka/messages/group-messages.ts'
+import { kafkaFilter } from '../support/kafka-filter.ts'
 import { TcpProxy } from '../support/tcp-proxy.ts'
 import { CLIENTS, isSelected } from './clients.ts'
 import { skip } from './external-program.ts'
@@ -69,7 +70,7 @@ describe('interop: group members on an unreliable network', function () {
 
     it('makes progress with an 8 s handler behind a proxy that closes idle connections after 6 s', async () => {
       await startBroker()
-      proxy.idleMs = 6_000
+      proxy.closeIdleAfter(6_000)
       expect(await consume(3, (offset) => sleep(offset < 2 ? 8_000 : 0))).to.deep.equal([0, 1, 2])
     })
 
@@ -152,18 +153,16 @@ describe('interop: group members on an unreliable network', function () {
       it(`converges when each new assignment of a ${kind} member is lost once`, async () => {
         await startBroker({ 'group.consumer.heartbeat.interval.ms': '500' })
         const seen = new Set<string>()
-        proxy.dropsResponse = (request, response) => {
-          const hasSameCorrelationId = request.readInt32BE(8) === response.readInt32BE(4)
-          if (request.readInt16BE(4) !== consumerGroupHeartbeat.key || !hasSameCorrelationId) return false
-          const { assignment, memberEpoch, memberId } =
-            readResponse(consumerGroupHeartbeat, request.readInt16BE(6), response.subarray(4)).response
+        proxy.newFilter = () => kafkaFilter({ onResponse: ({ apiKey, version }, frame) => {
+          if (apiKey !== consumerGroupHeartbeat.key) return true
+          const { assignment, memberEpoch, memberId } = readResponse(consumerGroupHeartbeat, version, frame).response
           const key = JSON.stringify([memberId, memberEpoch, assignment])
           // The first response tells the client its request timeout.
           const isFirst = !seen.has(memberId ?? '')
           const isLost = !isFirst && assignment !== null && !seen.has(key)
           seen.add(key).add(memberId ?? '')
-          return isLost
-        }
+          return !isLost
+        } })
         const members: Program[] = []
         for (const instance of ['a', 'b', 'c']) {
           members.push(await join({ protocol: 'consumer', ...kind === 'static' ? { instance } : {} }))

@@ -1,66 +1,141 @@
-// A TCP proxy on loopback with the faults of a real network: idle timeouts, latency, resets, outages, lost responses.
+// A TCP proxy on loopback with the faults of a real network: idle timeouts, latency, stalls, resets and outages.
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 
 import { parseAddress } from '../../src/base/address.ts'
+import { systemClock, systemTimers } from '../../src/os/system.ts'
+import type { Clock, Timer, Timers } from '../../src/ports.ts'
 
 const HOST = '127.0.0.1'
+/** With this many chunks delayed in one direction, the proxy stops reading from the sender. */
+const MAX_DELAYED_CHUNKS = 256
+
+type Time = Pick<Clock, 'monotonicMs'> & Pick<Timers, 'after' | 'cancel'>
+
+/** Sees the bytes of one connection as they reach the proxy, and returns those to forward. */
+export interface ConnectionFilter {
+  fromClient(bytes: Buffer): Buffer
+  fromServer(bytes: Buffer): Buffer
+}
+
+interface Connection {
+  readonly client: Socket
+  readonly server: Socket
+  idleTimer?: Timer
+}
 
 export class TcpProxy {
   /** The host:port to which connections are forwarded. */
   target = ''
-  /** Closes a new connection after this long without data, ms; 0 = never. */
-  idleMs = 0
   /** Added in each direction, and twice more when a connection opens, ms. */
   latencyMs = 0
   /** While true, new connections are reset. */
   isDown = false
-  /** Decides whether to drop a chunk from the server. `request` is the last chunk that the client sent before it. */
-  dropsResponse: ((request: Buffer, response: Buffer) => boolean) | undefined
-  readonly #server = createServer({ noDelay: true }, (client) => { this.#forward(client) })
-  readonly #clients = new Set<Socket>()
+  /** Creates the filter of each new connection. */
+  newFilter: (() => ConnectionFilter) | undefined
+  /** The number of connections that were closed because they were idle. */
+  idleCloses = 0
+  readonly #listener = createServer({ noDelay: true, allowHalfOpen: true }, (client) => { this.#accept(client) })
+  readonly #connections = new Set<Connection>()
+  readonly #time: Time
+  #idleMs = 0
+  #stalledUntilMs = 0
 
-  static async start(): Promise<TcpProxy> {
-    const proxy = new TcpProxy()
-    await once(proxy.#server.listen(0, HOST), 'listening')
+  private constructor(time: Time) { this.#time = time }
+
+  static async start(time: Time = { ...systemClock(), ...systemTimers() }): Promise<TcpProxy> {
+    const proxy = new TcpProxy(time)
+    await once(proxy.#listener.listen(0, HOST), 'listening')
     return proxy
   }
 
-  get address(): string { return `${HOST}:${(this.#server.address() as AddressInfo).port}` }
+  get address(): string { return `${HOST}:${(this.#listener.address() as AddressInfo).port}` }
 
+  /** From now on, closes a connection after `idleMs` without data in either direction; 0 = never. */
+  closeIdleAfter(idleMs: number): void {
+    this.#idleMs = idleMs
+    for (const connection of this.#connections) this.#restartIdleTimer(connection)
+  }
+
+  /** Delivers nothing for this long, on any connection. No data is lost. */
+  stall(durationMs: number): void { this.#stalledUntilMs = this.#time.monotonicMs() + durationMs }
+
+  /** Resets both ends of every connection. Data in transit is lost. */
   resetConnections(): void {
-    for (const client of this.#clients) client.resetAndDestroy()
+    for (const { client, server } of this.#connections) {
+      reset(client)
+      reset(server)
+    }
   }
 
   async close(): Promise<void> {
     this.resetConnections()
-    await once(this.#server.close(), 'close')
+    await once(this.#listener.close(), 'close')
   }
 
-  #forward(client: Socket): void {
-    if (this.isDown) return void client.resetAndDestroy()
-    const { latencyMs } = this
-    const server = connect({ ...parseAddress(this.target)!, noDelay: true })
-    let request: Buffer = Buffer.alloc(0)
-    this.#clients.add(client)
-    client.setTimeout(this.idleMs, () => { client.destroy() })
-    setTimeout(() => {
-      client.on('data', (bytes: Buffer) => {
-        request = bytes
-        setTimeout(() => { server.write(bytes) }, latencyMs)
-      })
-    }, 2 * latencyMs)
-    server.on('data', (bytes: Buffer) => {
-      if (this.dropsResponse?.(request, bytes) !== true) setTimeout(() => { client.write(bytes) }, latencyMs)
-    })
-    for (const socket of [client, server]) {
-      socket.on('error', () => { /* 'close' follows */ })
-      socket.on('close', () => {
-        this.#clients.delete(client)
-        client.destroy()
-        server.destroy()
-      })
-    }
+  #accept(client: Socket): void {
+    if (this.isDown) return reset(client)
+    const server = connect({ ...parseAddress(this.target)!, noDelay: true, allowHalfOpen: true })
+    const connection = { client, server }
+    const filter = this.newFilter?.()
+    const openMs = this.#time.monotonicMs() + 2 * this.latencyMs
+    this.#connections.add(connection)
+    this.#restartIdleTimer(connection)
+    this.#relay(connection, client, server, { openMs, filter: (bytes) => filter?.fromClient(bytes) ?? bytes })
+    this.#relay(connection, server, client, { openMs, filter: (bytes) => filter?.fromServer(bytes) ?? bytes })
   }
+
+  /** Forwards one direction in order: the data, then the end or the failure of the sender. */
+  #relay(connection: Connection, from: Socket, to: Socket, { openMs, filter }: {
+    readonly openMs: number; readonly filter: (bytes: Buffer) => Buffer }): void {
+    const delayed: { readonly dueMs: number; readonly deliver: () => void }[] = []
+    let timer: Timer | undefined
+    const pump = () => {
+      if (timer !== undefined) this.#time.cancel(timer)
+      if (to.destroyed) delayed.length = 0
+      while (delayed.length > 0 && !to.writableNeedDrain) {
+        const waitMs = Math.max(delayed[0]!.dueMs, this.#stalledUntilMs) - this.#time.monotonicMs()
+        if (waitMs > 0) {
+          timer = this.#time.after(waitMs, pump)
+          break
+        }
+        delayed.shift()!.deliver()
+      }
+      if (delayed.length < MAX_DELAYED_CHUNKS) from.resume()
+      else from.pause()
+    }
+    const delay = (deliver: () => void) => {
+      delayed.push({ dueMs: Math.max(this.#time.monotonicMs(), openMs) + this.latencyMs, deliver })
+      pump()
+    }
+    from.on('data', (bytes: Buffer) => {
+      this.#restartIdleTimer(connection)
+      const filtered = filter(bytes)
+      if (filtered.length > 0) delay(() => { to.write(filtered) })
+    })
+    from.on('end', () => { delay(() => { to.end() }) })
+    from.on('error', () => { delay(() => { reset(to) }) })
+    to.on('drain', pump).on('close', () => {
+      pump()
+      if (from.destroyed) this.#connections.delete(connection)
+      this.#restartIdleTimer(connection)
+    })
+  }
+
+  #restartIdleTimer(connection: Connection): void {
+    if (connection.idleTimer !== undefined) this.#time.cancel(connection.idleTimer)
+    if (this.#idleMs === 0 || !this.#connections.has(connection)) return
+    connection.idleTimer = this.#time.after(this.#idleMs, () => {
+      this.idleCloses++
+      connection.client.destroy()
+      connection.server.destroy()
+    })
+  }
+}
+
+function reset(socket: Socket): void {
+  // Node cannot reset a socket that is connecting or shutting down.
+  if (socket.connecting || socket.writableEnded || socket.destroyed) socket.destroy()
+  else socket.resetAndDestroy()
 }

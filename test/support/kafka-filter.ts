@@ -1,0 +1,67 @@
+// A filter for TcpProxy that splits a connection into Kafka's requests and responses, to observe, change or drop them.
+
+import { parseAddress } from '../../src/base/address.ts'
+import { ByteReader } from '../../src/base/bytes.ts'
+import { readRequest, readRequestHeader, type Api, type RequestHeader } from '../../src/kafka/api.ts'
+import type { Received, Shape } from '../../src/kafka/schema.ts'
+import type { ConnectionFilter } from './tcp-proxy.ts'
+
+const LENGTH_BYTES = 4
+
+/** Frames have no length prefix. A hook may change a frame in place, and returns false to drop it. */
+export interface KafkaHooks {
+  readonly onRequest?: (header: RequestHeader, frame: Buffer) => boolean
+  readonly onResponse?: (request: RequestHeader, frame: Buffer) => boolean
+}
+
+export function kafkaFilter({ onRequest, onResponse }: KafkaHooks): ConnectionFilter {
+  const unanswered = new Map<number, RequestHeader>()
+  return {
+    fromClient: frameFilter((frame) => {
+      const header = readRequestHeader(new ByteReader(frame))
+      unanswered.set(header.correlationId, header)
+      return onRequest?.(header, frame) ?? true
+    }),
+    fromServer: frameFilter((frame) => {
+      const request = unanswered.get(frame.readInt32BE())!
+      unanswered.delete(request.correlationId)
+      return onResponse?.(request, frame) ?? true
+    })
+  }
+}
+
+export function decodeRequest<Req extends Shape>(api: Api<Req>, frame: Buffer): Received<Req> {
+  const reader = new ByteReader(frame)
+  return readRequest(api, readRequestHeader(reader).version, reader)
+}
+
+/**
+ * Replaces a broker's address in a response, so that the client stays behind its proxy. Every response with an address
+ * has the port as an int32 right after the host. The two hosts must be equally long.
+ */
+export function replaceAddress(frame: Buffer, from: string, to: string): void {
+  const [old, replacement] = [encodeAddress(from), encodeAddress(to)]
+  for (let at = frame.indexOf(old); at >= 0; at = frame.indexOf(old, at + old.length)) replacement.copy(frame, at)
+}
+
+function encodeAddress(address: string): Buffer {
+  const { host, port } = parseAddress(address)!
+  const bytes = Buffer.alloc(host.length + 4, host)
+  bytes.writeInt32BE(port, host.length)
+  return bytes
+}
+
+/** Returns a function that takes a stream chunk by chunk, and returns the complete frames that `keeps` accepts. */
+function frameFilter(keeps: (frame: Buffer) => boolean): (bytes: Buffer) => Buffer {
+  let rest = Buffer.alloc(0)
+  return (bytes) => {
+    const kept: Buffer[] = []
+    rest = Buffer.concat([rest, bytes])
+    while (rest.length >= LENGTH_BYTES && rest.length >= LENGTH_BYTES + rest.readInt32BE()) {
+      const end = LENGTH_BYTES + rest.readInt32BE()
+      if (keeps(rest.subarray(LENGTH_BYTES, end))) kept.push(rest.subarray(0, end))
+      rest = rest.subarray(end)
+    }
+    return Buffer.concat(kept)
+  }
+}
