@@ -18,8 +18,12 @@ export type Ability = 'administer' | 'set timestamps' | 'write null headers' | '
   | 'read framed snappy'
   /** With offsets of a group, and with aborts. */
   | 'transactions'
+  /** A consume-transform-produce loop in a group. */
+  | 'copy'
   /** KIP-848, in which the coordinator assigns partitions. */
   | 'new group protocol'
+  /** It must send its member epoch with the offsets of a transaction. */
+  | 'transactions in the new protocol'
   | 'static members' | 'cooperative rebalances' | 'commit by hand' | 'commit metadata'
 
 /** `env` has what a client needs for a secure cluster: see test/clients/README.md. */
@@ -47,12 +51,12 @@ function found(
 /** One source for all versions, compiled against each. */
 export function java(name: string, ...lacks: readonly Ability[]): Client {
   const pom = `${folder(name)}/pom.xml`
-  const source = `${folder('java')}/Client.java`
+  const sources = ['Client', 'Copier'].map((file) => `${folder('java')}/${file}.java`)
   return { name, protocol: 'kafka', lacks, find: async () => {
     const jars = await findJars(pom)
     if ('missing' in jars) return jars
-    const compiled = await installOnce({ kind: 'java', inputs: [pom, source], fill: (directory) =>
-      run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(source)], { timeoutMs: COMPILE_MS }) })
+    const compiled = await installOnce({ kind: 'java', inputs: [pom, ...sources], fill: (directory) => run('javac',
+      ['-cp', jars.classpath, '-d', directory, ...sources.map((file) => repoPath(file))], { timeoutMs: COMPILE_MS }) })
     return found(compiled, (directory, bootstrap, env) => new Program('java', ['-Xmx256m', '-XX:TieredStopAtLevel=1',
       '-cp', [jars.classpath, directory].join(delimiter), 'Client', bootstrap], env))
   } }
@@ -82,7 +86,7 @@ function node(name: string, options: { readonly runtime?: string; readonly lacks
 
 const kcat: Client = {
   name: 'kcat', protocol: 'kafka', lacks: [
-    'administer', 'set timestamps', 'transactions', 'new group protocol', 'commit by hand'],
+    'administer', 'set timestamps', 'transactions', 'new group protocol', 'commit by hand', 'copy'],
   find: () => Promise.resolve(versionOf('kcat', '-V') === undefined
     ? { missing: 'no kcat on the PATH: it is a package of most systems' }
     : { start: (bootstrap, env) => (
@@ -102,8 +106,11 @@ const grpc: Client = {
 }
 
 export const CLIENTS: readonly Client[] = [
-  java('java'), java('java-2.8', 'new group protocol'), python('confluent-kafka'), kcat,
+  java('java'), ...['3.9', '3.7', '3.4', '2.8'].map((version) => java(`java-${version}`, 'new group protocol')),
+  python('confluent-kafka'), kcat,
   python('kafka-python', 'write null headers', 'new group protocol'),
+  python('kafka-python-2.0', 'write null headers', 'write idempotently', 'transactions', 'new group protocol',
+    'static members', 'cooperative rebalances'),
   python('aiokafka', 'new group protocol', 'cooperative rebalances'),
   go('franz-go'), go('sarama', 'reset', 'new group protocol', 'cooperative rebalances'),
   go('kafka-go', 'write idempotently', 'transactions', 'reset', 'tell null from empty', 'new group protocol',
@@ -112,7 +119,7 @@ export const CLIENTS: readonly Client[] = [
     'write null headers', 'new group protocol', 'static members', 'cooperative rebalances'] }),
   node('platformatic', {
     runtime: `node-${process.platform}-${process.arch}`, lacks: [
-      'read framed snappy', 'cooperative rebalances', 'commit metadata'] }),
+      'read framed snappy', 'cooperative rebalances', 'commit metadata', 'transactions in the new protocol'] }),
   grpc
 ]
 

@@ -5,7 +5,7 @@ import { Kafka, logLevel, Partitioners, type Admin, type Message, type Producer 
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
-import { fetch, listOffsets } from '../../src/kafka/messages/record-messages.ts'
+import { describeProducers, fetch, listOffsets } from '../../src/kafka/messages/record-messages.ts'
 import { createTopics } from '../../src/kafka/messages/topic-messages.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { isControl, isTransactional, lastOffset, producerId } from '../../src/records/batch.ts'
@@ -17,6 +17,8 @@ const REPLICAS = 3
 const CREATE_MS = 10_000
 /** Checks that kill a member of the new group protocol wait for its session, whose length only the broker sets. */
 const BROKER_CONFIG = { 'group.consumer.session.timeout.ms': '20000' }
+/** Kafka's default. With ours, a broker is fenced when many clients start at once on a small machine. */
+export const PATIENT_CONTROLLER = { 'broker.session.timeout.ms': '9000' }
 /** The lower byte of a batch's attributes, and what it has of the codec. */
 const ATTRIBUTES_AT = 22
 const CODEC_BITS = 0b111
@@ -43,9 +45,9 @@ export class ClusterUnderTest implements AsyncDisposable {
       allowAutoTopicCreation: false, createPartitioner: Partitioners.DefaultPartitioner })
   }
 
-  static async open(): Promise<ClusterUnderTest> {
-    const given = process.env['BOOTSTRAP'] ?? ''
-    const ours = given === '' ? await startCluster({ brokerConfig: BROKER_CONFIG }) : undefined
+  static async open(given = process.env['BOOTSTRAP'] ?? ''): Promise<ClusterUnderTest> {
+    const ours = given === ''
+      ? await startCluster({ brokerConfig: BROKER_CONFIG, controllerConfig: PATIENT_CONTROLLER }) : undefined
     try {
       const bootstrap = ours?.kafkaBootstrap.join(',') ?? given
       const admin = await KafkaClient.connect(bootstrap.split(',')[0]!)
@@ -84,10 +86,20 @@ export class ClusterUnderTest implements AsyncDisposable {
     return messages.map(({ value }) => String(value))
   }
 
+  /** Writes one batch. */
+  async writeTo(topic: string, partition: number, values: readonly string[]): Promise<void> {
+    await this.#producer.send({ topic, messages: values.map((value) => ({ partition, value })) })
+  }
+
   /** What a group has committed for partition 0; -1 is nothing. */
   async committed(groupId: string, topic: string): Promise<number> {
+    return (await this.committedOffsets(groupId, topic))[0] ?? -1
+  }
+
+  /** The same for all partitions, by their number. */
+  async committedOffsets(groupId: string, topic: string): Promise<Readonly<Record<number, number>>> {
     const [offsets] = await this.#groups.fetchOffsets({ groupId, topics: [topic] })
-    return Number(offsets?.partitions.find(({ partition }) => partition === 0)?.offset ?? -1)
+    return Object.fromEntries(offsets?.partitions.map(({ partition, offset }) => [partition, Number(offset)]) ?? [])
   }
 
   /** What a reader of committed records gets from partition 0, once no transaction is open there. Values are base64. */
@@ -115,6 +127,17 @@ export class ClusterUnderTest implements AsyncDisposable {
         }
         if (bytes.length === 0 && lastStableOffset === highWatermark) return found
       }
+    } finally {
+      client.close()
+    }
+  }
+
+  /** The number of producer ids that have written to partition 0. */
+  async producersOf(name: string): Promise<number> {
+    const client = (await this.#connectToLeader(name, 0))!
+    try {
+      const { topics } = await client.send(describeProducers, 0, { topics: [{ name, partitionIndexes: [0] }] })
+      return topics[0]!.partitions[0]!.activeProducers.length
     } finally {
       client.close()
     }

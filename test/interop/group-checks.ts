@@ -2,10 +2,12 @@
 // needs.
 
 import { expect } from 'chai'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 import type { Ability } from './clients.ts'
 import type { ClusterUnderTest } from './cluster-under-test.ts'
-import type { Join, Polled, Program } from './program.ts'
+import { Copier } from './copier.ts'
+import type { Copy, Join, Polled, Program } from './program.ts'
 import { within } from './within.ts'
 
 export const PARTITIONS = 6
@@ -16,6 +18,8 @@ const POLL_RECORDS = 1_000
 const SETTLE_MS = 60_000
 /** Longer than a client takes to start. */
 const STATIC_SESSION_MS = 30_000
+/** Three of the clients' default heartbeat intervals, and some margin. */
+const LOOP_SESSION_MS = 10_000
 
 export interface GroupCheckContext {
   readonly cluster: ClusterUnderTest
@@ -204,11 +208,62 @@ export async function resumes({ cluster, name, start }: GroupCheckContext): Prom
   expect(await cluster.committed(name, name)).to.equal(from + records.length)
 }
 
+/**
+ * A consume-transform-produce loop in transactions, while records keep coming: a second member joins, then the first is
+ * killed and restarted. Every record is copied once, in the order of its partition.
+ */
+async function transactionalLoop({ cluster, name, start }: GroupCheckContext, protocol: Copy['protocol']) {
+  const output = `${name}-output`
+  await cluster.createTopic(name, PARTITIONS)
+  await cluster.createTopic(output)
+  const copiers = [new Copier(start), new Copier(start)] as const
+  const join = (index: 0 | 1) => {
+    copiers[index].start({
+      group: name, topic: name, to: output, transactionalId: `${name}-${index}`, protocol, sessionMs: LOOP_SESSION_MS })
+  }
+  const written: string[] = []
+  const whileWriting = (reason: () => Promise<string | undefined>) => within(SETTLE_MS, async () => {
+    written.push(...await cluster.write(name, PARTITIONS, 1))
+    await sleep(POLL_MS)
+    const unmet = await reason()
+    return unmet && `${unmet}; errors: ${copiers.flatMap(({ errors }) => errors).join('; ')}`
+  })
+  const hasCommitted = async (records: number) => {
+    // kafkajs does not retry while the coordinator moves.
+    const offsets = await cluster.committedOffsets(name, name).then(Object.values<number>, String)
+    if (typeof offsets === 'string') return offsets
+    return Math.min(...offsets) >= records / PARTITIONS ? undefined : `the group has committed ${offsets.join()}`
+  }
+  const progresses = () => {
+    const target = written.length + PER_PARTITION * PARTITIONS
+    return whileWriting(() => hasCommitted(target))
+  }
+  try {
+    await Promise.all(copiers.map((copier) => copier.ready()))
+    join(0)
+    await progresses()
+    join(1)
+    await whileWriting(async () => (await cluster.producersOf(output) > 1 ? undefined : 'one member does all work'))
+    await progresses()
+    copiers[0].restart()
+    await progresses()
+    await within(SETTLE_MS, () => hasCommitted(written.length))
+    const copies = (await cluster.committedRecords(output)).map(({ value }) => textOf(value))
+    const byPartition = (values: readonly string[]) => [...values].sort((a, b) => parseInt(a) - parseInt(b))
+    expect(byPartition(copies)).to.deep.equal(byPartition(written))
+  } finally {
+    for (const copier of copiers) copier.stop()
+  }
+}
+
 export const GROUP_CHECKS: readonly GroupCheck[] = [
   { name: 'members', needs: [], run: members },
   { name: 'KIP-848', needs: ['new group protocol'], run: (context) => members(context, { protocol: 'consumer' }) },
   { name: 'static', needs: ['static members'], run: staticMembers },
   { name: 'cooperative', needs: ['cooperative rebalances'], run: cooperative },
   { name: 'commit', needs: ['commit by hand'], run: commits },
-  { name: 'reset', needs: [], run: resets }
+  { name: 'reset', needs: [], run: resets },
+  { name: 'loop', needs: ['transactions'], run: (context) => transactionalLoop(context, 'classic') },
+  { name: 'loop-848', needs: ['transactions', 'new group protocol', 'transactions in the new protocol'],
+    run: (context) => transactionalLoop(context, 'consumer') }
 ]

@@ -7,6 +7,7 @@ import { LineProcess } from './line-process.ts'
 const START = -2
 const END = -1
 const ANSWER_MS = 90_000
+const COPY_MS = 1_200_000
 /** The shortest session that Kafka allows by default. */
 const SESSION_MS = 6_000
 /** Places to read from, beside offsets, and times to ask offsets for, beside milliseconds. */
@@ -75,6 +76,18 @@ export interface Transact {
   readonly committed: boolean
 }
 
+export interface Copy {
+  readonly group: string
+  readonly topic: string
+  /** The output topic. */
+  readonly to: string
+  /** With null it copies at least once, without transactions. */
+  readonly transactionalId: string | null
+  readonly protocol: 'classic' | 'consumer'
+  /** Of the classic protocol. */
+  readonly sessionMs: number
+}
+
 export interface Committed { readonly offset: number | null; readonly metadata?: string }
 
 /** What a client says went wrong, by Kafka's name for it. */
@@ -95,6 +108,9 @@ export class Program {
   constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
     this.#process = new LineProcess(command, args, env)
   }
+
+  /** Resolves when it has started: it answers a command that it does not know, with an error. */
+  async ready(): Promise<void> { await this.#process.ask(JSON.stringify({ op: 'unknown' }), ANSWER_MS) }
 
   create(topic: string, partitions: number, replicas: number, configs: Readonly<Record<string, string>> = {}) {
     return this.#ask({ op: 'create', topic, partitions, replicas, configs })
@@ -153,6 +169,9 @@ export class Program {
     return this.#ask({ op: 'committed', group, topic, partition }) as Promise<Committed>
   }
 
+  /** Copies records as a member of a group, and rejects with the first error that the client does not recover from. */
+  copy(settings: Copy) { return this.#ask({ op: 'copy', ...settings }, COPY_MS) }
+
   leave() { return this.#ask({ op: 'leave' }) }
 
   /** Ends it at once, with all that it started. */
@@ -161,8 +180,8 @@ export class Program {
   /** Ends the program by closing its input. */
   close(): Promise<void> { return this.#process.close() }
 
-  async #ask(command: object): Promise<unknown> {
-    const answer = JSON.parse(await this.#process.ask(JSON.stringify(command), ANSWER_MS)) as Answer
+  async #ask(command: object, timeoutMs = ANSWER_MS): Promise<unknown> {
+    const answer = JSON.parse(await this.#process.ask(JSON.stringify(command), timeoutMs)) as Answer
     if ('ok' in answer) return answer.ok
     throw new ClientError(errorName(answer.error), answer.message)
   }

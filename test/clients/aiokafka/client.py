@@ -120,6 +120,55 @@ async def offset(_, c):
         return {"offset": found.offset if found else None}
 
 
+class Copier(ConsumerRebalanceListener):
+    """The `copy` command. The client rebalances in the background, so a revocation waits for the batch in progress."""
+
+    def __init__(self, c):
+        self.c, self.busy = c, asyncio.Lock()
+        self.producer = AIOKafkaProducer(**COMMON, acks="all", linger_ms=50, transactional_id=c["transactionalId"])
+        self.consumer = AIOKafkaConsumer(
+            **COMMON, group_id=c["group"], auto_offset_reset="earliest", enable_auto_commit=False,
+            session_timeout_ms=c["sessionMs"], isolation_level="read_committed")
+        self.consumer.subscribe([c["topic"]], listener=self)
+
+    async def on_partitions_revoked(self, revoked):
+        async with self.busy:
+            pass
+
+    async def on_partitions_assigned(self, assigned):
+        pass
+
+    async def run(self):
+        try:
+            await self.producer.start()
+            await self.consumer.start()
+            while True:
+                batches = await self.consumer.getmany(timeout_ms=500)
+                if batches:
+                    async with self.busy:
+                        await self.copy(batches)
+        finally:
+            await asyncio.gather(self.consumer.stop(), self.producer.stop(), return_exceptions=True)
+
+    async def copy(self, batches):
+        offsets = {partition: batch[-1].offset + 1 for partition, batch in batches.items()}
+        if self.c["transactionalId"] is None:
+            await self.send(batches)
+            await self.consumer.commit(offsets)
+            return
+        async with self.producer.transaction():
+            await self.send(batches)
+            await self.producer.send_offsets_to_transaction(offsets, self.c["group"])
+
+    async def send(self, batches):
+        await asyncio.gather(*[await self.producer.send(self.c["to"], m.value)
+                               for batch in batches.values() for m in batch])
+
+
+async def copy(_, c):
+    await Copier(c).run()
+
+
 class Member(ConsumerRebalanceListener):
     """A member of a group."""
 
@@ -180,7 +229,8 @@ async def leave(_, __):
 
 OPERATIONS = {"join": join, "poll": poll, "commit": commit, "committed": committed, "leave": leave,
               "metadata": metadata, "create": create, "delete": delete, "grow": grow, "alter": alter,
-              "configs": configs, "produce": produce, "transact": transact, "read": read, "offset": offset}
+              "configs": configs, "produce": produce, "transact": transact, "read": read, "offset": offset,
+              "copy": copy}
 
 
 async def started_admin():

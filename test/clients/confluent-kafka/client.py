@@ -10,6 +10,7 @@ from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, 
 
 sys.path.insert(0, str(Path(__file__).parent.parent / "contract"))
 from contract import END, START, assigned, group_record, record, records_of, serve, settings_in  # noqa: E402
+from copier import copy  # noqa: E402
 
 COMMON = {**settings_in("KAFKA_CONF"), "bootstrap.servers": sys.argv[1], "log_level": 0}
 admin = AdminClient(COMMON)
@@ -166,7 +167,7 @@ OPERATIONS = {
     "join": join, "poll": lambda c: member.poll(c), "commit": lambda c: member.commit(c),
     "committed": lambda c: member.committed(c), "leave": lambda c: member.leave(c),
     "metadata": metadata, "create": create, "alter": alter, "configs": configs, "produce": produce, "transact": transact,
-    "read": read,
+    "read": read, "copy": lambda c: copy(COMMON, c),
     "offset": offset, "delete": lambda c: done(admin.delete_topics([c["topic"]])),
     "grow": lambda c: done(admin.create_partitions([NewPartitions(c["topic"], c["partitions"])])),
 }

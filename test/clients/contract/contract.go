@@ -41,6 +41,9 @@ const (
 	End   = -1
 )
 
+// Gather is how long `copy` waits for the rest of a batch that a client delivers record by record.
+const Gather = 50 * time.Millisecond
+
 type Header struct {
 	Key   string `json:"key"`
 	Value []byte `json:"value"`
@@ -90,6 +93,7 @@ type Command struct {
 
 	TransactionalId string
 	Committed       bool
+	To              string
 }
 
 func (c Command) Wait() time.Duration    { return time.Duration(c.WaitMs) * time.Millisecond }

@@ -22,15 +22,19 @@ var codecs = map[string]kgo.CompressionCodec{
 }
 var acks = map[int16]kgo.Acks{0: kgo.NoAck(), 1: kgo.LeaderAck(), -1: kgo.AllISRAcks()}
 
-func client(options ...kgo.Opt) *kgo.Client {
+// Adds the options that every client of this program has.
+func withCommon(options []kgo.Opt) []kgo.Opt {
 	if config := contract.TLS(); config != nil {
 		options = append(options, kgo.DialTLSConfig(config))
 	}
 	if contract.User != "" {
 		options = append(options, kgo.SASL(plain.Auth{User: contract.User, Pass: contract.Password}.AsMechanism()))
 	}
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(os.Args[1], ",")...),
-		kgo.FetchMaxWait(100*time.Millisecond))...)
+	return append(options, kgo.SeedBrokers(strings.Split(os.Args[1], ",")...), kgo.FetchMaxWait(100*time.Millisecond))
+}
+
+func client(options ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(withCommon(options)...)
 	if err != nil {
 		panic(err)
 	}
@@ -97,6 +101,8 @@ func run(admin *kadm.Client, c contract.Command) (any, error) {
 		return produce(ctx, c)
 	case "transact":
 		return contract.Done{}, transact(ctx, c)
+	case "copy":
+		return nil, copyRecords(c)
 	case "read":
 		return read(c)
 	case "offset":

@@ -45,7 +45,7 @@ public class Client {
         int acks, String codec, boolean idempotent, List<Entry> records, long from, String reset, int count,
         long waitMs, long at, String group, List<String> topics, boolean autoCommit, boolean cooperative,
         String instance, String protocol, int sessionMs, long offset, String metadata, String transactionalId,
-        boolean committed) {}
+        boolean committed, String to) {}
 
     /** What every client of this program has: addresses, and the security settings in KAFKA_PROPERTIES. */
     static final Map<String, Object> common = new HashMap<>();
@@ -114,6 +114,9 @@ public class Client {
                 return produce(c);
             case "transact":
                 transact(c);
+                return Map.of();
+            case "copy":
+                Copier.run(c);
                 return Map.of();
             case "read":
                 return Map.of("records", read(c));

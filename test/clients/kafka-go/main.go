@@ -95,6 +95,8 @@ func run(client *kafka.Client, c contract.Command) (any, error) {
 		return contract.Configs{Configs: configs}, described.Resources[0].Error
 	case "produce":
 		return produce(ctx, client, c)
+	case "copy":
+		return nil, copyRecords(ctx, c)
 	case "read":
 		return read(c)
 	case "offset":

@@ -1,4 +1,7 @@
-"""kafka-python behind the contract of ../README.md. Usage: client.py BOOTSTRAP."""
+"""kafka-python behind the contract of ../README.md. Usage: client.py BOOTSTRAP.
+
+../kafka-python-2.0/client.py imports it, so all but transactions and administration must work with 2.0 too.
+"""
 
 import sys
 import time
@@ -6,7 +9,6 @@ from pathlib import Path
 
 from kafka import ConsumerRebalanceListener, KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType
-from kafka.coordinator.assignors.cooperative_sticky import CooperativeStickyAssignor
 from kafka.coordinator.assignors.range import RangePartitionAssignor
 from kafka.structs import OffsetAndMetadata
 
@@ -20,6 +22,8 @@ SECURITY = {} if CA is None else {"ssl_cafile": CA} | (
         "sasl_plain_password": PASSWORD})
 COMMON = {"bootstrap_servers": sys.argv[1].split(","), **SECURITY}
 POLL_MS = 1000
+# Longer than a rebalance: see Member.poll.
+COPY_POLL_MS = 60_000
 admin = KafkaAdminClient(**COMMON)
 
 
@@ -55,10 +59,16 @@ def configs(c):
     return {"configs": {name: entry["value"] for name, entry in described["topic"][c["topic"]].items()}}
 
 
+def position(offset, metadata=""):
+    """Version 2.0 has no leader epoch."""
+    return OffsetAndMetadata(*(offset, metadata, -1)[:len(OffsetAndMetadata._fields)])
+
+
 def produce(c):
+    idempotence = {"enable_idempotence": c["idempotent"]} if "enable_idempotence" in KafkaProducer.DEFAULT_CONFIG else {}
     producer = KafkaProducer(
         **COMMON, acks={-1: "all"}.get(c["acks"], c["acks"]), max_request_size=8 << 20,
-        compression_type=None if c["codec"] == "none" else c["codec"], enable_idempotence=c["idempotent"], linger_ms=5)
+        compression_type=None if c["codec"] == "none" else c["codec"], **idempotence, linger_ms=5)
     try:
         sent = [producer.send(c["topic"], value, key, headers, c["partition"], timestamp)
                 for key, value, headers, timestamp in records_of(c)]
@@ -77,7 +87,7 @@ def transact(c):
         for key, value, _, timestamp in records_of(c):
             producer.send(c["topic"], value, key, None, c["partition"], timestamp)
         partition = TopicPartition(c["topic"], c["partition"])
-        producer.send_offsets_to_transaction({partition: OffsetAndMetadata(c["offset"], "", -1)}, c["group"])
+        producer.send_offsets_to_transaction({partition: position(c["offset"])}, c["group"])
         if c["committed"]:
             producer.commit_transaction()
         else:
@@ -124,16 +134,51 @@ def offset(c):
         reader.close()
 
 
+def copy(c):
+    transactional_id = c["transactionalId"]
+    writer = KafkaProducer(**COMMON, acks="all", linger_ms=50, **(
+        {"transactional_id": transactional_id} if transactional_id else {"retries": 10}))
+    reader = KafkaConsumer(
+        c["topic"], **COMMON, group_id=c["group"], auto_offset_reset="earliest", enable_auto_commit=False,
+        session_timeout_ms=c["sessionMs"], **({"isolation_level": "read_committed"} if transactional_id else {}))
+    try:
+        if transactional_id:
+            writer.init_transactions()
+        while True:
+            batches = reader.poll(COPY_POLL_MS)
+            if not batches:
+                continue
+            offsets = {partition: position(batch[-1].offset + 1) for partition, batch in batches.items()}
+            if transactional_id:
+                writer.begin_transaction()
+            for sent in [writer.send(c["to"], m.value) for batch in batches.values() for m in batch]:
+                sent.get(30)
+            if transactional_id:
+                writer.send_offsets_to_transaction(offsets, reader.group_metadata())
+                writer.commit_transaction()
+            else:
+                reader.commit(offsets)
+    finally:
+        reader.close()
+        writer.close(1)
+
+
+def assignor(is_cooperative):
+    if not is_cooperative:
+        return RangePartitionAssignor
+    from kafka.coordinator.assignors.cooperative_sticky import CooperativeStickyAssignor
+    return CooperativeStickyAssignor
+
+
 class Member(ConsumerRebalanceListener):
     """A member of a group."""
 
     def __init__(self, c):
         self.revoked = 0
         self.consumer = KafkaConsumer(
-            **COMMON, group_id=c["group"], group_instance_id=c["instance"],
+            **COMMON, group_id=c["group"], **({"group_instance_id": c["instance"]} if c["instance"] else {}),
             auto_offset_reset=c["reset"], enable_auto_commit=c["autoCommit"], session_timeout_ms=c["sessionMs"],
-            heartbeat_interval_ms=500, partition_assignment_strategy=[
-                CooperativeStickyAssignor if c["cooperative"] else RangePartitionAssignor])
+            heartbeat_interval_ms=500, partition_assignment_strategy=[assignor(c["cooperative"])])
         self.consumer.subscribe(c["topics"], listener=self)
 
     def on_partitions_revoked(self, revoked):
@@ -152,8 +197,7 @@ class Member(ConsumerRebalanceListener):
         return {"records": records, "revoked": self.revoked, "assigned": assigned(self.consumer.assignment())}
 
     def commit(self, c):
-        self.consumer.commit({TopicPartition(c["topic"], c["partition"]): OffsetAndMetadata(
-            c["offset"], c["metadata"], -1)})
+        self.consumer.commit({TopicPartition(c["topic"], c["partition"]): position(c["offset"], c["metadata"])})
         return {}
 
     def committed(self, c):
@@ -177,6 +221,13 @@ def join(c):
 OPERATIONS = {"join": join, "poll": lambda c: member.poll(c), "commit": lambda c: member.commit(c),
               "committed": lambda c: member.committed(c), "leave": lambda c: member.leave(c),
               "metadata": metadata, "create": create, "delete": delete, "grow": grow, "alter": alter,
-              "configs": configs, "produce": produce, "transact": transact, "read": read, "offset": offset}
+              "configs": configs, "produce": produce, "transact": transact, "read": read, "offset": offset,
+              "copy": copy}
 
-serve(lambda c: OPERATIONS[c["op"]](c), lambda error: getattr(error, "errno", -1))
+
+def main():
+    serve(lambda c: OPERATIONS[c["op"]](c), lambda error: getattr(error, "errno", -1))
+
+
+if __name__ == "__main__":
+    main()

@@ -158,10 +158,49 @@ async function committed({ group, topic, partition }) {
     : { offset: Number(found.offset), metadata: found.metadata }
 }
 
+/** Copies until the consumer crashes with an error from which it does not restart by itself. */
+async function copy({ group, topic, to, transactionalId, sessionMs }) {
+  const isTransactional = transactionalId !== null
+  const withDefaults = new Kafka({ brokers, ...security, logLevel: logLevel.NOTHING })
+  const producer = withDefaults.producer(isTransactional ? { transactionalId, maxInFlightRequests: 1 } : {})
+  const consumer = withDefaults.consumer({ groupId: group, sessionTimeout: sessionMs, maxWaitTimeInMs: 500 })
+  const { promise: failed, reject: fail } = rejectable()
+  consumer.on(consumer.events.CRASH, ({ payload }) => { if (!payload.restart) fail(payload.error) })
+  async function copyBatch(batch) {
+    const copies = { topic: to, messages: batch.messages.map(({ value }) => ({ value })) }
+    if (!isTransactional) return producer.send(copies)
+    const transaction = await producer.transaction()
+    await transaction.send(copies)
+    await transaction.sendOffsets({ consumerGroupId: group, topics: [
+      { topic, partitions: [{ partition: batch.partition, offset: String(Number(batch.lastOffset()) + 1) }] }] })
+    await transaction.commit()
+  }
+  let failure
+  try {
+    await producer.connect()
+    await consumer.subscribe({ topics: [topic], fromBeginning: true })
+    await Promise.all([failed, consumer.run({ autoCommit: !isTransactional, eachBatchAutoResolve: false,
+      eachBatch: async ({ batch, resolveOffset }) => {
+        if (failure !== undefined) return
+        await copyBatch(batch).then(() => { resolveOffset(batch.lastOffset()) }, (error) => { fail(failure = error) })
+      } })])
+  } finally {
+    await Promise.allSettled([consumer.disconnect(), producer.disconnect()])
+  }
+}
+
+/** A promise that only its `reject` settles. */
+function rejectable() {
+  let reject
+  const promise = new Promise((_, rejectPromise) => { reject = rejectPromise })
+  promise.catch(() => { /* reported where it is awaited */ })
+  return { promise, reject }
+}
+
 let member
 
 const operations = {
-  transact, produce, read, offset, committed,
+  transact, produce, read, offset, committed, copy,
   join: (command) => { member = new Member(command); return member.join(command) },
   poll: (command) => member.poll(command),
   commit: (command) => member.commit(command),

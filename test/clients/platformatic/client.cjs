@@ -10,6 +10,7 @@ const {
 const { END, START, groupRecord, login, record, recordsOf, serve, tls } = require('../contract/contract.cjs')
 
 const OFFSET_OUT_OF_RANGE = 1
+const ILLEGAL_GENERATION = 22
 
 const common = {
   clientId: 'interop', bootstrapBrokers: process.argv[2].split(','), retries: 5, retryDelay: 100,
@@ -154,10 +155,52 @@ class Member {
   }
 }
 
+async function copy({ group, topic, to, transactionalId, protocol, sessionMs }) {
+  const isTransactional = transactionalId !== null
+  const producer = new Producer({ ...common, autocreateTopics: false,
+    ...isTransactional ? { idempotent: true, transactionalId, producerId: -1n, producerEpoch: -1 } : {} })
+  const reader = new Consumer({ ...common, groupId: group,
+    ...protocol === 'consumer' ? { groupProtocol: protocol } : { sessionTimeout: sessionMs } })
+  try {
+    // Fences the previous instance before the offsets are read.
+    if (isTransactional) await producer.initIdempotentProducer({})
+    const stream = await reader.consume({
+      topics: [topic], mode: 'committed', fallbackMode: 'earliest', autocommit: false, maxWaitTime: 500 })
+    const batch = []
+    for await (const message of stream) {
+      batch.push(message)
+      if (stream.readableLength > 0) continue
+      // After a rebalance the stream starts again at the committed offsets, but keeps what it had fetched before.
+      const current = batch.splice(0).filter(({ metadata }) => metadata.consumer.generationId === reader.generationId)
+      if (current.length === 0) continue
+      const messages = current.map(({ value }) => ({ topic: to, value }))
+      const lastOfEachPartition = new Map(current.map((one) => [one.partition, one])).values()
+      if (isTransactional) {
+        const transaction = await producer.beginTransaction()
+        await transaction.send({ messages })
+        await transaction.addConsumer(reader)
+        try {
+          for (const last of lastOfEachPartition) await transaction.addOffset(last)
+          await transaction.commit()
+        } catch (error) {
+          if (codeOf(error) !== ILLEGAL_GENERATION) throw error
+          await transaction.abort()
+        }
+      } else {
+        await producer.send({ messages, acks: -1 })
+        for (const last of lastOfEachPartition) await last.commit()
+      }
+    }
+    throw new Error('the stream ended')
+  } finally {
+    await Promise.allSettled([producer.close(), reader.close(true)])
+  }
+}
+
 let member
 
 const operations = {
-  produce, transact, read, offset,
+  produce, transact, read, offset, copy,
   join: (command) => { member = new Member(command); return {} },
   poll: (command) => member.poll(command),
   commit: (command) => member.commit(command),

@@ -51,7 +51,7 @@ class Member:
         if response.revoked:
             given_up = [(p.topic, p.partition) for p in response.revoked]
             if self.auto_commit:
-                self._commit({p: self.positions[p] for p in given_up if p in self.positions})
+                self.commit_offsets({p: self.positions[p] for p in given_up if p in self.positions})
             for partition in given_up:
                 self.revoked += self.positions.pop(partition, None) is not None
             self.requests.put(groups_pb2.JoinRequest(confirm=response.number))
@@ -71,20 +71,20 @@ class Member:
                 records += [group_record(topic, partition, *fields) for fields in got]
         return {"records": records, "assigned": assigned(self.positions), "revoked": self.revoked}
 
-    def _commit(self, offsets, metadata=""):
+    def commit_offsets(self, offsets, metadata="", transaction=None):
         answer = self.groups.CommitOffsets(groups_pb2.CommitOffsetsRequest(
-            group=self.group, member_id=self.member_id, partitions=[
+            group=self.group, member_id=self.member_id, transaction=transaction, partitions=[
                 groups_pb2.OffsetToCommit(topic=topic, partition=partition, offset=offset, metadata=metadata)
                 for (topic, partition), offset in offsets.items()]), timeout=TIMEOUT_S)
         for partition in answer.partitions:
             self.checked(partition)
 
     def commit(self, c):
-        self._commit({(c["topic"], c["partition"]): c["offset"]}, c["metadata"])
+        self.commit_offsets({(c["topic"], c["partition"]): c["offset"]}, c["metadata"])
         return {}
 
     def leave(self, _):
         if self.auto_commit and self.positions:
-            self._commit(self.positions)
+            self.commit_offsets(self.positions)
         self.requests.put(None)
         return {}

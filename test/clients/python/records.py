@@ -148,12 +148,17 @@ def begin(name, timeout_ms=0):
         transactions_pb2.InitProducerIdRequest(transactional_id=name, timeout_ms=timeout_ms), timeout=TIMEOUT_S))
 
 
-def send(transaction, topic, partition, records, group, source, position):
-    """Puts records into the transaction, and the position of the group in the same partition of `source`."""
+def append(transaction, topic, partition, records):
+    """Puts the only batch of a partition into the transaction."""
     checked(leader_of(topic, partition).Produce(data_pb2.ProduceRequest(
         acks=-1, timeout_ms=10_000, transaction=transaction, partitions=[data_pb2.ProducePartition(
             topic=topic, partition=partition, base_sequence=0, records=record_list(records, "none"))]),
         timeout=TIMEOUT_S).partitions[0])
+
+
+def send(transaction, topic, partition, records, group, source, position):
+    """Puts records into the transaction, and the position of the group in the same partition of `source`."""
+    append(transaction, topic, partition, records)
     checked(groups.CommitOffsets(groups_pb2.CommitOffsetsRequest(group=group, transaction=transaction, partitions=[
         groups_pb2.OffsetToCommit(topic=source, partition=partition, offset=position)]),
         timeout=TIMEOUT_S).partitions[0])
@@ -172,6 +177,22 @@ def transact(c):
     return {}
 
 
+def copy(c):
+    transaction = begin(c["transactionalId"])
+    reader = Member({**c, "topics": [c["topic"]], "reset": "earliest", "autoCommit": False, "instance": None},
+                    ADDRESS, channel, checked, fetch, offset_at)
+    try:
+        while True:
+            # With a count of 1 no partition is revoked after its records were fetched.
+            polled = reader.poll({"count": 1, "waitMs": 500})
+            if polled["records"]:
+                append(transaction, c["to"], 0, records_of(polled))
+                reader.commit_offsets(reader.positions, transaction=transaction)
+                transaction = end(transaction, True)
+    finally:
+        reader.leave(c)
+
+
 member = None
 
 
@@ -183,7 +204,7 @@ def join(c):
 
 OPERATIONS = {"metadata": metadata, "produce": produce, "offset": offset, "read": read, "join": join,
               "poll": lambda c: member.poll(c), "commit": lambda c: member.commit(c),
-              "committed": committed, "transact": transact, "leave": lambda c: member.leave(c)}
+              "committed": committed, "transact": transact, "copy": copy, "leave": lambda c: member.leave(c)}
 
 if __name__ == "__main__":
     serve(lambda c: OPERATIONS[c["op"]](c), lambda error: error.code if isinstance(error, Refused) else -1)

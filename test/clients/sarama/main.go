@@ -98,6 +98,8 @@ func run(bootstrap []string, client sarama.Client, admin sarama.ClusterAdmin, c 
 		return produce(bootstrap, c)
 	case "transact":
 		return contract.Done{}, transact(bootstrap, c)
+	case "copy":
+		return nil, copyRecords(bootstrap, c)
 	case "read":
 		return read(client, c)
 	case "offset":

@@ -1,0 +1,50 @@
+"""kafka-python 2.0 behind the contract of ../README.md. Usage: client.py BOOTSTRAP.
+
+It runs ../kafka-python/client.py, with the administrative calls of the older API.
+"""
+
+import sys
+from pathlib import Path
+
+from kafka.admin import ConfigResource, ConfigResourceType, NewPartitions, NewTopic
+from kafka.errors import for_code
+
+sys.path.insert(0, str(Path(__file__).parent.parent / "kafka-python"))
+from client import OPERATIONS, admin, main  # noqa: E402
+
+
+def checked(response):
+    """The calls for settings return the broker's errors instead of raising them."""
+    for code, message, *_ in response.resources:
+        if code:
+            raise for_code(code)(message)
+    return response
+
+
+def metadata(_):
+    return {"brokers": len(admin.describe_cluster()["brokers"]),
+            "topics": {topic["topic"]: len(topic["partitions"]) for topic in admin.describe_topics()}}
+
+
+def create(c):
+    admin.create_topics([NewTopic(c["topic"], c["partitions"], c["replicas"], topic_configs=c["configs"])])
+    return {}
+
+
+def grow(c):
+    admin.create_partitions({c["topic"]: NewPartitions(c["partitions"])})
+    return {}
+
+
+def alter(c):
+    checked(admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, c["topic"], c["configs"])]))
+    return {}
+
+
+def configs(c):
+    (response,) = admin.describe_configs([ConfigResource(ConfigResourceType.TOPIC, c["topic"])])
+    return {"configs": {entry[0]: entry[1] for entry in checked(response).resources[0][4]}}
+
+
+OPERATIONS.update(metadata=metadata, create=create, grow=grow, alter=alter, configs=configs)
+main()

@@ -1,0 +1,43 @@
+// Supervises the `copy` command of a client program as an application's main loop would: restarts it after an error.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { ClientError, type Copy, type Program } from './program.ts'
+
+const RESTART_DELAY_MS = 200
+
+export class Copier {
+  /** The errors that the client did not recover from by itself. Each caused a restart. */
+  readonly errors: string[] = []
+  readonly #newProgram: () => Program
+  #program: Program
+  #isStopped = false
+
+  /** Starts the process, but not yet the loop. */
+  constructor(newProgram: () => Program) {
+    this.#newProgram = newProgram
+    this.#program = newProgram()
+  }
+
+  ready(): Promise<void> { return this.#program.ready() }
+
+  start(settings: Copy): void { void this.#supervise(settings) }
+
+  /** Kills the process, as a liveness probe would. Another one takes its place. */
+  restart(): void { this.#program.kill() }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#program.kill()
+  }
+
+  async #supervise(settings: Copy): Promise<void> {
+    while (!this.#isStopped) {
+      const error = await this.#program.copy(settings).catch((failure: unknown) => failure)
+      if (this.#isStopped) return
+      this.errors.push(String(error))
+      if (!(error instanceof ClientError)) this.#program = this.#newProgram()
+      await sleep(RESTART_DELAY_MS)
+    }
+  }
+}
