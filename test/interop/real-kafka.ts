@@ -1,0 +1,38 @@
+// One node of a real Kafka on free ports, for tests that compare Weir with it or copy from it.
+
+import { once } from 'node:events'
+import { createServer } from 'node:net'
+
+import { KafkaCluster } from '../bench/peers/kafka/kafka-cluster.ts'
+import { findJars, type Found } from './jars.ts'
+
+const FIRST_PORT = 14_000
+const LAST_PORT = 14_980
+/** KafkaCluster puts the controller this far above the broker. */
+const CONTROLLER_DISTANCE = 10
+
+export const findRealKafka = (): Promise<Found> => findJars('test/bench/peers/kafka/pom.xml')
+
+export async function startRealKafka(
+  classpath: string, dir: string, settings: Readonly<Record<string, string>> = {}): Promise<KafkaCluster> {
+  const kafka = new KafkaCluster(classpath, dir, await freePort(), { nodes: 1, settings })
+  await kafka.start().catch(async (error: unknown) => {
+    await kafka.close()
+    throw error
+  })
+  return kafka
+}
+
+async function freePort(): Promise<number> {
+  for (let port = FIRST_PORT; port <= LAST_PORT; port++) {
+    if (await isFree(port) && await isFree(port + CONTROLLER_DISTANCE)) return port
+  }
+  throw new Error(`no free port for Kafka from ${FIRST_PORT} to ${LAST_PORT}`)
+}
+
+async function isFree(port: number): Promise<boolean> {
+  const server = createServer().listen(port, '127.0.0.1')
+  if (!await once(server, 'listening').then(() => true, () => false)) return false
+  await once(server.close(), 'close')
+  return true
+}
