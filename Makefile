@@ -33,7 +33,7 @@ TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
 .PHONY: build test e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
-	pack-test pack-test-all kafka-messages kafka-answers differential sim sim-shrink sim-raft mutants compat-sample docs
+	bad-network pack-test pack-test-all kafka-messages kafka-answers differential sim sim-shrink sim-raft mutants compat-sample docs
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -145,6 +145,10 @@ fuzz: build
 # Programs of other makers against our clusters and files. Each brings what it needs into .cache, or is skipped in words.
 interop: build
 	@$(MOCHA) --exit 'dist/test/interop/**/*.test.js'
+
+# Kafka clients through a faulty network, against Weir and a real Kafka. CLIENTS=kafkajs: some; SEED=2: another script.
+bad-network: build
+	@node --enable-source-maps dist/test/interop/bad-network/main.js
 
 # After a change in src/kafka/messages: checks them with Kafka's own classes, and keeps the bytes that these write for
 # `make test`. Needs Java 17 or newer, and Maven.

@@ -1,0 +1,51 @@
+// The proxy between the members of one group and a broker, which injects each fault at the message that it names.
+
+import { readResponse, type RequestHeader } from '../../../src/kafka/api.ts'
+import { consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
+import { kafkaFilter, replaceAddress } from '../../support/kafka-filter.ts'
+import type { TcpProxy } from '../../support/tcp-proxy.ts'
+import { GroupWatcher } from './group-watcher.ts'
+import { ROUND_TRIP_MS, STALL_MS, TRIGGERS, type Fault } from './script.ts'
+
+export class FaultyNetwork {
+  readonly group = new GroupWatcher()
+  /** The fault that waits for its message. */
+  pending: Fault | undefined
+  /** The value of a record. A fault at a fetch waits for the response that contains it. */
+  awaitedValue: string | undefined
+  readonly #proxy: TcpProxy
+
+  constructor(proxy: TcpProxy, broker: string) {
+    const { address } = proxy
+    this.#proxy = proxy
+    proxy.target = broker
+    proxy.latencyMs = ROUND_TRIP_MS / 2
+    proxy.newFilter = () => kafkaFilter({
+      onRequest: (header, frame) => {
+        this.group.observe(header, frame)
+        this.#injectAt('request', header, frame)
+        return true
+      },
+      onResponse: (header, frame) => {
+        replaceAddress(frame, broker, address)
+        this.#injectAt('response', header, frame)
+        return true
+      } })
+  }
+
+  #injectAt(direction: Fault['before'], header: RequestHeader, frame: Buffer): void {
+    const fault = this.pending
+    if (fault?.before !== direction || !this.#matches(fault, header, frame)) return
+    this.pending = undefined
+    if (fault.kind === 'reset') this.#proxy.resetConnections()
+    else this.#proxy.stall(STALL_MS)
+  }
+
+  #matches({ trigger }: Fault, { apiKey, version }: RequestHeader, frame: Buffer): boolean {
+    if (!TRIGGERS[trigger].some((key) => key === apiKey)) return false
+    if (trigger === 'fetch') return this.awaitedValue !== undefined && frame.includes(this.awaitedValue)
+    if (trigger !== 'assignment' || apiKey !== consumerGroupHeartbeat.key) return true
+    const { assignment } = readResponse(consumerGroupHeartbeat, version, frame).response
+    return (assignment?.topicPartitions.length ?? 0) > 0
+  }
+}

@@ -1,0 +1,165 @@
+// One run of the script: a group of one client copies a topic through the faulty network, and the damage is counted.
+
+import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+import { TcpProxy } from '../../support/tcp-proxy.ts'
+import type { ClusterUnderTest } from '../cluster-under-test.ts'
+import { Copier } from '../copier.ts'
+import type { Program } from '../program.ts'
+import { FaultyNetwork } from './faulty-network.ts'
+import { describeStep, IDLE_MS, PARTITIONS, RECORDS_PER_BATCH, type Step } from './script.ts'
+
+/** For both group protocols. No fault of the script lasts nearly as long. */
+export const SESSION_MS = 15_000
+/** Longer than the session of a member that did not leave. After it the members are killed and restarted, once. */
+const STEP_MS = 35_000
+const POLL_MS = 100
+/** How long the proxy closes idle connections. */
+const IDLE_PERIOD_MS = 2 * IDLE_MS + 500
+
+export interface Workload {
+  readonly protocol: 'classic' | 'consumer'
+  readonly isTransactional: boolean
+}
+
+export interface Outcome {
+  /** Input records that a `read_committed` reader does not find in the output. */
+  readonly lost: number
+  /** Extra copies that it finds. */
+  readonly duplicates: number
+  /** After the group has formed. The script itself causes one. */
+  readonly rebalances: number
+  /** How often the application had to restart its client, after an error or because it hung. */
+  readonly restarts: number
+}
+
+interface RunOptions {
+  readonly cluster: ClusterUnderTest
+  readonly start: (bootstrap: string) => Program
+  readonly workload: Workload
+  /** Told in which step each counted event happened, with the client's errors. */
+  readonly onNote: (note: string) => void
+}
+
+export async function runScript(script: readonly Step[], options: RunOptions): Promise<Outcome> {
+  const { cluster, start } = options
+  const proxy = await TcpProxy.start()
+  const network = new FaultyNetwork(proxy, cluster.bootstrap)
+  const copiers = [0, 1].map(() => new Copier(() => start(proxy.address)))
+  try {
+    return await new ScriptRun({ ...options, proxy, network, copiers }).play(script)
+  } finally {
+    for (const copier of copiers) copier.stop()
+    await proxy.close()
+  }
+}
+
+interface Parts extends RunOptions {
+  readonly proxy: TcpProxy
+  readonly network: FaultyNetwork
+  readonly copiers: readonly Copier[]
+}
+
+class ScriptRun {
+  readonly #parts: Parts
+  /** Of the group and the input topic. */
+  readonly #name = `bad-network-${randomBytes(4).toString('hex')}`
+  readonly #output = `${this.#name}-output`
+  readonly #ends = Array.from({ length: PARTITIONS }, () => 0)
+  #members = 0
+  #restarts = 0
+
+  constructor(parts: Parts) { this.#parts = parts }
+
+  async play(script: readonly Step[]): Promise<Outcome> {
+    const { cluster, copiers, network } = this.#parts
+    await cluster.createTopic(this.#name, PARTITIONS)
+    await cluster.createTopic(this.#output)
+    await Promise.all(copiers.map((copier) => copier.ready()))
+    this.#addMember()
+    const inputs = script.map((_, step) => (
+      Array.from({ length: 2 * RECORDS_PER_BATCH }, (__, index) => `step ${step} record ${index}`)))
+    if (!await this.#step(script[0]!, inputs[0]!)) {
+      throw new Error('the client copies nothing even without a fault')
+    }
+    const [initialGenerations, initialRestarts] = [network.group.generations, this.#restarts]
+    for (let step = 1; step < script.length; step++) if (!await this.#step(script[step]!, inputs[step]!)) break
+    const copies = (await cluster.committedRecords(this.#output)).map(({ value }) => atob(value))
+    const distinct = new Set(copies)
+    for (const [step, values] of inputs.entries()) {
+      const count = copies.filter((copy) => values.includes(copy)).length
+      if (count !== values.length) this.#note(script[step]!, `${count} copies of ${values.length} records`)
+    }
+    return {
+      lost: inputs.flat().filter((value) => !distinct.has(value)).length, duplicates: copies.length - distinct.size,
+      rebalances: network.group.generations - initialGenerations, restarts: this.#restarts - initialRestarts }
+  }
+
+  #addMember(): void {
+    const { copiers, workload: { protocol, isTransactional } } = this.#parts
+    const member = this.#members++
+    copiers[member]!.start({ group: this.#name, topic: this.#name, to: this.#output, protocol, sessionMs: SESSION_MS,
+      transactionalId: isTransactional ? `${this.#name}-${member}` : null })
+  }
+
+  /** Returns false if the group is stuck even after a restart. The records of later steps then count as lost. */
+  async #step(step: Step, values: readonly string[]): Promise<boolean> {
+    const { cluster, copiers, network } = this.#parts
+    const { generations } = network.group
+    network.pending = step.fault
+    network.awaitedValue = values[0]
+    if (step.event === 'idle') await this.#closeIdleConnections()
+    if (step.event === 'join') this.#addMember()
+    // Records that meet a rebalance by chance would make the counts vary from run to run.
+    let isAlive = step.event !== 'join' || await this.#finishes(step)
+    for (let at = 0; isAlive && at < values.length; at += RECORDS_PER_BATCH) {
+      await cluster.writeTo(this.#name, step.partition, values.slice(at, at + RECORDS_PER_BATCH))
+      this.#ends[step.partition]! += RECORDS_PER_BATCH
+      isAlive = await this.#finishes(step)
+    }
+    const rebalances = network.group.generations - generations
+    if (generations > 0 && rebalances > 0) this.#note(step, `rebalances: ${rebalances}`)
+    for (const error of copiers.flatMap(({ errors }) => errors.splice(0))) {
+      this.#restarts++
+      this.#note(step, error)
+    }
+    return isAlive
+  }
+
+  async #closeIdleConnections(): Promise<void> {
+    const { proxy } = this.#parts
+    proxy.closeIdleAfter(IDLE_MS)
+    await sleep(IDLE_PERIOD_MS)
+    proxy.closeIdleAfter(0)
+    if (proxy.idleCloses === 0) throw new Error(`no connection was idle for ${IDLE_MS} ms`)
+  }
+
+  async #finishes(step: Step): Promise<boolean> {
+    const { copiers, network } = this.#parts
+    if (await this.#isDoneWithin(STEP_MS)) return true
+    const awaited = network.pending !== undefined ? 'the fault'
+      : network.group.isStable(this.#members) ? 'a commit' : 'a stable group'
+    this.#note(step, `waited ${STEP_MS} ms for ${awaited}`)
+    for (const copier of copiers.slice(0, this.#members)) copier.restart()
+    return this.#isDoneWithin(STEP_MS)
+  }
+
+  async #isDoneWithin(timeoutMs: number): Promise<boolean> {
+    for (const deadlineMs = performance.now() + timeoutMs; performance.now() < deadlineMs; await sleep(POLL_MS)) {
+      if (await this.#isDone()) return true
+    }
+    return false
+  }
+
+  async #isDone(): Promise<boolean> {
+    const { cluster, network } = this.#parts
+    if (network.pending !== undefined || !network.group.isStable(this.#members)) return false
+    const committed = await cluster.committedOffsets(this.#name, this.#name)
+    return this.#ends.every((end, partition) => Math.max(0, committed[partition] ?? 0) >= end)
+  }
+
+  #note(step: Step, text: string): void {
+    this.#parts.onNote(`${describeStep(step)}: ${text.replaceAll(/\s+/g, ' ').slice(0, 300)}`)
+  }
+}

@@ -1,0 +1,69 @@
+// The seeded script of network faults. A fault waits for a point in the client's conversation, not for a time, so it
+// hits the same message with either broker and on a machine of any speed.
+
+import { seededRandom } from '../../../src/base/seeded-random.ts'
+import {
+  consumerGroupHeartbeat, heartbeat, offsetCommit, syncGroup
+} from '../../../src/kafka/messages/group-messages.ts'
+import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
+import { endTxn, txnOffsetCommit } from '../../../src/kafka/messages/transaction-messages.ts'
+
+export const SEED = Number(process.env['SEED'] ?? 1)
+export const PARTITIONS = 4
+export const RECORDS_PER_BATCH = 10
+export const ROUND_TRIP_MS = 80
+export const STALL_MS = 2_000
+/** Shorter than every client's heartbeat interval, so that the connection to the coordinator is idle too. */
+export const IDLE_MS = 1_500
+const STALLS = 2
+
+/** The messages at which a fault can occur, with the keys of the APIs that clients use for each. */
+export const TRIGGERS = {
+  fetch: [fetch.key],
+  produce: [produce.key],
+  offsets: [offsetCommit.key, txnOffsetCommit.key],
+  commit: [offsetCommit.key, endTxn.key],
+  heartbeat: [heartbeat.key, consumerGroupHeartbeat.key],
+  assignment: [syncGroup.key, consumerGroupHeartbeat.key]
+} as const
+
+export interface Fault {
+  /** Both affect all connections of the group's members. */
+  readonly kind: 'reset' | 'stall'
+  readonly trigger: keyof typeof TRIGGERS
+  /** The fault occurs before the broker has the request, or before the client has the response. */
+  readonly before: 'request' | 'response'
+}
+
+/**
+ * A step writes a batch to one partition, and waits until the group has committed it and is stable. Then it does the
+ * same with a second batch, so that the client has recovered from the fault before the next one.
+ */
+export interface Step {
+  readonly partition: number
+  readonly fault?: Fault
+  /** Before the records: the proxy closes idle connections for a while, or a second member joins. */
+  readonly event?: 'idle' | 'join'
+}
+
+export function scriptOf(seed: number): readonly Step[] {
+  const random = seededRandom(seed)
+  const pick = <const T>(items: readonly T[]) => items[random.below(items.length)]!
+  const perRecord = ['produce', 'offsets', 'commit'] as const
+  const steps: Omit<Step, 'partition'>[] = [
+    // A lost response is the harder case for the broker, so every script has each.
+    ...(['fetch', ...perRecord, 'heartbeat'] as const).map((trigger) => (
+      { fault: { kind: 'reset', trigger, before: 'response' } as const })),
+    { fault: { kind: 'reset', trigger: pick(perRecord), before: 'request' } },
+    ...Array.from({ length: STALLS }, () => (
+      { fault: { kind: 'stall', trigger: pick(perRecord), before: pick(['request', 'response']) } as const })),
+    { event: 'idle' },
+    { event: 'join', fault: { kind: pick(['reset', 'stall']), trigger: 'assignment', before: 'response' } }]
+  const shuffled = steps.map((step) => ({ step, rank: random.uint32() })).sort((a, b) => a.rank - b.rank)
+  return [{}, ...shuffled.map(({ step }) => step)].map((step) => ({ ...step, partition: random.below(PARTITIONS) }))
+}
+
+export function describeStep({ event, fault }: Step): string {
+  const parts = [event, fault && `${fault.kind} before the ${fault.trigger} ${fault.before}`]
+  return parts.filter((part) => part !== undefined).join(', ') || 'no fault'
+}
