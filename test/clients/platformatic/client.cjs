@@ -155,6 +155,24 @@ class Member {
   }
 }
 
+/**
+ * The messages that follow the committed offsets of the assigned partitions, as messages of the current generation.
+ * Around a rebalance the stream keeps what it had fetched, and starts again without waiting for pending offsets.
+ */
+async function uncommitted(reader, topic, messages) {
+  const { groupId, memberId, generationId, coordinatorId } = reader
+  const partitions = reader.assignments?.[0]?.partitions ?? []
+  if (partitions.length === 0) return []
+  const next = (await reader.listCommittedOffsets({ topics: [{ topic, partitions }] })).get(topic)
+    .map((committed) => Math.max(0, Number(committed)))
+  return messages.filter(({ partition, offset: at }) => {
+    if (!partitions.includes(partition) || at < next[partition]) return false
+    if (at > next[partition]) throw new Error(`the stream skipped from offset ${next[partition]} to ${at}`)
+    next[partition]++
+    return true
+  }).map((message) => ({ ...message, metadata: { consumer: { groupId, memberId, generationId, coordinatorId } } }))
+}
+
 async function copy({ group, topic, to, transactionalId, protocol, sessionMs }) {
   const isTransactional = transactionalId !== null
   const producer = new Producer({ ...common, autocreateTopics: false,
@@ -170,8 +188,7 @@ async function copy({ group, topic, to, transactionalId, protocol, sessionMs }) 
     for await (const message of stream) {
       batch.push(message)
       if (stream.readableLength > 0) continue
-      // After a rebalance the stream starts again at the committed offsets, but keeps what it had fetched before.
-      const current = batch.splice(0).filter(({ metadata }) => metadata.consumer.generationId === reader.generationId)
+      const current = isTransactional ? await uncommitted(reader, topic, batch.splice(0)) : batch.splice(0)
       if (current.length === 0) continue
       const messages = current.map(({ value }) => ({ topic: to, value }))
       const lastOfEachPartition = new Map(current.map((one) => [one.partition, one])).values()
