@@ -17,8 +17,6 @@ const REPLICAS = 3
 const CREATE_MS = 10_000
 /** Checks that kill a member of the new group protocol wait for its session, whose length only the broker sets. */
 const BROKER_CONFIG = { 'group.consumer.session.timeout.ms': '20000' }
-/** Kafka's default. With ours, a broker is fenced when many clients start at once on a small machine. */
-export const PATIENT_CONTROLLER = { 'broker.session.timeout.ms': '9000' }
 /** The lower byte of a batch's attributes, and what it has of the codec. */
 const ATTRIBUTES_AT = 22
 const CODEC_BITS = 0b111
@@ -46,8 +44,7 @@ export class ClusterUnderTest implements AsyncDisposable {
   }
 
   static async open(given = process.env['BOOTSTRAP'] ?? ''): Promise<ClusterUnderTest> {
-    const ours = given === ''
-      ? await startCluster({ brokerConfig: BROKER_CONFIG, controllerConfig: PATIENT_CONTROLLER }) : undefined
+    const ours = given === '' ? await startCluster({ brokerConfig: BROKER_CONFIG }) : undefined
     try {
       const bootstrap = ours?.kafkaBootstrap.join(',') ?? given
       const admin = await KafkaClient.connect(bootstrap.split(',')[0]!)

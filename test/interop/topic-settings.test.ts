@@ -12,7 +12,7 @@ import { scratch } from '../support/scratch.ts'
 import { Application } from './application.ts'
 import { expectSame, ODD, plain } from './client-checks.ts'
 import { CLIENTS, isSelected } from './clients.ts'
-import { ClusterUnderTest, PATIENT_CONTROLLER } from './cluster-under-test.ts'
+import { ClusterUnderTest } from './cluster-under-test.ts'
 import { skip } from './external-program.ts'
 import { findJars } from './jars.ts'
 import { Place, type Program, type Rec } from './program.ts'
@@ -95,7 +95,7 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
     if ('missing' in mirrorJars) return skip(this, mirrorJars.missing)
     const kafka = await startRealKafka(kafkaJars.classpath, newDir())
     closers.push(() => kafka.close())
-    const weir = await startCluster({ controllers: 1, brokers: 1, controllerConfig: PATIENT_CONTROLLER })
+    const weir = await startCluster({ controllers: 1, brokers: 1 })
     closers.push(() => weir.close())
     source = await startClient(this, 'java', kafka.bootstrap)
     target = await startClient(this, 'java', weir.kafkaBootstrap.join())

@@ -122,7 +122,7 @@ describe('an OffsetFetch by topic id', () => {
       bench.deleteTopic(TOPIC)
       if (isRecreated) bench.setTopic(TOPIC, 1)
       const image = () => images.shift() ?? bench.image
-      const { run } = offsetHandlers({ groups: bench.groups, timers: bench.time, image })
+      const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: bench.groups, timers: bench.time, image })
         .find(({ api }) => api.key === offsetFetch.key)!
       const response = await run({
         groups: [{

@@ -1,8 +1,8 @@
 // All mutants. Those of Raft, replication, groups and transactions are defined here.
 
-import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
 import { COORDINATOR_MUTANTS } from './coordinator-mutants.ts'
 import { DIFFERENTIAL_MUTANTS } from './differential-mutants.ts'
+import { FUZZ_MUTANTS } from './fuzz-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { SWARM_MUTANTS } from './swarm-mutants.ts'
 

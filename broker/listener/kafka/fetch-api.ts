@@ -13,7 +13,6 @@ import { fetch, release, type FetchNeeds, type FetchPartition } from '../../repl
 import { findReplica, type ReadScope } from '../../replica/lookup.ts'
 import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
 import { handler, type Handler } from './dispatch.ts'
-import { partitionsByTopic } from './distinct.ts'
 import { leaderEndpoints, newLeaderOf } from './endpoints.ts'
 import {
   isFullRequest, neverSent, NOT_SENT, type FetchSessions, type SessionPartition, type SessionRequest,

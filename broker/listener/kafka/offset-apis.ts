@@ -120,7 +120,7 @@ async function fetchOffsets(
   }
   // A topic may have been deleted, or replaced by another one of its name, while the request waited.
   const image = needs.image()
-  const current = topics === null ? [] : withNames(image, topics, version)
+  const current = await mapPaced(topics ?? [], (topic) => withName(image, topic, version))
   const isAnswered = (index: number) => requested![index]!.known !== undefined && current[index]!.known !== undefined
   const missing = current.filter((_, index) => !isAnswered(index))
   const answered = new Set(current.filter((_, index) => isAnswered(index)).map(({ known }) => known))

@@ -7,7 +7,7 @@ import { table } from '../../../src/cli/table.ts'
 import { LOCAL_GROUPS } from '../../../src/config/local-settings.ts'
 import { makeTempDir } from '../../support/paths.ts'
 import type { Client } from '../clients.ts'
-import { ClusterUnderTest, PATIENT_CONTROLLER } from '../cluster-under-test.ts'
+import { ClusterUnderTest } from '../cluster-under-test.ts'
 import type { Program } from '../program.ts'
 import { startRealKafka } from '../real-kafka.ts'
 import { runScript, SESSION_MS, type Outcome, type Workload } from './script-run.ts'
@@ -50,8 +50,7 @@ export class Comparison implements AsyncDisposable {
       ...settings, 'group.consumer.min.session.timeout.ms': String(SESSION_MS) })
     this.#closers.push(() => kafka.close())
     const weir = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', logLevel: 'error', brokerConfig: settings, onNote: console.error,
-      controllerConfig: PATIENT_CONTROLLER })
+      controllers: 1, brokers: 1, port: 'free', logLevel: 'error', brokerConfig: settings, onNote: console.error })
     this.#closers.push(() => weir.close())
     this.#weir = await ClusterUnderTest.open(weir.kafkaBootstrap[0])
     this.#closers.push(() => this.#weir[Symbol.asyncDispose]())
