@@ -146,17 +146,10 @@ function admit(
   const place = { topic: partition.topic, partition: partition.index }
   const join = () => needs.joinTransaction(transaction, producer, place)
   pending.boundary.spawn(partition.admission.run(producer, join, pending.boundary.guard((why) => {
-    const rejected = why ?? checkSameLeader(needs, request, valid) ?? checkFirstSequence(transaction, valid)
+    const rejected = why ?? checkSameLeader(needs, request, valid)
     if (rejected === undefined) store(needs, request, valid, pending, index)
     else pending.settle(index, rejectAfterWait(valid, rejected))
   })))
-}
-
-/** Otherwise a batch that overtook a failed one would be stored first, and the failed one could never follow. */
-function checkFirstSequence({ startsAtZero }: TransactionName, { batch, partition }: ValidBatch): Fault | undefined {
-  if (startsAtZero !== true || baseSequence(batch) === 0) return undefined
-  return partition.log.producer(producerId(batch)) !== undefined ? undefined : fault('OUT_OF_ORDER_SEQUENCE_NUMBER',
-    `the first batch of producer ${producerId(batch)} has sequence ${baseSequence(batch)}, expected 0`)
 }
 
 function producerOf(batch: Uint8Array): TransactionalProducer {
@@ -229,11 +222,23 @@ function write(needs: ProduceNeeds, request: ProduceRequest, { batch, leader, pa
     partition.log.refusedForNow(batch)
     return pending.settle(index, notNow)
   }
+  const outOfOrder = checkFirstSequence(request, partition, batch)
+  if (outOfOrder !== undefined) return pending.settle(index, outOfOrder)
   const result = leader.append(batch)
   if (!result.ok) return pending.settle(index, result.fault)
   needs.metrics.count('weir_produced_batches_total')
   needs.metrics.count('weir_produced_bytes_total', batch.length)
   pending.appended(index, partition, leader, wanted, result.value)
+}
+
+/**
+ * Otherwise a batch that overtook a failed one would be stored first, and the failed one could never follow. Check it
+ * only at the append: until then the producer's first batch may still be waiting for compression.
+ */
+function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition, batch: Uint8Array): Fault | undefined {
+  if (transaction?.startsAtZero !== true || !isTransactional(batch) || baseSequence(batch) === 0) return undefined
+  return log.producer(producerId(batch)) !== undefined ? undefined : fault('OUT_OF_ORDER_SEQUENCE_NUMBER',
+    `the first batch of producer ${producerId(batch)} has sequence ${baseSequence(batch)}, expected 0`)
 }
 
 function tooLarge(batch: Uint8Array, maxMessageBytes: number): Fault | undefined {
