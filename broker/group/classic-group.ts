@@ -210,7 +210,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (this.#state !== 'PreparingRebalance') {
       this.#history.begin(cause, memberId)
       if (this.#state === 'CompletingRebalance') {
-        for (const member of this.members.all) member.assignment = NO_BYTES
+        for (const member of this.members.all) {
+          member.clearedAssignment ??= member.assignment
+          member.assignment = NO_BYTES
+        }
         this.#answerSyncs(refuse('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances again`))
       }
       const isFirst = this.#state === 'Empty'
@@ -349,7 +352,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
       this.#answerSyncs(saved)
       return this.#rebalance('restarted', '')
     }
-    for (const member of this.members.all) member.assignment = byMember.get(member.id) ?? NO_BYTES
+    for (const member of this.members.all) {
+      member.assignment = byMember.get(member.id) ?? NO_BYTES
+      member.clearedAssignment = undefined
+    }
     this.#state = 'Stable'
     this.#stateSinceMs = this.#needs.context.clock.wallMs()
     this.#history.end(generation, this.members.size)

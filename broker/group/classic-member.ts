@@ -19,6 +19,8 @@ export interface ClassicMember extends SessionMember {
   sessionTimeoutMs: number
   protocols: readonly Protocol[]
   assignment: Uint8Array
+  /** The assignment that an interrupted rebalance cleared. A cooperative member still reads its partitions. */
+  clearedAssignment?: Uint8Array | undefined
   /** Answers the JoinGroup that waits for the others. */
   join: ((answer: JoinAnswer) => void) | undefined
   /** Answers the SyncGroup that waits for the assignment. */

@@ -41,7 +41,8 @@ export function upgradeRecords(
 /** Undefined when the member's protocol cannot be read, or holds data of a custom assignor, which would be lost. */
 function memberRecords(
   group: ClassicGroup, member: ClassicMember, epoch: number, image: MetadataImage): readonly GroupRecord[] | undefined {
-  const { assignment, clientHost, clientId, id: memberId, instanceId, protocols, sessionTimeoutMs } = member
+  const { clientHost, clientId, id: memberId, instanceId, protocols, sessionTimeoutMs } = member
+  const assignment = member.clearedAssignment ?? member.assignment
   const told = group.protocol === null ? protocols[0]?.metadata : metadataOf(member, group.protocol)
   const subscription = told === undefined ? undefined : readConsumerSubscription(told)
   const assigned = assignment.length === 0 ? undefined : readConsumerAssignment(assignment)

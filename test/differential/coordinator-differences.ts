@@ -177,6 +177,13 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
+    here: 'A classic group that changes to the new protocol after an interrupted rebalance keeps the last assignments '
+      + 'of its members',
+    kafka: 'it treats their partitions as free',
+    why: 'cooperative members still read them',
+    cost: 'the new member waits until they have rejoined'
+  },
+  {
     here: 'A write outside its transaction always gets `TRANSACTION_ABORTABLE` in Produce v11 and TxnOffsetCommit v4, '
       + 'and `INVALID_TXN_STATE` in earlier versions',
     kafka: 'usually, but requests that it verifies together all get the code of the first',
@@ -191,7 +198,7 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'A transactional batch that the coordinator rejects gets the log start offset in its response',
     kafka: '-1',
     why: 'the leader reports it with every error of a partition that it leads',
-    cost: 'none: Java and librdkafka read it only after `UNKNOWN_PRODUCER_ID`',
+    cost: 'none: Java reads it only after `UNKNOWN_PRODUCER_ID`, and librdkafka ignores it',
     allows: ({ api, path, kafka, kafkaParents, request }) => api === 'Produce' && path.endsWith('logStartOffset')
       && kafka === -1 && typeof request['transactionalId'] === 'string' && errorAt(kafkaParents) !== 'NONE'
   },

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { errorName } from '../../src/base/error-code.ts'
-import { writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
+import { writeConsumerAssignment, writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
 import {
   consumerGroupDescribe, consumerGroupHeartbeat, describeGroups, joinGroup, leaveGroup, offsetCommit, syncGroup
 } from '../../src/kafka/messages/group-messages.ts'
@@ -186,6 +186,37 @@ describe('coordinators, where they once differed from Kafka', function () {
     const stale = await initialize()
     expect(await send(await initialize())).to.equal('NONE')
     expect(await send({ ...stale, transactionalId: 'none' })).to.equal('INVALID_PRODUCER_EPOCH')
+  })
+
+  it('accept the second batch of a new producer while its first is being compressed', async () => {
+    await client.send(createTopics, 7, { timeoutMs: 30_000, topics: [{
+      name: 'gzip', numPartitions: 1, replicationFactor: 1, assignments: [],
+      configs: [{ name: 'compression.type', value: 'gzip' }] }] })
+    const { transactionalId, ...producer } = await initialize()
+    const errorCodes = await Promise.all([0, 1].map(async (baseSequence) => {
+      const records = batchOf(['v'], { ...producer, baseSequence, transactional: true })
+      const { responses } = await client.send(produce, 12, {
+        transactionalId, acks: -1, timeoutMs: 30_000,
+        topicData: [{ name: 'gzip', partitionData: [{ index: 0, records }] }] })
+      return errorName(responses[0]!.partitionResponses[0]!.errorCode)
+    }))
+    expect(errorCodes).to.deep.equal(['NONE', 'NONE'])
+  })
+
+  it('keep the partitions of a classic member whose group is upgraded after an interrupted rebalance', async () => {
+    const { generationId, memberId } = await join('')
+    const assignment = writeConsumerAssignment(
+      { assignedPartitions: [{ topic: 't', partitions: [0, 1, 2] }], userData: null })
+    await client.send(syncGroup, 3, { groupId, memberId, generationId, assignments: [{ memberId, assignment }] })
+    // The first join begins a rebalance, and the second, with another subscription, interrupts it.
+    await join(memberId)
+    await client.send(joinGroup, 5, {
+      groupId, memberId, groupInstanceId: 'classic', sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000,
+      protocolType: 'consumer',
+      protocols: [{ name: 'range', metadata: writeConsumerSubscription({ topics: ['t', 'u'], userData: null }) }] })
+    const entered = await enter('a')
+    expect(entered.errorCode).to.equal(0)
+    expect(entered.assignment?.topicPartitions ?? []).to.deep.equal([])
   })
 
   it('know every state that Kafka accepts as a filter', async () => {
