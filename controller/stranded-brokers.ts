@@ -16,6 +16,8 @@ const FORGET_AFTER_MS = 5_000
 const URGENT_INTERVAL_MS = 3_000
 /** The same for fewer. The others may not reach this controller, and leadership must not go back and forth. */
 const INTERVAL_MS = 300_000
+/** A takeover may not help, so the urgent interval doubles with each, until no broker is stranded for this long, ms. */
+const BACKOFF_RESET_MS = 60_000
 
 export interface StrandedBrokersNeeds {
   readonly clock: Clock
@@ -41,6 +43,9 @@ export class StrandedBrokers {
   /** By the id of a registered broker. */
   readonly #redirects = new Map<number, Redirects>()
   #requestedMs = -Infinity
+  #lastStrandedMs = -Infinity
+  /** Requests to take over since the backoff was reset. */
+  #requests = 0
 
   constructor(needs: StrandedBrokersNeeds) {
     this.#needs = needs
@@ -62,7 +67,11 @@ export class StrandedBrokers {
       .map(([id]) => id)
     if (stranded.length === 0) return
     const served = [...image.brokers.values()].filter(({ fenced, id }) => !fenced && !stranded.includes(id)).length
-    if (nowMs - this.#requestedMs < (stranded.length > served ? URGENT_INTERVAL_MS : INTERVAL_MS)) return
+    if (nowMs - this.#lastStrandedMs > BACKOFF_RESET_MS) this.#requests = 0
+    this.#lastStrandedMs = nowMs
+    const urgentMs = Math.min(URGENT_INTERVAL_MS * 2 ** Math.max(this.#requests - 1, 0), INTERVAL_MS)
+    if (nowMs - this.#requestedMs < (stranded.length > served ? urgentMs : INTERVAL_MS)) return
+    this.#requests++
     this.#requestedMs = nowMs
     logger.warn('brokers cannot reach the active controller, taking over', { leaderId, brokers: stranded.join() })
     this.#needs.takeOver(leaderId)

@@ -52,6 +52,23 @@ describe('an active controller that brokers cannot reach', function () {
     expect(termOf(stage)).to.equal(term)
   }))
 
+  it('changes less and less often when the links to all controllers are slow', () => scenario(77, 2, async (stage) => {
+    const { cluster, world } = stage
+    for (const { name } of cluster.controllers) {
+      for (const broker of cluster.brokers) cluster.network.links.slow(name, broker.name, 1_500)
+    }
+    await world.sleep(180_000)
+    const term = termOf(stage)
+    await world.sleep(60_000)
+    expect(termOf(stage) - term).to.be.at.most(5)
+    cluster.network.links.healAll()
+    await world.sleep(70_000)
+    const old = cluster.activeController!
+    cluster.split([old.name], cluster.brokers.map(({ name }) => name))
+    await world.sleep(RECOVERY_MS)
+    expect(cluster.activeController?.name).to.not.equal(old.name)
+  }))
+
   it('stays when a broker keeps restarting or reaches no controller', () => scenario(75, 2, async (stage) => {
     const { cluster, world } = stage
     const term = termOf(stage)
