@@ -64,6 +64,16 @@ describe('Kafka fetch sessions', function () {
       topicData: [{ name, partitionData: [{ index: 0, records }] }] })
   }
 
+  it('ignores the forgotten partitions of the request that opens a session', async () => {
+    const topic = 'not-forgotten'
+    await writer.send(metadata, 12, { topics: [{ name: topic }] })
+    const { responses } = await reader.send(fetch, 12, {
+      maxWaitMs: 0, minBytes: 1, sessionId: 0, sessionEpoch: 0, rackId: '',
+      forgottenTopicsData: [{ topic, partitions: [0] }],
+      topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }] })
+    expect(responses.map((one) => one.topic)).to.deep.equal([topic])
+  })
+
   for (const [version, told] of [[12, 'UNKNOWN_TOPIC_OR_PARTITION'], [16, 'UNKNOWN_TOPIC_ID']] as const) {
     it(`v${version}: a deleted topic neither ends the wait for the other nor holds its records up`, async () => {
       const [stays, goes] = [`stays-${version}`, `goes-${version}`]

@@ -179,7 +179,8 @@ export class FetchSessions {
     let id = NONE
     while (id === NONE || this.#sessions.has(id)) id = this.#random.below(EPOCH_MAX)
     const session = new FetchSession(id, request.byId, nowMs)
-    session.update(request)
+    // As in Kafka, a full request has nothing to forget.
+    session.update({ ...request, forgotten: [] })
     this.#sessions.set(id, session)
     if (this.#fits(session, request)) return session
     this.#sessions.delete(id)
