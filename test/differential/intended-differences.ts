@@ -308,7 +308,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'Fetch ignores `LastFetchedEpoch`',
     kafka: 'it reports where the log of the caller diverges',
     why: 'it is for followers, and those of Weir replicate over gRPC',
-    cost: 'none for Java, librdkafka and franz-go, which send -1 and detect truncation with OffsetForLeaderEpoch',
+    cost: 'none for Java, librdkafka and franz-go, which send -1 and detect truncation with OffsetForLeaderEpoch. '
+      + 'kafka-python 3 sends an epoch, but also checks its position when it sees a new leader epoch. '
+      + '`@platformatic/kafka` sends one and ignores the reported divergence',
     allows: ({ api, request, kafkaParents, weirParents }) => api === 'Fetch' && [...kafkaParents, ...weirParents]
       .some(({ partitionIndex }) => structsIn(request).some(({ partition, lastFetchedEpoch }) => (
         partition === partitionIndex && Number(lastFetchedEpoch) >= 0))),
