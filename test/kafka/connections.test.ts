@@ -52,6 +52,7 @@ class Peer implements Connection {
     this.takes = true
     this.#handlers.drain()
   }
+  disconnect(): void { this.#handlers.close() }
   bytes(bytes: Uint8Array): void { this.#handlers.data(bytes) }
   send<Req extends Shape>(api: Api<Req>, correlationId: number, request: Sent<Req>): void {
     this.bytes(Buffer.concat(writeRequest(api, { version: api.last, correlationId, clientId: null }, request)))
@@ -135,6 +136,22 @@ describe('Kafka connections', () => {
     held[0]!.resolve()
     await time.advance(1)
     expect([held.length, client.answers]).to.deep.equal([2, [1]])
+  })
+
+  it('serves Produce requests with acks=0 that wait behind a large one when their client disconnects', async () => {
+    const { time, held, connect } = await bench({ requestBytes: 1_000_000, connections: 1 })
+    const client = connect()
+    const partitionData = Array.from({ length: 20_000 }, (_, index) => ({ index }))
+    const large = { ...PRODUCE, topicData: [{ name: 'topic', partitionData }] }
+    for (const [id, request] of [large, PRODUCE, large, PRODUCE].entries()) {
+      client.send(produce, id, { ...request, acks: 0 })
+    }
+    client.disconnect()
+    for (let round = 0; round < 4; round++) {
+      await time.advance(1)
+      for (const one of held) one.resolve()
+    }
+    expect([held.length, connect().state]).to.deep.equal([4, 'open'])
   })
 
   it('lets Produce requests overlap, and nothing else', async () => {

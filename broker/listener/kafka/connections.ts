@@ -214,6 +214,8 @@ class ClientConnection implements ConnectionHandlers, Client {
   #slotBytes = 0
   /** True while only Produce requests are in progress, so that more of them may start. */
   #overlapping = false
+  /** True when the request that started last is a large Produce, which those after it wait for. */
+  #isBehindLargeProduce = false
   /** A complete request that may not start yet. */
   #waiting: Uint8Array | undefined
   /** When a quota first held that request back. */
@@ -224,7 +226,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   #writeBlocked = false
   #finishing = false
   #closed = false
-  /** The client has disconnected, but a quota still holds back what it sent with acks=0. */
+  /** The client has disconnected, but a quota or a large Produce still holds back what it sent with acks=0. */
   #isDraining = false
   /** Until then the client is above a quota. */
   #throttledUntilMs = 0
@@ -271,8 +273,8 @@ class ClientConnection implements ConnectionHandlers, Client {
 
   /** A client with acks=0 considers its records written, so the connection keeps its place until they are. */
   close(): void {
-    const isThrottled = this.#isDraining || this.#throttledUntilMs > 0
-    this.#isDraining = isThrottled && !this.#closed && !this.#finishing && this.#skipToAcksZero()
+    const isHeldBack = this.#isDraining || this.#throttledUntilMs > 0 || this.#isBehindLargeProduce
+    this.#isDraining = isHeldBack && !this.#closed && !this.#finishing && this.#skipToAcksZero()
     if (this.#isDraining) return
     this.#closed = true
     this.closedMs = this.#listener.nowMs
@@ -365,7 +367,10 @@ class ClientConnection implements ConnectionHandlers, Client {
       || (this.#overlapping && this.#hasRoomFor(frame) && this.#listener.needs.dispatch.mayOverlap(frame))
   }
 
-  preventOverlap(): void { this.#overlapping = false }
+  preventOverlap(): void {
+    this.#isBehindLargeProduce = this.#overlapping
+    this.#overlapping = false
+  }
 
   #hasRoomFor(frame: Uint8Array): boolean {
     if (this.#slots.length < PIPELINE_OF_ANY_SIZE) return true
@@ -376,6 +381,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     const { dispatch } = this.#listener.needs
     const slot: Slot = { bytes: frame.length, answer: undefined }
     this.#overlapping = this.onSaslToken === undefined && dispatch.mayOverlap(frame)
+    this.#isBehindLargeProduce = false
     this.#slots.push(slot)
     this.#slotBytes += slot.bytes
     this.#frameSinceMs = this.#listener.nowMs
