@@ -421,6 +421,16 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
+    here: 'AlterConfigs and IncrementalAlterConfigs read null as an empty list of throttled replicas',
+    kafka: '`INVALID_REQUEST`',
+    why: 'kafka-go sends an empty value as null, and programs written for earlier releases must keep working',
+    cost: 'such a program fails with Kafka',
+    allows: ({ api, kafkaParents, request }) => api.endsWith('AlterConfigs')
+      && errorAt(kafkaParents) === 'INVALID_REQUEST' && structsIn(request).some(({ name, value, configOperation }) => (
+      value === null && configOperation !== 1 && typeof name === 'string' && name.endsWith('.throttled.replicas'))),
+    changesState: true
+  },
+  {
     here: 'DeleteAcls reports an ACL only under the first filter that matches it',
     kafka: 'under each',
     why: 'a small request could ask for a response of gigabytes',

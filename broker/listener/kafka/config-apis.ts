@@ -153,7 +153,9 @@ interface Alterable extends Resource {
 function alterationFault(needs: AdminNeeds, client: Client, resource: Alterable): Fault | undefined {
   const [twice] = repeatedIn(resource.configs.map(({ name }) => name))
   if (twice !== undefined) return fault('INVALID_REQUEST', `${twice} is named twice`)
-  const missing = resource.configs.find(({ configOperation, value }) => value === null && configOperation !== DELETE)
+  // kafka-go sends an empty list as null.
+  const missing = resource.configs.find(({ configOperation, name, value }) => (
+    value === null && configOperation !== DELETE && !mayBeEmpty(resource, name)))
   if (missing !== undefined) return fault('INVALID_REQUEST', `${missing.name} is null: give it a value, or delete it`)
   if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
   const noList = resource.configs.find(({ configOperation, name }) => (
@@ -165,6 +167,10 @@ function alterationFault(needs: AdminNeeds, client: Client, resource: Alterable)
   const wrong = noList === undefined ? invalid
     : fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
   return wrong && (needs.access.fault(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
+}
+
+function mayBeEmpty({ resourceType }: Resource, name: string): boolean {
+  return resourceType === TOPIC_RESOURCE && isList(name) && defaultOf(name) === ''
 }
 
 function isList(name: string): boolean {
