@@ -114,7 +114,7 @@ module.exports = {
     only('broker/listener/grpc/', 'broker/(replica|group|transaction|coordinator|cluster)/', ports,
       'src/(access|base|records|metadata|rpc)/'),
     only('broker/listener/kafka/', 'broker/(replica|group|transaction|coordinator|cluster)/', ports, keys,
-      'src/(access|base|records|metadata|login|kafka|observe)/'),
+      'src/config/kafka-broker-keys[.]ts$', 'src/(access|base|records|metadata|login|kafka|observe)/'),
     only('broker/', ports, 'src/(access|base|storage|records|metadata|login|rpc|kafka|config|observe|os|node)/'),
     {
       name: 'only programs run as processes', severity: 'error',

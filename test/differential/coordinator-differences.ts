@@ -5,7 +5,7 @@ import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
 import type { Difference } from './compare.ts'
 import { errorAt, hasErrors, structsIn } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
-import type { IntendedDifference } from './intended-differences.ts'
+import type { IntendedDifference } from './difference-entry.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
 
 const ABORTABLE_FROM: Readonly<Record<string, number>> = { Produce: 11, TxnOffsetCommit: 4 }

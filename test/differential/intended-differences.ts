@@ -1,24 +1,12 @@
 // Every intended difference from Kafka's broker. This list is the allow-list of `make differential`, and `make docs`
 // writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
 
-import type { Difference } from './compare.ts'
 import { COORDINATOR_DIFFERENCES } from './coordinator-differences.ts'
 import { errorAt, hasErrors, hasRepeats, lastApiOf, nameOf, structsIn } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
 import { isStruct, toJson } from './script.ts'
 import { NOBODY } from './users.ts'
-
-export interface IntendedDifference {
-  /** These four are the columns of the table, in Markdown. */
-  readonly here: string
-  readonly kafka: string
-  readonly why: string
-  readonly cost: string
-  /** Recognises it in a response, as narrowly as possible. Absent if no conversation can show it. */
-  readonly allows?: (difference: Difference) => boolean
-  /** The brokers are in different states afterwards, so the rest of the conversation is not compared. */
-  readonly changesState?: true
-}
+import type { IntendedDifference } from './difference-entry.ts'
 
 const ANSWERED_ONCE = new Set([
   'DescribeGroups', 'ConsumerGroupDescribe', 'DescribeTransactions', 'DescribeProducers', 'ElectLeaders', 'OffsetFetch',
@@ -180,7 +168,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'A Produce request of a client above its quota waits, also on a new connection',
     kafka: 'only the connection that exceeded the quota is muted',
     why: 'reconnecting must not escape the quota',
-    cost: 'such a request can time out and be retried, which can duplicate its records without idempotence'
+    cost: 'such a request can time out and be retried, which can duplicate its records without idempotence; held '
+      + 'requests with `acks=0` are dropped when the broker stops'
   },
   {
     here: 'A request is limited to 16 MiB by default and 64 MiB at most (`max.request.bytes`), whatever '

@@ -1,7 +1,8 @@
 // Replays what Kafka said with Weir, up to the first difference that is not intended.
 
 import { differencesOf, type Difference, type Divergence } from './compare.ts'
-import { INTENDED_DIFFERENCES, type IntendedDifference } from './intended-differences.ts'
+import { INTENDED_DIFFERENCES } from './intended-differences.ts'
+import type { IntendedDifference } from './difference-entry.ts'
 import { BRISK, PATIENT, Player, type Patience } from './player.ts'
 import { errorText } from './print.ts'
 import { requestOf, toJson, type Exchange, type Outcome, type Step, type Struct } from './script.ts'

@@ -1,6 +1,6 @@
 // Changes encoded bytes without regard to their structure.
 
-import type { Damage, Step } from './conversation.ts'
+import type { Damage, Step } from './step.ts'
 
 const PIPELINED_COPIES = 8
 const PIPELINED_BYTES_MAX = 4 * 1024

@@ -5,7 +5,7 @@ import { writeConsumerAssignment, writeConsumerSubscription } from '../../src/ka
 import { BATCH_HEADER_BYTES, seal } from '../../src/records/batch.ts'
 import { buildBatch, compressRecords } from '../../src/records/builder.ts'
 import { CODECS } from '../../src/records/compression.ts'
-import type { Damage } from './conversation.ts'
+import type { Damage } from './step.ts'
 import { damaged } from './damage.ts'
 import type { IssuedValues } from './vocabulary.ts'
 

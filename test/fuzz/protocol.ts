@@ -3,7 +3,7 @@
 import type { KeyObject } from 'node:crypto'
 import type { SecureContext } from 'node:tls'
 
-import type { Step } from './conversation.ts'
+import type { Step } from './step.ts'
 import type { Message, Struct } from './message.ts'
 
 /**

@@ -1,7 +1,7 @@
 // Builds the request of a step: valid values from the vocabulary and from earlier responses, then the step's edits.
 
 import { seededRandom, type SeededRandom } from '../../src/base/seeded-random.ts'
-import type { Change, Step } from './conversation.ts'
+import type { Change, Step } from './step.ts'
 import { damaged } from './damage.ts'
 import { embeddedContent } from './embedded-content.ts'
 import { WrongLength, type Field, type Sample, type Struct, type Value } from './message.ts'

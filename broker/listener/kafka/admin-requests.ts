@@ -5,7 +5,6 @@ import { ok, refuseWith, WeirError, weirError, type Fault, type Result } from '.
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
-import type { Client } from './dispatch.ts'
 
 export interface AdminNeeds {
   readonly access: Access
@@ -20,7 +19,7 @@ const TIMEOUT_MS_MIN = 1_000
 export function adminTimeoutMs(timeoutMs: number): number { return Math.max(timeoutMs, TIMEOUT_MS_MIN) }
 
 /** For whom a request is forwarded, with the time-out that the request names. */
-export function adminCaller({ principal }: Client, timeoutMs: number): AdminCaller {
+export function adminCaller({ principal }: Pick<AdminCaller, 'principal'>, timeoutMs: number): AdminCaller {
   return { principal, timeoutMs: adminTimeoutMs(timeoutMs) }
 }
 

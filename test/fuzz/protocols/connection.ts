@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 
 import { noop } from '../../../src/base/async.ts'
-import type { Step } from '../conversation.ts'
+import type { Step } from '../step.ts'
 import type { Endpoint } from '../protocol.ts'
 
 const HOST = '127.0.0.1'

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib'
 
 import { noop } from '../../../src/base/async.ts'
 import { ELEMENTS_MAX } from '../../../src/rpc/element-limit.ts'
-import type { Step } from '../conversation.ts'
+import type { Step } from '../step.ts'
 import { framed, withLength } from '../damage.ts'
 import { bytesOf, text, type Field, type Struct } from '../message.ts'
 import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net'
 
-import type { Step } from '../conversation.ts'
+import type { Step } from '../step.ts'
 import { framed } from '../damage.ts'
 import { bytesOf, join, text, WrongLength, type Field, type Struct } from '../message.ts'
 import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
