@@ -100,6 +100,7 @@ describe('interop: Kafka\'s DumpLogSegments on transactions', function () {
     expect(states).to.deep.equal([
       ['Empty', 0, null], ['Ongoing', 0, partitions], ['PrepareCommit', 1, partitions], ['CompleteCommit', 1, []],
       ['Ongoing', 1, partitions], ['PrepareAbort', 2, partitions], ['CompleteAbort', 2, []],
-      ['Ongoing', 2, partitions]])
+      // The SDK initializes its producer again after an abort.
+      ['Empty', 2, null], ['Ongoing', 2, partitions]])
   })
 })
