@@ -17,7 +17,7 @@ export class AbortedTransactions {
   #all: AbortedTransaction[] = []
   #generation = 0
 
-  /** Changes when retention or compaction removes entries: batches that were read before may have needed them. */
+  /** Changes whenever entries are removed: batches that were read before may have needed them. */
   get generation(): number { return this.#generation }
 
   /** What is there already is left out: batches are replayed from an offset before it. */
@@ -65,6 +65,7 @@ export class AbortedTransactions {
   async load(
     place: AbortedPlace, start: number, end: number, names?: readonly string[]): Promise<readonly DamagedIndex[]> {
     this.#all = []
+    this.#generation++
     const { disk } = place
     const damaged: DamagedIndex[] = []
     for (const base of await basesOf(place, names)) {

@@ -78,6 +78,7 @@ export class PartitionLog {
   #logEndOffset: number
   #highWatermark: number
   #bytesSinceSnapshot = 0
+  #isTruncating = false
   #closing: Promise<boolean> | undefined
   /** Called when `flushedOffset` has risen. The partition sets this and the next three. */
   onFlushed: (() => void) | undefined
@@ -123,8 +124,12 @@ export class PartitionLog {
   /** Everything before it is on disk with its leader epochs: recovery need not read it. */
   get recoveryPoint(): number { return Math.min(this.flushedOffset, this.#epochFile.savedEnd) }
   get highWatermark(): number { return this.#highWatermark }
-  /** Every transaction with a record before it is over. It lies in [logStartOffset, highWatermark]. */
+  /**
+   * Every transaction with a record before it is over, and in `aborted` if it was aborted. It lies in [logStartOffset,
+   * highWatermark]. While a truncation reloads the transactions, no record is stable: compaction and readers wait.
+   */
   get lastStableOffset(): number {
+    if (this.#isTruncating) return this.#logStartOffset
     return Math.max(this.#producers.stableBefore(this.#highWatermark), this.#logStartOffset)
   }
   /** Leader epoch of the last batch or of the current leadership; -1 with an empty history. */
@@ -358,6 +363,7 @@ export class PartitionLog {
     // A removed batch may have begun before the log start.
     this.#logStartOffset = Math.min(this.#logStartOffset, end)
     this.#highWatermark = Math.min(this.#highWatermark, end)
+    this.#isTruncating = true
     this.compaction.truncatedTo(end)
     await this.#durability.lowerTo(end)
     // Durably, before other batches take the offsets of the removed ones.
@@ -370,6 +376,7 @@ export class PartitionLog {
     const { highWatermark, logStartOffset } = this
     await reloadProducers(
       this.#needs, { segments: this.#segments.all, snapshots, logStartOffset, highWatermark }, this.#producers)
+    this.#isTruncating = false
     if (this.damage.length > 0) this.#needs.onDamage()
     this.#needs.flusher.request(this)
   }

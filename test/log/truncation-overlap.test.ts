@@ -1,0 +1,76 @@
+// A truncation rebuilds the state of transactions in several steps. Compaction and readers go on in the meantime.
+
+import { expect } from 'chai'
+
+import type { PartitionLog } from '../../broker/log/partition-log.ts'
+import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
+import { batchesIn, recordsOf } from '../../src/records/record.ts'
+import { cleanerOf, logBench, quickDisk, readAll } from './bench.ts'
+
+const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1_000 }
+const LIMITS = { mapBytesMax: 2 ** 16, ioBytesPerSecond: Infinity, minFreeBytes: 0 }
+const [COMMITTED, ABORTED, OPEN, UNREPLICATED] = [0, 1, 3, 4]
+
+function record(key: string, options: BatchOptions = {}): Uint8Array {
+  return buildBatch([{ key: Buffer.from(key), value: Buffer.from('v'), headers: [], timestamp: 1 }], options)
+}
+
+const inTransaction = (producerId: number) => ({ producerId, producerEpoch: 0, baseSequence: 0, transactional: true })
+
+/** A sealed segment in which an aborted record follows a committed one of the same key, then an open transaction. */
+async function filled() {
+  const bench = await logBench({}, quickDisk())
+  const log = await bench.open({}, { compaction: COMPACTION })
+  log.append(record('key'), 0)
+  log.append(record('key', inTransaction(7)), 0)
+  log.append(buildControlBatch({ ...inTransaction(7), type: 'ABORT', coordinatorEpoch: 0, timestamp: 1 }), 0)
+  log.sealOverdue()
+  log.append(record('open', inTransaction(8)), 0)
+  log.append(record('unreplicated'), 0)
+  await log.flushNow()
+  log.setHighWatermark(UNREPLICATED)
+  return { bench, log }
+}
+
+/** Truncates the last record, and calls `act` after each microtask until that is done. */
+async function duringTruncation(log: PartitionLog, act: () => void): Promise<void> {
+  let isDone = false
+  const truncation = log.truncateTo(UNREPLICATED).finally(() => { isDone = true })
+  for (;;) {
+    await Promise.resolve()
+    act()
+    if (isDone) return truncation
+  }
+}
+
+describe('a log during its truncation', () => {
+  it('lets no compaction pass replace a committed record with an aborted one', async () => {
+    const { bench, log } = await filled()
+    const { cleaning } = cleanerOf(bench.needs)
+    let pass: Promise<unknown> | undefined
+    await duringTruncation(log, () => {
+      if (log.aborted.within(0, Infinity).length === 0) pass ??= log.compaction.run(cleaning, LIMITS)
+    })
+    await pass
+    await log.compaction.run(cleaning, LIMITS)
+    const bytes = await readAll(log)
+    const offsets = [...batchesIn(bytes)].flatMap((at) => [...recordsOf(bytes, at)].map(({ offset }) => offset))
+    expect(offsets).to.include(COMMITTED).and.not.include(ABORTED)
+  })
+
+  it('offers read_committed consumers neither an open transaction nor an unlisted aborted one', async () => {
+    const { log } = await filled()
+    await duringTruncation(log, () => {
+      expect(log.lastStableOffset).to.be.at.most(log.aborted.within(0, OPEN).length === 0 ? ABORTED : OPEN)
+    })
+    expect(log.lastStableOffset).to.equal(OPEN)
+  })
+
+  it('tells a read that began earlier that the list of aborted transactions is incomplete', async () => {
+    const { log } = await filled()
+    const { generation } = log.aborted
+    await duringTruncation(log, () => {
+      if (log.aborted.generation === generation) expect(log.aborted.within(0, OPEN)).to.have.length(1)
+    })
+  })
+})
