@@ -25,6 +25,26 @@ export interface MemberSessionsNeeds<M extends SessionMember> {
   onGone(member: M, cause: RebalanceCause): void
 }
 
+/** For each connection, the members that watch it and what its loss means for each. One listener serves all of them. */
+const watchers = new WeakMap<AbortSignal, Map<SessionMember, () => void>>()
+
+function notifyWatchers(this: AbortSignal): void {
+  for (const onLost of watchers.get(this)?.values() ?? []) onLost()
+}
+
+function watch(member: SessionMember, signal: AbortSignal, onLost: () => void): void {
+  watchers.set(signal, (watchers.get(signal) ?? new Map<SessionMember, () => void>()).set(member, onLost))
+  // A listener that is already registered is not added again.
+  signal.addEventListener('abort', notifyWatchers, { once: true })
+}
+
+function unwatch(member: SessionMember): void {
+  const signal = member.connection
+  if (signal === undefined) return
+  const ofSignal = watchers.get(signal)
+  if (ofSignal?.delete(member) === true && ofSignal.size === 0) signal.removeEventListener('abort', notifyWatchers)
+}
+
 export class MemberSessions<M extends SessionMember> {
   readonly #needs: MemberSessionsNeeds<M>
 
@@ -54,6 +74,7 @@ export class MemberSessions<M extends SessionMember> {
   end(member: M): void {
     if (member.session !== undefined) this.#needs.timers.cancel(member.session)
     member.session = undefined
+    unwatch(member)
     member.connection = undefined
   }
 
@@ -71,13 +92,14 @@ export class MemberSessions<M extends SessionMember> {
     const { protocol, signal } = client
     const graceMs = this.#needs.connectionLossGraceMs[protocol]
     if (member.connection === signal) return
+    unwatch(member)
     member.connection = graceMs === 0 ? undefined : signal
     if (graceMs <= 0 || member.instanceId !== null) return
-    signal.addEventListener('abort', () => {
-      if (member.connection !== signal || signal.reason === AUTHENTICATION_ENDED) return
+    watch(member, signal, () => {
+      if (signal.reason === AUTHENTICATION_ENDED) return
       this.#needs.timers.after(graceMs, () => {
         if (member.connection === signal && !client.hasReturned()) this.#needs.onGone(member, 'disconnected')
       })
-    }, { once: true })
+    })
   }
 }

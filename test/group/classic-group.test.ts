@@ -1,6 +1,8 @@
 // Groups of the classic protocol on virtual time: what a conversation over the network cannot show
 // (kafka-answers.test.ts has those).
 
+import { getEventListeners } from 'node:events'
+
 import { expect } from 'chai'
 
 import { ErrorCode, type Fault, type Result } from '../../src/base/error-code.ts'
@@ -143,6 +145,17 @@ describe('a group of the classic protocol', () => {
       expect(described().rebalances.at(-1)?.cause).to.equal('disconnected')
       expect(described().members.map(({ memberId }) => memberId))
         .to.have.members([a, c, d].map(({ memberId }) => memberId))
+    })
+
+    it('watches a connection with one listener for all of its members, until the last has left', async () => {
+      await start(GRACE)
+      const members = [member('a'), member('b'), member('c')]
+      const { client } = members[0]!
+      for (const one of members) one.client = client
+      await joined(...members)
+      expect(getEventListeners(client.signal, 'abort')).to.have.length(1)
+      for (const one of members) one.leave()
+      expect(getEventListeners(client.signal, 'abort')).to.have.length(0)
     })
 
     it('keeps it when it was heard on another connection', async () => {
