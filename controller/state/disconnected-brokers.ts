@@ -45,10 +45,13 @@ function decide(
   // While the leader can commit, a member that it reaches does not take over. The former leader would stay in the ISR,
   // and could be elected again because of a full disk or a corrupt replica.
   const best = old.replicas
-    .filter((id) => old.isr.includes(id) && activeIn(image)(id) && reach(id) >= minIsr)
-    .filter((id) => !canCommit || !remaining.includes(id))
+    .filter((id) => old.isr.includes(id) && activeIn(image)(id))
+    .filter((id) => !canCommit || (reach(id) >= minIsr && !remaining.includes(id)))
     .sort(betterFirst)[0]
-  if (best !== undefined && betterFirst(best, old.leader) < 0) return { leader: best, isr: reachedBy(best, old.isr) }
+  if (best !== undefined && betterFirst(best, old.leader) < 0) {
+    // Even a member that cannot commit yet is the better leader: a replica that is added later can catch up with it.
+    return { leader: best, isr: reach(best) >= minIsr ? reachedBy(best, old.isr) : old.isr }
+  }
   // An ISR below min.insync.replicas would commit nothing either, and would rule out a later election.
   return canCommit ? { isr: remaining } : undefined
 }

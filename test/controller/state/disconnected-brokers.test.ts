@@ -31,6 +31,8 @@ const CASES: readonly Case[] = [
     expected: { leader: 1, isr: [1, 2, 3] } },
   { title: 'of two replicas, the one that reaches the rest of the cluster leads', replicas: [1, 2], minIsr: 1,
     cuts: '12 13', expected: { leader: 2, isr: [2] } },
+  { title: 'an isolated leader is replaced even if its successor needs another replica to commit', replicas: [1, 2],
+    minIsr: 2, cuts: '12 13', expected: { leader: 2, isr: [1, 2] } },
   { title: 'the larger side of a split leads', replicas: [1, 2, 3, 4, 5], minIsr: 2, cuts: '13 14 15 23 24 25',
     expected: { leader: 3, isr: [3, 4, 5] } }
 ]
