@@ -70,6 +70,16 @@ export class CommittedLog {
     return !this.identity.mayBeCompacted || (record.value !== null && this.latestCommitted(record.key) === record)
   }
 
+  /** The number of committed records in [from, end), without those before the log start offset. */
+  countCommitted(from: number, end: number): number {
+    let count = 0
+    for (let offset = Math.max(from, this.startOffset); offset < end; offset++) {
+      const record = this.records.get(offset)
+      if (record !== undefined && isCommitted(record)) count++
+    }
+    return count
+  }
+
   /** The first required record in [from, end). */
   firstRequired(from: number, end = this.endOffset): LoggedRecord | undefined {
     for (let offset = Math.max(from, this.startOffset); offset < end; offset++) {

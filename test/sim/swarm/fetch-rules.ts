@@ -8,7 +8,7 @@ import { markerAt, recordsOf, type StoredRecord } from '../../../src/records/rec
 
 export interface AbortedEntry { readonly producerId: number; readonly firstOffset: number }
 
-/** `aborted` is undefined for a `read_uncommitted` consumer. Throws when a batch is corrupt. */
+/** `aborted` is undefined for a `read_uncommitted` consumer. Throws where the Java consumer does. */
 export function applyFetchRules(bytes: Uint8Array, fetchOffset: number, aborted: readonly AbortedEntry[] | undefined):
   { readonly records: readonly StoredRecord[]; readonly nextOffset: number } {
   const upcoming = (aborted ?? []).toSorted((one, other) => one.firstOffset - other.firstOffset)
@@ -17,6 +17,7 @@ export function applyFetchRules(bytes: Uint8Array, fetchOffset: number, aborted:
   let nextOffset = fetchOffset
   // A response may end with a part of a batch.
   const isWhole = (at: number) => at + BATCH_HEADER_BYTES <= bytes.length && at + batchBytes(bytes, at) <= bytes.length
+  if (bytes.length > 0 && !isWhole(0)) throw new Error('a fetch response has bytes, but no complete batch')
   for (let at = 0; isWhole(at); at += batchBytes(bytes, at)) {
     const corruption = checkBatch(bytes, at, bytes.length)
     if (corruption !== undefined) throw new Error(`a fetched batch is corrupt: ${corruption}`)
@@ -25,9 +26,12 @@ export function applyFetchRules(bytes: Uint8Array, fetchOffset: number, aborted:
     if (isControl(bytes, at)) {
       if (recordCount(bytes, at) > 0 && markerAt(bytes, at)?.type === 'ABORT') abortedProducers.delete(producer)
     } else if (!isTransactional(bytes, at) || !abortedProducers.has(producer)) {
-      for (const record of recordsOf(bytes, at)) if (record.offset >= nextOffset) records.push(record)
+      for (const record of recordsOf(bytes, at)) {
+        if (record.offset > (records.at(-1)?.offset ?? fetchOffset - 1)) records.push(record)
+      }
     }
-    nextOffset = Math.max(nextOffset, last + 1)
+    // A response that ends before the fetch offset moves the consumer back.
+    nextOffset = last + 1
   }
   return { records, nextOffset }
 }

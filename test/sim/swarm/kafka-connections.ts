@@ -30,8 +30,12 @@ export class KafkaConnections {
     const response = await client.ask(api, request, this.#timeoutMs, version)
     this.#idle.get(brokerId)?.close()
     this.#idle.set(brokerId, client)
-    if (((response as { readonly throttleTimeMs?: number }).throttleTimeMs ?? 0) > 0) this.#swarm.used('quotas')
     return response
+  }
+
+  closeIdle(): void {
+    for (const client of this.#idle.values()) client.close()
+    this.#idle.clear()
   }
 
   #connect(brokerId: number): Promise<KafkaClient> {

@@ -58,11 +58,12 @@ export class KafkaFetcher {
     this.#preferredReplica = undefined
     const fetchOffset = this.position ??= await this.#startOffset(leader)
     const response = await this.#connections.ask(from, fetch, {
-      maxWaitMs: 0, minBytes: 0, isolationLevel: READ_COMMITTED, forgottenTopicsData: [],
-      rackId: brokerId === undefined ? this.#rackId : '',
+      maxWaitMs: pick(random, [0, 300]), minBytes: pick(random, [1, 1, 1, 5_000]), isolationLevel: READ_COMMITTED,
+      forgottenTopicsData: [], rackId: brokerId === undefined ? this.#rackId : '',
       topics: [{ topic, topicId, partitions: [
         { partition, fetchOffset, partitionMaxBytes: pick(random, [1, 700, 1_000_000, 1_000_000]) }] }]
     }, this.#version)
+    if (response.throttleTimeMs > 0) this.#swarm.used('quotas', topic)
     expectOk(response)
     const result = response.responses[0]?.partitions[0]
     // A throttled response may be empty.
@@ -82,6 +83,7 @@ export class KafkaFetcher {
     reading.reach(log, nextOffset)
     this.#swarm.reads += read.length
     if (read.length > 0 && from !== leader && brokerId === undefined) this.#swarm.used('follower fetch', topic)
+    if (read.length < log.countCommitted(fetchOffset, nextOffset)) this.#swarm.used('compaction', topic)
     this.position = nextOffset
     this.isAtEnd = result.preferredReadReplica < 0 && nextOffset >= result.lastStableOffset
     return read

@@ -13,11 +13,10 @@ import { ClassicMembership, ConsumerMembership, type Membership } from '../group
 import { KafkaConnections } from './kafka-connections.ts'
 import { KafkaFetcher } from './kafka-fetcher.ts'
 import { produceBatch } from './kafka-writers.ts'
+import { OUTSIDER } from './records.ts'
 import { pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
 
-/** The host that may neither read nor write in seeds with ACLs. */
-export const OUTSIDER = 'outsider'
 const WHOLE_READING = { isolation: 'read_committed', delivery: 'exactly-once' } as const
 const FETCHES_MAX = 30
 const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
@@ -80,11 +79,15 @@ interface Group {
   readonly reading: Reading
 }
 
+/** How far one fetch has moved a member, and whether it has returned records. */
+interface Progress { readonly log: CommittedLog; readonly position: number; readonly hasRead: boolean }
+
 /** Two members that read all topics, and commit what they have read. */
 export async function runKafkaGroup(swarm: Swarm, groupId: Group['groupId']): Promise<void> {
   const history = new GroupHistory((rule, what) => {
-    // It identifies partitions by name, so a partition of a deleted topic and its successor would count as one.
-    if (!swarm.has('re-created topic')) swarm.world.fail('group', `${rule}: ${what}`)
+    // Assignments identify partitions by name, so that of a deleted topic and its successor would count as one.
+    if (swarm.has('re-created topic') && (rule === 'two-owners' || rule === 'early-handover')) return
+    swarm.world.fail('group', `${rule}: ${what}`)
   })
   const reading = swarm.reading(`group ${groupId}`, { isolation: 'read_committed', delivery: 'at-least-once' })
   swarm.goals.set(groupId, () => reading.unread(swarm.topics))
@@ -160,39 +163,50 @@ class Member {
 
   async #readAll(logs: readonly CommittedLog[]): Promise<void> {
     for (const log of logs) if (!this.#fetchers.has(log)) this.#fetchers.set(log, await this.#resume(log))
-    const moved = await Promise.all([...this.#fetchers].map(async ([{ identity }, fetcher]) => {
+    const moved = await Promise.all([...this.#fetchers].map(async ([log, fetcher]) => {
       const before = fetcher.position
-      await fetcher.fetch().catch(this.#swarm.note)
+      const read = await fetcher.fetch().catch(this.#swarm.note)
       const { position } = fetcher
-      return position === undefined || position === before ? [] : [{ ...identity, position }]
+      return position === undefined || position === before ? [] : [{ log, position, hasRead: (read?.length ?? 0) > 0 }]
     }))
     await this.#commit(moved.flat())
   }
 
   async #resume(log: CommittedLog): Promise<KafkaFetcher> {
-    const { groupId, reading } = this.#group
+    const { groupId, history, reading } = this.#group
     const { partition, topicId } = log.identity
+    const fetched = history.fetching(this.#name)
     const { groups: [group] } = await this.#coordinator.ask(offsetFetch, {
       groups: [{ groupId, memberId: null, topics: [{ topicId, partitionIndexes: [partition] }] }],
       requireStable: true })
     expectOk(group!)
     const found = group!.topics[0]!.partitions[0]!
     expectOk(found)
+    if (!log.isDeleted) fetched(new Map([[this.#offsetKey(log), found.committedOffset]]))
     this.#swarm.plan.script.tell(`${this.#name} resumes`, `${log.name}@${found.committedOffset}`)
     return new KafkaFetcher(this.#swarm, this.#connections, {
       log, reading, random: this.#random, offset: found.committedOffset < 0 ? undefined : found.committedOffset })
   }
 
-  async #commit(offsets: readonly (CommittedLog['identity'] & { readonly position: number })[]): Promise<void> {
-    if (offsets.length === 0) return
-    const { groupId } = this.#group
+  /** The name of a partition in the history of committed offsets. */
+  #offsetKey({ identity, name }: CommittedLog): string {
+    return this.#swarm.has('re-created topic') ? `${name} of ${identity.topicId}` : name
+  }
+
+  async #commit(progress: readonly Progress[]): Promise<void> {
+    if (progress.length === 0) return
+    const { groupId, history } = this.#group
     const { epoch, memberId } = this.#membership
+    const offsets = progress.map(({ log, position }) => ({ ...log.identity, position }))
+    const acknowledge = history.committing(memberId, groupId === 'classic' ? epoch : undefined,
+      new Map(progress.map(({ log, position }) => [this.#offsetKey(log), position])))
     const { topics } = await this.#coordinator.ask(offsetCommit, {
       groupId, generationIdOrMemberEpoch: epoch, memberId, groupInstanceId: null,
       topics: [...new Set(offsets.map(({ topicId }) => topicId))].map((topicId) => ({
         topicId, partitions: offsets.filter((one) => one.topicId === topicId).map(({ partition, position }) => (
           { partitionIndex: partition, committedOffset: position, committedMetadata: null })) })) })
     for (const { partitions } of topics) for (const result of partitions) expectOk(result)
-    for (const { topic } of offsets) this.#swarm.used(`${groupId} group`, topic)
+    acknowledge()
+    for (const { hasRead, log } of progress) if (hasRead) this.#swarm.used(`${groupId} group`, log.identity.topic)
   }
 }

@@ -41,9 +41,10 @@ export async function produceBatch(swarm: Swarm, connections: KafkaConnections, 
   const records = buildBatch(
     ids.map((id) => ({ ...drawContent(id, nowMs, random), timestamp: WALL_EPOCH_MS + Math.floor(nowMs) })),
     transaction === undefined ? {} : { ...transaction, transactional: true })
-  const { responses } = await connections.ask(swarm.stateOf(log)?.leader ?? -1, produce, {
+  const { responses, throttleTimeMs } = await connections.ask(swarm.stateOf(log)?.leader ?? -1, produce, {
     transactionalId: transaction === undefined ? null : writer, acks: -1, timeoutMs: PRODUCE_TIMEOUT_MS,
     topicData: [{ name: topic, partitionData: [{ index: partition, records }] }] }, version)
+  if (throttleTimeMs > 0) swarm.used('quotas', topic)
   const result = responses[0]!.partitionResponses[0]!
   expectOk(result)
   for (const [at, id] of ids.entries()) {
@@ -108,9 +109,9 @@ export class KafkaTransactions {
     const next = await this.#untilAccepted(() => this.#connections.ask(this.#coordinator, endTxn,
       { transactionalId: this.#id, ...producer, committed }, VERSIONS[this.#protocol].endTxn))
     if (committed) attempt.state = 'committed'
-    for (const { identity } of logs) this.#swarm.used(`${this.#protocol} transactions`, identity.topic)
     // Under the old protocol a batch that is still in flight could become a part of the next transaction.
     throwFirst(await writing)
+    for (const { identity } of logs) this.#swarm.used(`${this.#protocol} transactions`, identity.topic)
     if (this.#protocol === 'old') return producer
     this.#sequences.clear()
     return { producerId: next.producerId, producerEpoch: next.producerEpoch }

@@ -13,7 +13,7 @@ import { logDir } from '../checkers/partition-history.ts'
 import type { SimCluster } from '../cluster.ts'
 import type { SimNode } from '../sim-node.ts'
 import type { Feature } from './features.ts'
-import { contentOf, UNCOMPRESSED_WRITER } from './records.ts'
+import { contentOf, OUTSIDER, UNCOMPRESSED_WRITER } from './records.ts'
 import type { SwarmPlan } from './swarm-plan.ts'
 
 export class LogRecorder {
@@ -75,8 +75,7 @@ export class LogRecorder {
   }
 
   #readNewBatches(node: SimNode, replica: Partition, log: CommittedLog): void {
-    const { compaction, highWatermark } = replica.log
-    if (compaction.cleanedOffset > 0) this.#used('compaction', replica.topic)
+    const { highWatermark } = replica.log
     const dir = logDir(node, replica)
     const segments = node.disk.names(dir).filter((name) => name.endsWith('.log'))
     const first = segments.findLastIndex((name) => Number.parseInt(name, 10) <= log.endOffset)
@@ -102,6 +101,9 @@ export class LogRecorder {
     for (const record of recordsOf(batch, 0)) {
       const content = contentOf(record)
       log.append(content, isTransactional(batch) ? producerId(batch) : undefined)
+      if (content.id.startsWith(OUTSIDER)) {
+        this.#cluster.world.fail('swarm', `W7: a client that an ACL denies has written to ${log.name}`)
+      }
       const isRecompressed = codecOf(batch) !== 0 && content.id.startsWith(UNCOMPRESSED_WRITER)
       if (isRecompressed) this.#used('recompression', log.identity.topic)
     }

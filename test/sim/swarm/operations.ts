@@ -6,13 +6,13 @@ import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { TopicPlan } from '../plan.ts'
 import type { Feature } from './features.ts'
-import { OUTSIDER } from './kafka-readers.ts'
-import { UNCOMPRESSED_WRITER } from './records.ts'
+import { OUTSIDER, UNCOMPRESSED_WRITER } from './records.ts'
 import { drawExtremeSetting, drawSettings, pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
 
 const PARTITIONS_MAX = 3
 const ALL_CLIENTS = { clientId: null }
+const MOVED_WITHIN_MS = 15_000
 const RETRIES_WITHIN_MS = 60_000
 
 interface Step { readonly topic: TopicPlan; readonly random: Random; readonly tell: (what: string) => void }
@@ -114,11 +114,11 @@ export class Operations {
       unset: keys.filter((key) => !(key in configs)) }))
   }
 
-  async #changeSettings({ random, tell, topic: { name } }: Step): Promise<void> {
+  async #changeSettings({ random, tell, topic: { configs, name } }: Step): Promise<void> {
     const set = drawSettings(name, this.#swarm.plan.features, random)
     tell(`${name} ${JSON.stringify(set)}`)
     await this.#admin.alterConfigs({ scope: 'topic', name }, { set })
-    this.#swarm.used('changed settings', name)
+    if (Object.entries(set).some(([key, value]) => value !== configs[key])) this.#swarm.used('changed settings', name)
   }
 
   async #recreate({ random, tell, topic }: Step): Promise<void> {
@@ -147,8 +147,7 @@ export class Operations {
     if (node.startCount === 0) node.start()
     if (!await world.until(() => node.isServing, 3_000, 200)) return
     const firsts = topics.map((topic) => ({ topic, partition: 0 }))
-    const outcomes = await this.#admin.movePartitions(firsts.map((one) => ({ ...one, replicas: [node.id, 1, 2] })))
-    for (const { error, topic } of outcomes) if (error === undefined) this.#swarm.used('added broker', topic)
+    await this.#movePartitions('added broker', firsts.map((one) => ({ ...one, replicas: [node.id, 1, 2] })))
     this.#hasAddedBroker = true
     await world.sleep(1_000)
     await this.#admin.electLeaders(firsts)
@@ -167,9 +166,23 @@ export class Operations {
       }))
     if (moves.length === 0) return
     tell(moves.map((move) => `${move.topic}-${move.partition}→${move.replicas.join()}`).join(' '))
-    const outcomes = await this.#admin.movePartitions(moves)
-    if (outcomes.every(({ error }) => error !== undefined)) return
-    this.#swarm.used(feature, isInternal ? undefined : topic.name)
+    await this.#movePartitions(feature, moves)
+  }
+
+  /** The feature counts as used once a broker that had no replica of a partition is in its ISR. */
+  async #movePartitions(feature: Feature, moves: Parameters<Admin['movePartitions']>[0]): Promise<void> {
+    const { cluster, world } = this.#swarm
+    for (const { partition, replicas, topic } of moves) {
+      const topicId = cluster.image!.topicIdByName.get(topic) ?? ''
+      const state = () => cluster.image?.topics.get(topicId)?.partitions[partition]
+      const added = replicas.filter((id) => state()?.replicas.includes(id) === false)
+      if (added.length === 0) continue
+      void world.until(() => added.some((id) => state()?.isr.includes(id) === true), MOVED_WITHIN_MS, 500)
+        .then((hasArrived) => {
+          if (hasArrived) this.#swarm.used(feature, isInternalTopic(topic) ? undefined : topic)
+        })
+    }
+    await this.#admin.movePartitions(moves)
   }
 }
 

@@ -5,6 +5,7 @@ import { ErrorCode } from '../../../src/base/error-code.ts'
 import { topicSetting } from '../../../src/config/keys.ts'
 import { NO_CONFIGS } from '../../../src/metadata/image.ts'
 import { replicationFactor } from '../../../src/metadata/reassignment.ts'
+import type { Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
 import { WriteProgress, type PartitionState, type Topology } from '../checkers/write-progress.ts'
 import { Refused } from '../group-coordinator-client.ts'
@@ -17,6 +18,7 @@ import type { Swarm } from './swarm.ts'
 
 const PROBE_EVERY_MS = 500
 const PROBE_TIMEOUT_MS = 1_000
+const RETRY_BACKOFF_MS = 100
 /** Writes must resume within this time plus replica.lag.time.max.ms, which a silent follower may use up, ms. */
 const RESUME_WITHIN_MS = 10_000
 /** The partition works, and rejects the record because its administrator wants that. */
@@ -70,9 +72,11 @@ export class Prober {
     this.#progress.set(log, progress)
     while (swarm.isRunning) {
       const [beganMs, endOffset] = [world.nowMs, log.endOffset]
-      const isTaken = await produceBatch(swarm, connections, { writer: UNCOMPRESSED_WRITER, log, random }).then(
+      const isTaken = await this.#write(connections, log, random).then(
         () => true, (error: unknown) => {
           swarm.note(error)
+          // A connection to a broker that has restarted since would fail a write that the partition could take.
+          connections.closeIdle()
           script.tell(`prober ${log.name}`, String(error))
           // Over a slow link records are committed later than the prober waits.
           return log.endOffset > endOffset || (error instanceof Refused && INTENDED_REJECTIONS.has(error.code))
@@ -85,6 +89,18 @@ export class Prober {
       await world.sleep(Math.max(0, beganMs + PROBE_EVERY_MS - world.nowMs))
     }
     this.#progress.delete(log)
+  }
+
+  /** Retries once if the leader has changed: the prober learns of a new leader before the leader itself does. */
+  async #write(connections: KafkaConnections, log: CommittedLog, random: Random): Promise<void> {
+    const write = () => produceBatch(this.#swarm, connections, { writer: UNCOMPRESSED_WRITER, log, random })
+    try {
+      await write()
+    } catch (error) {
+      if (!(error instanceof Refused) || error.code !== ErrorCode.NOT_LEADER_OR_FOLLOWER) throw error
+      await this.#swarm.world.sleep(RETRY_BACKOFF_MS)
+      await write()
+    }
   }
 
   #stateOf(log: CommittedLog): PartitionState | undefined {

@@ -7,6 +7,8 @@ import type { ReadRecord } from '../checkers/reading.ts'
 
 /** The client that probes each partition. It never compresses. */
 export const UNCOMPRESSED_WRITER = 'prober'
+/** The host that may neither read nor write in seeds with ACLs. */
+export const OUTSIDER = 'outsider'
 /** Keys are reused for this long. After that their last value, or their deletion, has to last, ms. */
 const KEY_LIFE_MS = 5_000
 

@@ -14,10 +14,13 @@ const POLL_MS = 400
 /** A batch must fit into the smallest segment. */
 const BATCH_BYTES = 1_024
 
-function memberOptions(swarm: Swarm): Partial<GroupConsumerOptions> {
+/** One member in four is static. The handlers for rebalances may be slow, or block. */
+function memberOptions(swarm: Swarm, name: string, process: SdkProcess): Partial<GroupConsumerOptions> {
+  const isStatic = swarm.plan.script.randomFor(`static ${name}`).below(4) === 0
   return {
     sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: 3_000, onCommitError: swarm.note,
-    onCoordinatorTimeout: swarm.note }
+    onCoordinatorTimeout: swarm.note, ...isStatic ? { instanceId: name } : {},
+    ...process.random.below(2) === 0 ? { onAssigned: () => process.work(), onRevoked: () => process.work() } : {} }
 }
 
 /** An idempotent producer that leaves the choice of partitions to the SDK. */
@@ -50,32 +53,45 @@ export function consumeAlone(swarm: Swarm): Promise<void> {
   })
 }
 
-/** Two members of a group that commit automatically or by hand. */
+/** Two members of a group that commit automatically or by hand, and sometimes seek back. */
 export async function consumeInGroup(swarm: Swarm): Promise<void> {
   const delivery = swarm.plan.script.randomFor('delivery').below(3) === 0 ? 'at-most-once' : 'at-least-once'
   const reading = swarm.reading('group sdk', { isolation: 'read_committed', delivery })
   swarm.goals.set('group sdk', () => reading.unread(swarm.topics))
   await Promise.all(['member1', 'member2'].map((name) => runProcesses(swarm, name, (process) => {
     const autoCommit = delivery === 'at-most-once' || process.random.below(3) > 0
-    const consumer = process.own(process.weir.consumer({
-      ...memberOptions(swarm), group: 'sdk', topics: swarm.topics, delivery, autoCommit }))
+    const commitsWhenRevoked = !autoCommit && process.random.below(2) === 0
+    const onRevoked = async () => { if (!process.isClosing) await consumer.commit().catch(swarm.note) }
+    const consumer: GroupConsumer = process.own(process.weir.consumer({
+      ...memberOptions(swarm, name, process), ...commitsWhenRevoked ? { onRevoked } : {}, group: 'sdk',
+      topics: swarm.topics, delivery, autoCommit }))
+    // An offset of a deleted topic would skip records of its successor.
+    const maySeek = delivery === 'at-least-once' && !swarm.has('re-created topic')
     return consume(swarm, process, consumer, (record) => {
       reading.see(readRecord(record))
       swarm.used('SDK group', record.topic)
-    }, autoCommit ? undefined : () => consumer.commit())
+    }, async ({ offset, partition, topic }) => {
+      if (!autoCommit && (!commitsWhenRevoked || process.random.below(4) === 0)) await consumer.commit()
+      if (!maySeek || !swarm.isRunning || process.random.below(30) > 0) return
+      await consumer.seek(topic, partition, offset).catch(swarm.note)
+    })
   })))
 }
 
-/** Iterates or polls. A process that is closing drops the records that it has not handled yet. */
+/**
+ * Iterates or polls, and sometimes pauses a partition. A process that is closing drops the records that it has not
+ * handled yet. `afterHandling` gets the first of the records that were just handled.
+ */
 async function consume(swarm: Swarm, process: SdkProcess, consumer: Consumer, handle: (record: ConsumedRecord) => void,
-  commit?: () => Promise<void>): Promise<void> {
+  afterHandling?: (first: ConsumedRecord) => Promise<void>): Promise<void> {
   const handleAll = async (records: readonly ConsumedRecord[]) => {
     if (records.length === 0) return
     await process.work()
     if (process.isClosing) return
     for (const record of records) handle(record)
     swarm.reads += records.length
-    await commit?.()
+    if (swarm.isRunning && process.random.below(30) === 0) void pauseBriefly(swarm, process, consumer, records[0]!)
+    await afterHandling?.(records[0]!)
   }
   if (process.random.below(2) === 0) {
     while (!process.isClosing) await handleAll(await consumer.poll(POLL_MS))
@@ -95,6 +111,18 @@ async function consume(swarm: Swarm, process: SdkProcess, consumer: Consumer, ha
   }
 }
 
+async function pauseBriefly(
+  swarm: Swarm, process: SdkProcess, consumer: Consumer, { partition, topic }: ConsumedRecord): Promise<void> {
+  try {
+    consumer.pause(topic, partition)
+    await swarm.world.sleep(process.random.below(1_500))
+    consumer.resume(topic, partition)
+  } catch (error) {
+    // The partition was revoked, or the consumer closed.
+    swarm.note(error)
+  }
+}
+
 /** What the program throws to abort a transaction. */
 class GivenUp extends Error {}
 
@@ -109,7 +137,7 @@ export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
       transactionalId: name, transactionTimeoutMs: 5_000, deliveryTimeoutMs: 5_000, maxBlockMs: 4_000,
       batchBytes: BATCH_BYTES }))
     const consumer = process.own(weir.consumer({
-      ...memberOptions(swarm), group: 'copy', topics: [input], autoCommit: false }))
+      ...memberOptions(swarm, name, process), group: 'copy', topics: [input], autoCommit: false }))
     const copier = { name, process, consumer, reading }
     while (!process.isClosing) {
       const attempt: Attempt = { state: 'uncommitted' }

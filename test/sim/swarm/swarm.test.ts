@@ -53,6 +53,14 @@ describe('the rules of a Kafka consumer', () => {
     expect(offsetsIn(data(2), marker(3, 'COMMIT'), data(4))).to.deep.equal([])
   })
 
+  it('fails on a response without a complete batch', () => {
+    expect(() => applyFetchRules(data(0).subarray(0, 64), 0, [])).to.throw(/no complete batch/)
+  })
+
+  it('moves back when a response ends before the fetch offset', () => {
+    expect(applyFetchRules(data(0), 5, [])).to.deep.equal({ records: [], nextOffset: 1 })
+  })
+
   it('ignores a partial batch at the end', () => {
     const { nextOffset, records } = applyFetchRules(Buffer.concat([data(0), data(1).subarray(0, 64)]), 0, [])
     expect([records.length, nextOffset]).to.deep.equal([1, 1])
