@@ -86,7 +86,7 @@ module.exports = {
     only('src/kafka/', 'src/base/'),
     only('src/access/', ports, 'src/(base|metadata)/'),
     only('src/login/', ports, 'src/os/(scram|token-keys)[.]ts$', 'src/(access|base|metadata)/'),
-    only('src/rpc/', ports, sockets, 'src/base/'),
+    only('src/rpc/', ports, sockets, 'src/os/thread[.]ts$', 'src/base/'),
     only('src/client/', ports, 'src/metadata/topic-name[.]ts$', 'src/(base|records|rpc|os)/'),
     only('src/console/', ports, 'src/(base|client|observe|os)/'),
     only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum-recovery[.]ts$'),

@@ -4,11 +4,10 @@ import type { Mutant } from './mutant.ts'
 
 export const FUZZ_MUTANTS: readonly Mutant[] = [
   {
-    id: 300, title: 'a reflection request that cannot be decoded is not caught', breaks: 'no exit', tool: 'fuzz',
-    budget: 20,
+    id: 300, title: 'a reflection request that cannot be decoded is not caught', breaks: 'no internal error',
+    tool: 'fuzz', budget: 20,
     edits: [{
-      file: 'src/rpc/reflection.ts', find: "stream.on(event, boundary.guard(event === 'data' ? decoded : listener))",
-      replace: "stream.on(event, (bytes) => listener(event === 'data' && definition.requestDeserialize(bytes)))" }]
+      file: 'src/rpc/reflection-thread.ts', find: 'return { malformed: String(error) }', replace: 'throw error' }]
   }, {
     id: 301, title: 'the client id of a group member may be too long to store', breaks: 'no internal error',
     tool: 'fuzz', budget: 40,
