@@ -157,7 +157,16 @@ export interface Method<Req, Res> {
   decodeRequest(bytes: Uint8Array): Req
   encodeResponse(response: Res): Uint8Array
   decodeResponse(bytes: Uint8Array): Res
+  /** The same in steps, for servers. Each returns undefined for a message so small that it needs none. */
+  readonly inSteps?: {
+    decodeRequest(bytes: Uint8Array): Steps<Req> | undefined
+    encodeResponse(response: Res): Steps<Uint8Array> | undefined
+    decodeResponse(bytes: Uint8Array): Steps<Res> | undefined
+  }
 }
+
+/** A long computation. Each call of `next` takes a few milliseconds. */
+export type Steps<T> = Iterator<void, T>
 
 /** For whom a broker forwards a call, and which broker that is. */
 export interface ForwardedCaller {

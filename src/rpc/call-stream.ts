@@ -115,19 +115,28 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   // ---- events of the transport --------------------------------------------------------------------------------
 
   received(bytes: Buffer): void {
-    this.#reading = false
     if (this.#over) return
     let message: In
     try {
       message = this.#codec.decode(bytes)
     } catch (error) {
-      if (error instanceof RangeError) this.#fail(status.INVALID_ARGUMENT, 'CANCELLED', error.message)
-      else this.#transport.handlerFailed(error)
-      return
+      return this.decodingFailed(error)
     }
+    this.decoded(message, bytes)
+  }
+
+  /** Until this is called the stream reads nothing more, so messages keep their order. */
+  protected decoded(message: In, bytes: Buffer): void {
+    this.#reading = false
+    if (this.#over) return
     this.#call((handlers) => { handlers.message(message) })
     if (this.#handlers?.borrows === true) this.#transport.giveBack?.(bytes)
     this.#read()
+  }
+
+  protected decodingFailed(error: unknown): void {
+    if (error instanceof RangeError) this.#fail(status.INVALID_ARGUMENT, 'CANCELLED', error.message)
+    else this.#transport.handlerFailed(error)
   }
 
   /** The peer will send no more messages. */

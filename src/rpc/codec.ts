@@ -2,13 +2,14 @@
 
 import protobuf from 'protobufjs'
 
+import type { Steps } from '../ports.ts'
+import { CONVERSION, decodeStepwise } from './stepwise-decoder.ts'
 import { WireReader } from './wire-reader.ts'
 
-/**
- * Decodes to plain objects with every field: defaults, empty arrays, null for no message. Only `optional` fields and
- * members of a oneof may be missing.
- */
-const CONVERSION = { defaults: true, longs: Number, enums: Number }
+/** A message up to this size is decoded in one step. It cannot have more elements than bytes. */
+export const STEP_BYTES = 16 * 1024
+/** Items of a list that are encoded in one step. */
+const STEP_ITEMS = 1_000
 
 /**
  * The writer that all encoders share, since `finish` copies the message out of its buffer. Undefined while in use, and
@@ -25,33 +26,84 @@ export interface Codec {
    * codec clamps, and on an unknown value of an enum. Unknown fields are skipped.
    */
   readonly decode: (bytes: Uint8Array) => unknown
+  /** `encode` in steps; undefined unless one of the message's own lists is long. */
+  readonly encodeInSteps: (message: unknown) => Steps<Uint8Array> | undefined
+  /** `decode` in steps, with a limit on elements; undefined for a small message. */
+  readonly decodeInSteps: (bytes: Uint8Array, elementsMax: number) => Steps<unknown> | undefined
 }
 
-/** `clamps`: see `WireReader`. */
-export function codecOf(type: protobuf.Type, clamps = false): Codec {
+export interface CodecOptions {
+  /** See `WireReader`. */
+  readonly clamps?: boolean
+  /** Nodes pass such messages on unchanged. For a large one `encode` returns the bytes that it was decoded from. */
+  readonly isForwarded?: boolean
+}
+
+const received = new WeakMap<object, Uint8Array>()
+
+export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = false }: CodecOptions = {}): Codec {
   const checkEnums = enumCheck(type)
+  const lists = type.fieldsArray.filter(({ repeated }) => repeated).map(({ name }) => name)
+  const encode = (message: unknown) => {
+    const writer = scratch ?? protobuf.Writer.create()
+    scratch = undefined
+    const bytes = type.encode(message as Fields, writer.reset()).finish()
+    if (bytes.length <= SCRATCH_BYTES_MAX) scratch = writer
+    return bytes
+  }
+  function* decodeInSteps(bytes: Uint8Array, elementsMax: number): Steps<unknown> {
+    try {
+      const message = (yield* decodeStepwise(type, new WireReader(bytes, clamps), elementsMax)) as Fields
+      checkEnums?.(message)
+      if (isForwarded) received.set(message, bytes)
+      return message
+    } catch (error) {
+      throw malformed(type, error)
+    }
+  }
   return {
-    encode: (message) => {
-      const writer = scratch ?? protobuf.Writer.create()
-      scratch = undefined
-      const bytes = type.encode(message as Record<string, unknown>, writer.reset()).finish()
-      if (bytes.length <= SCRATCH_BYTES_MAX) scratch = writer
-      return bytes
-    },
+    encode: isForwarded ? (message) => received.get(message as object) ?? encode(message) : encode,
     decode: (bytes) => {
       try {
         const message = type.toObject(type.decode(new WireReader(bytes, clamps)), CONVERSION)
         checkEnums?.(message)
         return message
       } catch (error) {
-        // Every failure here is due to malformed bytes; protobufjs also throws Error and TypeError for them.
-        const reason = error instanceof Error ? error.message : String(error)
-        throw new RangeError(`${type.name}: ${reason}`, { cause: error })
+        throw malformed(type, error)
       }
-    }
+    },
+    encodeInSteps: (message) => {
+      const list = lists.find((name) => (((message as Fields)[name] as List | undefined)?.length ?? 0) > STEP_ITEMS)
+      return list === undefined ? undefined : encodeInSlices(encode, message as Fields, list)
+    },
+    decodeInSteps: (bytes, elementsMax) => (bytes.length <= STEP_BYTES ? undefined : decodeInSteps(bytes, elementsMax))
   }
 }
 
+/** Every failure of decoding is due to malformed bytes; protobufjs also throws Error and TypeError for them. */
+function malformed(type: protobuf.Type, error: unknown): RangeError {
+  return new RangeError(`${type.name}: ${error instanceof Error ? error.message : String(error)}`, { cause: error })
+}
+
+/** Protobuf reads messages that follow each other as one, and joins their lists. */
+function* encodeInSlices(encode: Codec['encode'], message: Fields, list: string): Steps<Uint8Array> {
+  const items = message[list] as List
+  const parts = [encode({ ...message, [list]: [] })]
+  for (let from = 0; from < items.length; from += STEP_ITEMS) {
+    yield
+    parts.push(encode({ [list]: items.slice(from, from + STEP_ITEMS) }))
+  }
+  const joined = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const part of parts) {
+    joined.set(part, at)
+    at += part.length
+    yield
+  }
+  return joined
+}
+
+type List = readonly unknown[]
 type Fields = Readonly<Record<string, unknown>>
 type Check = (message: Fields) => void
 

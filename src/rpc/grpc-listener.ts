@@ -12,12 +12,14 @@ import type { ErrorBoundary } from '../error-boundary.ts'
 import type { Handler, Listener, Method, Ports, Timer } from '../ports.ts'
 import { asBuffer } from './call-stream.ts'
 import { ConnectionLimits, type LimitedConnection, type ListenerLimits } from './connection-limits.ts'
+import { DecodeQueue } from './decode-queue.ts'
 import { statusDetails } from './grpc-status.ts'
 import { addHealth, HEALTH_SERVICE } from './health.ts'
 import { defaultDeadlineMs, IncomingCall, type Identity } from './incoming-call.ts'
 import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
 import { limitPublicCall } from './public-calls.ts'
 import { sharedPort } from './shared-port.ts'
+import { finishInTurns } from './steps.ts'
 import type { DirectMethods } from './direct-methods.ts'
 import { addReflection } from './reflection.ts'
 import { ErrorResponses } from './error-responses.ts'
@@ -46,13 +48,14 @@ export async function listenGrpc(
   const { tls } = options
   const byPath = new Map(handlers.map((handler) => [handler.method.path, handler]))
   const connections = new ConnectionLimits(options.limits, tls)
+  const decodeQueue = new DecodeQueue()
   const server = new Server({
     'grpc.max_receive_message_length': options.maxRequestBytes,
     'grpc.max_send_message_length': options.maxMessageBytes,
     'grpc.keepalive_time_ms': KEEPALIVE_MS,
     'grpc.keepalive_timeout_ms': KEEPALIVE_MS,
     'grpc.max_concurrent_streams': options.limits.streams,
-    interceptors: [interceptor(byPath, connections, options, errors)]
+    interceptors: [interceptor(byPath, connections, { options, errors, decodeQueue })]
   })
   for (const { kind, method: { path } } of handlers) {
     // Never runs: the interceptor takes over the call before.
@@ -65,7 +68,7 @@ export async function listenGrpc(
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure())
   const { maxMessageBytes, maxRequestBytes, direct } = options
   const sockets = await listenForSockets(address, sharedPort({
-    handlers: byPath, direct, maxMessageBytes, maxRequestBytes, errors, tls, connections,
+    handlers: byPath, direct, maxMessageBytes, maxRequestBytes, errors, tls, connections, decodeQueue,
     other: (socket) => { injector.injectConnection(socket) } }), { tls }).catch((error: unknown) => {
     server.forceShutdown()
     throw error
@@ -88,11 +91,15 @@ async function close(server: Server, sockets: SocketListener, graceMs: number): 
 
 type ServerCall = Parameters<ServerInterceptor>[1]
 
-interface CallContext {
-  readonly boundary: ErrorBoundary
-  readonly connection: LimitedConnection | undefined
+interface ListenerContext {
   readonly options: ListenerOptions
   readonly errors: ErrorResponses
+  readonly decodeQueue: DecodeQueue
+}
+
+interface CallContext extends ListenerContext {
+  readonly boundary: ErrorBoundary
+  readonly connection: LimitedConnection | undefined
 }
 
 /**
@@ -100,16 +107,17 @@ interface CallContext {
  * writes only one message at a time.
  */
 function interceptor(
-  handlers: ReadonlyMap<string, Handler>, connections: ConnectionLimits, options: ListenerOptions,
-  errors: ErrorResponses): ServerInterceptor {
+  handlers: ReadonlyMap<string, Handler>, connections: ConnectionLimits,
+  { decodeQueue, errors, options }: ListenerContext): ServerInterceptor {
   return (method, call) => {
     const handler = handlers.get(method.path)
     const connection = connections.find(call.getPeer())
     if (handler === undefined) return limitPublicCall(call, connection)
     const boundary = errors.boundary(method.path, (how) => { call.sendStatus(how) })
     return new TakenOver(call, boundary.guard(() => {
-      if (handler.kind === 'unary') runUnary(handler, call, { boundary, connection, options, errors })
-      else runStream(handler, call, { boundary, connection, options, errors })
+      const context = { boundary, connection, options, errors, decodeQueue }
+      if (handler.kind === 'unary') runUnary(handler, call, context)
+      else runStream(handler, call, context)
     }))
   }
 }
@@ -152,13 +160,15 @@ function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | u
 /** Reads the request only once the caller has authenticated. */
 function runUnary(
   handler: Handler & { readonly kind: 'unary' }, call: ServerCall,
-  { boundary, connection, errors, options }: CallContext): void {
-  const { path } = handler.method
+  { boundary, connection, decodeQueue, errors, options }: CallContext): void {
+  const method = handler.method as unknown as Method<unknown, unknown>
+  const { path } = method
   let caller: IncomingCall | undefined
   let request: Buffer | undefined
   let deadline: Timer | undefined
   const stopAlarm = () => { if (deadline !== undefined) boundary.cancel(deadline) }
   let open = true
+  let withdraw = noop
   const reply = ({ response, refused }: Answer) => {
     if (!open) return
     open = false
@@ -193,11 +203,15 @@ function runUnary(
       call.startRead()
     },
     onReceiveHalfClose: () => {
-      if (request === undefined) rejectMessageCount()
-      else if (open && caller !== undefined) boundary.spawn(answer(handler, request, caller, errors).then(reply))
+      if (request === undefined) return rejectMessageCount()
+      if (!open || caller === undefined) return
+      withdraw = decodeQueue.decode(caller.peer, method, request, {
+        decoded: (message) => { boundary.spawn(answer(handler, message, caller!, errors).then(reply)) },
+        failed: boundary.guard((error) => { reply({ refused: errors.ofDecoding(error, path) }) }) })
     },
     onCancel: () => {
       stopAlarm()
+      withdraw()
       caller?.gone()
     }
   })
@@ -206,18 +220,15 @@ function runUnary(
 interface Answer { readonly response?: Buffer; readonly refused: StatusObject | null }
 
 async function answer(
-  handler: Handler & { readonly kind: 'unary' }, bytes: Buffer, caller: IncomingCall, errors: ErrorResponses
+  handler: Handler & { readonly kind: 'unary' }, request: unknown, caller: IncomingCall, errors: ErrorResponses
 ): Promise<Answer> {
   const method = handler.method as unknown as Method<unknown, unknown>
   const run = handler.run as unknown as (request: unknown, caller: IncomingCall) => Promise<unknown>
-  let request: unknown
   try {
-    request = method.decodeRequest(bytes)
-  } catch (error) {
-    return { refused: errors.ofDecoding(error, method.path) }
-  }
-  try {
-    return { response: asBuffer(method.encodeResponse(await run(request, caller))), refused: null }
+    const response = await run(request, caller)
+    const steps = method.inSteps?.encodeResponse(response)
+    const bytes = steps === undefined ? method.encodeResponse(response) : await finishInTurns(steps)
+    return { response: asBuffer(bytes), refused: null }
   } catch (error) {
     return { refused: errors.of(error, method.path) }
   }
@@ -226,12 +237,12 @@ async function answer(
 // ---- streams ----------------------------------------------------------------------------------------------
 
 function runStream(
-  handler: StreamHandler, call: ServerCall, { boundary, connection, errors, options }: CallContext): void {
+  handler: StreamHandler, call: ServerCall, { boundary, connection, decodeQueue, errors, options }: CallContext): void {
   const { maxMessageBytes, tls } = options
   const { path } = handler.method
   const caller = new IncomingCall(call, identityOf(call, tls))
   const stream = new IncomingStream(handler, caller, errors, {
-    maxMessageBytes,
+    maxMessageBytes, decodeQueue,
     windowBytes: INFLIGHT_BYTES_MAX,
     write: ([bytes], done) => { call.sendMessage(asBuffer(bytes!), done) },
     read: () => { call.startRead() },

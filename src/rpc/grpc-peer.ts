@@ -11,6 +11,7 @@ import type { DirectMethods } from './direct-methods.ts'
 import { fitsFirstFrame, openDirect } from './direct-stream.ts'
 import { writeForwardedCaller } from './forwarded-caller.ts'
 import { errorOfStatus, streamErrorOfStatus } from './grpc-status.ts'
+import { finishInTurns } from './steps.ts'
 import { after, deadlineIn } from './time.ts'
 
 /** How long a peer may take to accept a stream, ms. */
@@ -73,7 +74,7 @@ export class GrpcPeer implements Peer {
         onReceiveStatus: (ended) => {
           this.#calls.delete(call)
           try {
-            resolve(answer(method, response, ended))
+            resolve(answer(method, response, ended, forwarded !== undefined))
           } catch (error) {
             reject(error)
           }
@@ -194,15 +195,21 @@ function openChannel(address: string, { certificates, maxMessageBytes, windowByt
   })
 }
 
-/** The result of `call`. Throws the error that it rejects with. */
-function answer<Req, Res>(method: Method<Req, Res>, response: Buffer | undefined, ended: StatusObject): Res {
+/** The result of `call`. Throws the error that it rejects with. A node that forwards decodes in several turns. */
+function answer<Req, Res>(
+  method: Method<Req, Res>, response: Buffer | undefined, ended: StatusObject, isForwarded: boolean
+): Res | Promise<Res> {
   if (ended.code !== status.OK) throw errorOfStatus(ended, method.path)
   if (response === undefined) throw new NetworkError('UNAVAILABLE', `${method.path}: ended without a response`)
-  try {
-    return method.decodeResponse(response)
-  } catch (error) {
+  const fail = (error: unknown): never => {
     if (!(error instanceof RangeError)) throw error
     throw new NetworkError('UNAVAILABLE', `${method.path}: malformed response: ${error.message}`, error)
+  }
+  const steps = isForwarded ? method.inSteps?.decodeResponse(response) : undefined
+  try {
+    return steps === undefined ? method.decodeResponse(response) : finishInTurns(steps).catch(fail)
+  } catch (error) {
+    return fail(error)
   }
 }
 

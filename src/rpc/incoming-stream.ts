@@ -7,6 +7,7 @@ import { noop } from '../base/async.ts'
 import { NetworkError, type Handler, type Method } from '../ports.ts'
 import { CallStream, type StreamTransport } from './call-stream.ts'
 import type { LimitedConnection } from './connection-limits.ts'
+import type { DecodeQueue } from './decode-queue.ts'
 import type { IncomingCall } from './incoming-call.ts'
 import type { ErrorResponses } from './error-responses.ts'
 
@@ -15,6 +16,7 @@ export type StreamHandler = Handler & { readonly kind: 'stream' }
 export interface IncomingTransport extends Omit<StreamTransport, 'handlerFailed'> {
   /** Default: the encoder of the method. */
   readonly encode?: ((message: unknown) => readonly Uint8Array[]) | undefined
+  readonly decodeQueue: DecodeQueue
   /** Ends the call with a status that says what went wrong. */
   readonly refuse: (how: StatusObject) => void
 }
@@ -23,6 +25,8 @@ export class IncomingStream extends CallStream<unknown, unknown> {
   readonly #handler: StreamHandler
   readonly #caller: IncomingCall
   readonly #fail: (error: unknown) => void
+  readonly #decodeQueue: DecodeQueue
+  #withdraw = noop
 
   constructor(
     handler: StreamHandler, caller: IncomingCall, errors: ErrorResponses, transport: IncomingTransport) {
@@ -40,6 +44,15 @@ export class IncomingStream extends CallStream<unknown, unknown> {
     this.#handler = handler
     this.#caller = caller
     this.#fail = fail
+    this.#decodeQueue = transport.decodeQueue
+  }
+
+  override received(bytes: Buffer): void {
+    const method = this.#handler.method as unknown as Method<unknown, unknown>
+    const withdraw = this.#decodeQueue.decode(this.#caller.peer, method, bytes, {
+      decoded: (message) => { this.decoded(message, bytes) }, failed: (error) => { this.decodingFailed(error) } })
+    // A message that was decoded at once may have led to the next one, which waits.
+    if (withdraw !== noop) this.#withdraw = withdraw
   }
 
   /** Calls the handler, which must call `handle` on the stream before it returns. */
@@ -59,6 +72,7 @@ export class IncomingStream extends CallStream<unknown, unknown> {
 
   /** The connection broke (UNAVAILABLE), or the client cancelled the stream (CANCELLED). */
   gone(why: string, code: 'UNAVAILABLE' | 'CANCELLED' = 'UNAVAILABLE'): void {
+    this.#withdraw()
     if (!this.finished) this.#caller.gone()
     this.closed(this.finished ? undefined : new NetworkError(code, `${this.#handler.method.path}: ${why}`))
   }

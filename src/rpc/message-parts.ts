@@ -19,13 +19,13 @@ const BULK_BYTES = 16 * 1024
 export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bulk: string): Codec {
   const parts = partsEncoder(type, items, bulk)
   return {
+    ...codec,
     encode: (message) => {
       const fields = message as Fields
       const bytes = (fields[items] as readonly Fields[])
         .reduce((sum, one) => sum + ((one[bulk] as Uint8Array | undefined)?.length ?? 0), 0)
       return bytes < BULK_BYTES ? codec.encode(message) : Buffer.concat(parts(fields))
-    },
-    decode: codec.decode
+    }
   }
 }
 

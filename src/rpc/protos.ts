@@ -6,7 +6,6 @@ import type { MethodDefinition } from '@grpc/proto-loader'
 import { assert } from '../base/assert.ts'
 import type { Method } from '../ports.ts'
 import { codecOf, type Codec } from './codec.ts'
-import { checkElementCount } from './element-limit.ts'
 import { bulkCodecOf, partsEncoder } from './message-parts.ts'
 import type { AdminDefinition } from './generated/weir/v1/Admin.ts'
 import type { BrokerLinkDefinition } from './generated/weir/v1/BrokerLink.ts'
@@ -19,6 +18,8 @@ import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts
 import type { Message } from './message.ts'
 import type { FetchStreamResponse, ReplicaResponse } from './messages.ts'
 import { protoRoot as root } from './proto-root.ts'
+import { finishAtOnce } from './steps.ts'
+import { ELEMENTS_MAX } from './stepwise-decoder.ts'
 
 const PACKAGE = 'weir.v1'
 
@@ -34,14 +35,17 @@ const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
 const CLAMPED: ReadonlySet<string> = new Set([
   'ProduceRequest', 'FetchRequest', 'FetchStreamRequest', 'ListOffsetsRequest', 'TrimPartitionRequest'])
 
+/** Services whose requests a node may pass on to a coordinator or to the active controller. */
+const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Groups', 'Transactions'])
+
 const codecs = new Map<protobuf.Type, Codec>()
 
-function codec(type: protobuf.Type | null): Codec {
+function codec(type: protobuf.Type | null, isForwarded = false): Codec {
   assert(type !== null, 'a message type is not resolved')
   const known = codecs.get(type)
   if (known !== undefined) return known
   const bulk = BULK[type.name]
-  const simple = codecOf(type, CLAMPED.has(type.name))
+  const simple = codecOf(type, { clamps: CLAMPED.has(type.name), isForwarded })
   const made = bulk === undefined ? simple : bulkCodecOf(simple, type, ...bulk)
   codecs.set(type, made)
   return made
@@ -62,7 +66,7 @@ function methodsOf<Definition>(name: string): MethodsOf<Definition> {
 }
 
 function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
-  const request = codec(rpc.resolvedRequestType)
+  const request = codec(rpc.resolvedRequestType, FORWARDED.has(rpc.parent!.name))
   const response = codec(rpc.resolvedResponseType)
   const streams = rpc.requestStream === true
   assert(streams === (rpc.responseStream === true), `${rpc.fullName} must stream both ways or not at all`)
@@ -71,11 +75,15 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
     kind: streams ? 'stream' : 'unary',
     encodeRequest: request.encode,
     decodeRequest: (bytes: Uint8Array) => {
-      checkElementCount(rpc.resolvedRequestType!, bytes)
-      return request.decode(bytes)
+      const steps = request.decodeInSteps(bytes, ELEMENTS_MAX)
+      return steps === undefined ? request.decode(bytes) : finishAtOnce(steps)
     },
     encodeResponse: response.encode,
-    decodeResponse: response.decode
+    decodeResponse: response.decode,
+    inSteps: {
+      decodeRequest: (bytes: Uint8Array) => request.decodeInSteps(bytes, ELEMENTS_MAX),
+      encodeResponse: response.encodeInSteps,
+      decodeResponse: (bytes: Uint8Array) => response.decodeInSteps(bytes, Infinity) }
   })
 }
 

@@ -8,6 +8,7 @@ import type { Socket, SocketListener } from '../os/sockets.ts'
 import { verifiedName, verifiedNames } from '../os/tls-server.ts'
 import type { Handler } from '../ports.ts'
 import { peerOf, type ConnectionLimits } from './connection-limits.ts'
+import type { DecodeQueue } from './decode-queue.ts'
 import { IncomingCall } from './incoming-call.ts'
 import { IncomingStream } from './incoming-stream.ts'
 import { frameKind } from './direct-frames.ts'
@@ -29,6 +30,7 @@ export interface SharedPortNeeds {
   readonly errors: ErrorResponses
   readonly tls: ServerTls | undefined
   readonly connections: ConnectionLimits
+  readonly decodeQueue: DecodeQueue
   /** Takes over every connection that is not a direct one. */
   readonly other: (socket: Socket) => void
 }
@@ -107,7 +109,7 @@ function open(
   }, { node: () => nodeOf(needs.tls, () => verifiedNames(socket)), certificate: () => verifiedName(socket, needs.tls) })
   if (authorization.length > 0) caller.authorization = authorization.join(' ')
   const stream = new IncomingStream(handler, caller, errors, {
-    encode: encode as (message: unknown) => readonly Uint8Array[],
+    encode: encode as (message: unknown) => readonly Uint8Array[], decodeQueue: needs.decodeQueue,
     maxMessageBytes, windowBytes: INFLIGHT_BYTES_MAX, refuse: (how) => { refuse(connection, how) },
     write: (parts, done) => { connection.send(frameKind.message, parts, done) },
     read: () => { connection.read() },

@@ -2,7 +2,7 @@
 
 import { frameKind } from '../../../src/rpc/direct-frames.ts'
 import { directMethods } from '../../../src/rpc/direct-methods.ts'
-import { ELEMENTS_MAX } from '../../../src/rpc/element-limit.ts'
+import { ELEMENTS_MAX } from '../../../src/rpc/stepwise-decoder.ts'
 import type { Step } from '../step.ts'
 import { framed, withLength } from '../damage.ts'
 import { join, text, type Field, type Struct } from '../message.ts'

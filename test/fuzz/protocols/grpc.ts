@@ -5,7 +5,7 @@ import type { Socket } from 'node:net'
 import { gzipSync } from 'node:zlib'
 
 import { noop } from '../../../src/base/async.ts'
-import { ELEMENTS_MAX } from '../../../src/rpc/element-limit.ts'
+import { ELEMENTS_MAX } from '../../../src/rpc/stepwise-decoder.ts'
 import type { Step } from '../step.ts'
 import { framed, withLength } from '../damage.ts'
 import { bytesOf, text, type Field, type Struct } from '../message.ts'

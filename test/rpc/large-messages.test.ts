@@ -1,0 +1,138 @@
+// Large requests and responses take several turns of the event loop, with the same result and in the same order.
+
+import { expect } from 'chai'
+import protobuf from 'protobufjs'
+
+import { deferred } from '../../src/base/async.ts'
+import { seededRandom, type SeededRandom } from '../../src/base/seeded-random.ts'
+import { stream, unary } from '../../src/ports.ts'
+import { codecOf } from '../../src/rpc/codec.ts'
+import { DecodeQueue } from '../../src/rpc/decode-queue.ts'
+import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
+import { protoRoot } from '../../src/rpc/proto-root.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { finishAtOnce } from '../../src/rpc/steps.ts'
+import { decodeStepwise } from '../../src/rpc/stepwise-decoder.ts'
+import { WireReader } from '../../src/rpc/wire-reader.ts'
+
+const { getMetadata } = methods.data
+const names = (count: number) => getMetadata.encodeRequest({ topics: new Array<string>(count).fill('t') })
+
+/** Random fields of `type` in random order, with repetitions, packed lists and unknown fields. */
+function randomMessage(type: protobuf.Type, random: SeededRandom): Uint8Array {
+  const writer = protobuf.Writer.create()
+  for (let left = random.below(2 * type.fieldsArray.length + 1); left > 0; left--) {
+    const { id, repeated, resolvedType, type: kind } = type.fieldsArray[random.below(type.fieldsArray.length)]!
+    if (random.below(10) === 0) writer.uint32(31 << 3).uint32(1)
+    if (resolvedType instanceof protobuf.Type) writer.uint32(id << 3 | 2).bytes(randomMessage(resolvedType, random))
+    else if (resolvedType instanceof protobuf.Enum) writer.uint32(id << 3).int32(random.below(2))
+    else if (kind === 'string' || kind === 'bytes') writer.uint32(id << 3 | 2).string('aé'.repeat(random.below(3)))
+    else if (kind === 'double') writer.uint32(id << 3 | 1).double(random.below(3) / 2)
+    else if (repeated && random.below(2) === 0) writer.uint32(id << 3 | 2).fork().int32(-1).int32(300).ldelim()
+    else writer.uint32(id << 3).int32(random.below(4) - 1)
+  }
+  return writer.finish()
+}
+
+function outcomeOf(decode: () => unknown): unknown {
+  try {
+    return decode()
+  } catch {
+    return 'malformed'
+  }
+}
+
+describe('large gRPC messages', function () {
+  this.timeout(60_000)
+
+  it('are decoded as protobufjs decodes them, for every type, also when they are truncated', () => {
+    const random = seededRandom(1)
+    const types = (protoRoot.lookup('weir.v1') as protobuf.Namespace).nestedArray
+      .filter((type) => type instanceof protobuf.Type)
+    expect(types).to.have.length.above(100)
+    for (const type of types) {
+      const { decode } = codecOf(type)
+      for (let round = 0; round < 6; round++) {
+        const whole = randomMessage(type, random)
+        const bytes = round < 4 ? whole : whole.subarray(0, random.below(whole.length + 1))
+        expect(outcomeOf(() => finishAtOnce(decodeStepwise(type, new WireReader(bytes), Infinity))), type.name)
+          .to.deep.equal(round < 4 ? decode(bytes) : outcomeOf(() => decode(bytes)))
+      }
+    }
+  })
+
+  it('are encoded in steps', () => {
+    const { deleteGroups } = methods.groups
+    const response = { groups: Array.from({ length: 2_500 }, (_, index) => ({ group: `g${index}`, status: null })) }
+    const steps = deleteGroups.inSteps!.encodeResponse(response)!
+    expect(steps.next().done).to.equal(false)
+    expect(deleteGroups.decodeResponse(finishAtOnce(steps))).to.deep.equal(response)
+  })
+
+  it('are forwarded without being encoded again', () => {
+    const { describeTopics } = methods.admin
+    const bytes = names(10_000)
+    expect(describeTopics.encodeRequest(describeTopics.decodeRequest(bytes))).to.equal(bytes)
+  })
+
+  it('delay later requests of their own connection only, and can be withdrawn', async () => {
+    const queue = new DecodeQueue()
+    const events: string[] = []
+    const last = deferred<void>()
+    const send = (peer: string, label: string, bytes: Uint8Array) => (
+      queue.decode(peer, getMetadata, bytes, {
+        decoded: () => { events.push(label) }, failed: () => { last.resolve() } }))
+    send('a', 'large', names(50_000))
+    send('a', 'withdrawn', names(1))()
+    send('a', 'after large', names(1))
+    send('a', 'malformed', Uint8Array.of(0x0a))
+    send('b', 'other connection', names(1))
+    setImmediate(() => { events.push('next turn') })
+    await last.promise
+    expect(events).to.deep.equal(['other connection', 'next turn', 'large', 'after large'])
+  })
+
+  for (const transport of ['direct', 'HTTP/2']) {
+    it(`keep their place in a stream, before its end: ${transport}`, async () => {
+      const method = methods.replica.fetchStream
+      const network = grpcNetwork(transport === 'direct' ? {} : { direct: new Map() })
+      const sizes: number[] = []
+      const ended = deferred<void>()
+      const listener = await network.listen('127.0.0.1:0', [stream(method, (incoming) => {
+        incoming.handle({
+          message: ({ unsubscribe }) => { sizes.push(unsubscribe.length) }, end: ended.resolve, close: () => {} })
+      })])
+      const peer = network.dial(listener.address)
+      try {
+        const outgoing = peer.open(method)
+        outgoing.handle({ message: () => {}, close: () => {} })
+        for (const size of [50_000, 1, 40_000]) {
+          outgoing.send({ open: null, subscribe: [], acks: [], unsubscribe: new Array<number>(size).fill(1) })
+        }
+        outgoing.end()
+        await ended.promise
+        expect(sizes).to.deep.equal([50_000, 1, 40_000])
+      } finally {
+        peer.close()
+        await listener.close(0)
+      }
+    })
+  }
+
+  it('reach a unary handler, and its caller', async () => {
+    const { deleteGroups } = methods.groups
+    const network = grpcNetwork()
+    const listener = await network.listen('127.0.0.1:0', [unary(deleteGroups, ({ groups }) => (
+      Promise.resolve({ groups: groups.map((group) => ({ group, status: null })) })))])
+    const peer = network.dial(listener.address)
+    try {
+      const groups = Array.from({ length: 20_000 }, (_, index) => String(index))
+      const forwarded = { principal: { type: 'User', name: 'a' }, brokerId: 1, brokerEpoch: 1 }
+      const response = await peer.call(deleteGroups, { groups }, 50_000, forwarded)
+      expect(response.groups.map(({ group }) => group).join()).to.equal(groups.join())
+    } finally {
+      peer.close()
+      await listener.close(0)
+    }
+  })
+})
