@@ -46,10 +46,14 @@ export class BatchRecompression {
     try {
       return await this.#recompress(batch, codec, level)
     } catch (error) {
-      // The batch is valid: its thread has ended, for want of memory for instance. The next batch gets another one.
-      return fault('KAFKA_STORAGE_ERROR', `the batch could not be compressed: ${String(error)}`, 'send it again')
+      return compressionFault(error)
     }
   }
+}
+
+/** The batch is valid: its thread has ended, for want of memory for instance. The next batch gets another one. */
+export function compressionFault(error: unknown): Fault {
+  return fault('KAFKA_STORAGE_ERROR', `the batch could not be compressed: ${String(error)}`, 'send it again')
 }
 
 /** The level for the topic's compression.type; undefined when that codec has none. */

@@ -1,10 +1,13 @@
 // Builds a record batch from the structured records of a gRPC client. record-decoder.ts does the reverse.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
-import { buildBatch, type NewRecord } from '../../src/records/builder.ts'
-import { codecByName } from '../../src/records/compression.ts'
+import { BatchBuilder, buildBatch, type BatchOptions, type NewRecord } from '../../src/records/builder.ts'
+import { codecByName, type Codec } from '../../src/records/compression.ts'
 import type { WireRecord } from '../../src/rpc/messages.ts'
+import { compressionFault, type RecompressBatch } from './batch-recompression.ts'
 
+/** Compressing more than this could take tens of milliseconds. */
+export const COMPRESSED_HERE_BYTES_MAX = 1024 * 1024
 const NO_TIMESTAMP = -1
 /** `WireReader` gives this for all larger numbers, too. */
 const TIMESTAMP_END = Number.MAX_SAFE_INTEGER
@@ -16,9 +19,40 @@ export interface ProducerPlace {
   readonly baseSequence: number
 }
 
-/** One batch with the records in order. A timestamp of 0 means now. */
-export function batchFromRecords(
-  records: readonly WireRecord[], compression: string, nowMs: number, producer?: ProducerPlace): Uint8Array | Fault {
+export interface RecordsToConvert {
+  readonly records: readonly WireRecord[]
+  readonly compression: string
+  /** The time of the records whose timestamp is 0. */
+  readonly nowMs: number
+  readonly producer?: ProducerPlace
+}
+
+/** One batch with the records in order. */
+export function batchFromRecords(input: RecordsToConvert): Uint8Array | Fault {
+  const codec = checkedCodec(input)
+  return 'code' in codec ? codec
+    : buildBatch(input.records.map((record) => fromWire(record, input.nowMs)), { codec, ...producerOptions(input) })
+}
+
+/** The same without holding the event loop. `pace` is called before each record, and may ask for a pause. */
+export async function batchFromManyRecords(input: RecordsToConvert, recompress: RecompressBatch,
+  pace: (record: WireRecord) => Promise<void> | undefined): Promise<Uint8Array | Fault> {
+  const codec = checkedCodec(input)
+  if ('code' in codec) return codec
+  const builder = new BatchBuilder()
+  for (const record of input.records) {
+    const converted = fromWire(record, input.nowMs)
+    const pause = pace(record)
+    if (pause !== undefined) await pause
+    builder.append(converted)
+  }
+  if (codec.id === 0 || builder.sizeBytes <= COMPRESSED_HERE_BYTES_MAX) {
+    return builder.build({ codec, ...producerOptions(input) })
+  }
+  return recompress(builder.build(producerOptions(input)), codec.name).catch(compressionFault)
+}
+
+function checkedCodec({ compression, records }: RecordsToConvert): Codec | Fault {
   if (records.length === 0) return fault('INVALID_RECORD', 'the record list is empty', 'send at least one record')
   const codec = codecByName(compression === '' ? 'none' : compression)
   if (codec === undefined) {
@@ -30,9 +64,15 @@ export function batchFromRecords(
     return fault('INVALID_TIMESTAMP', `timestamp ${wrong.timestamp}: expected -1 to 2^53−2`,
       'send milliseconds since the Unix epoch, or 0 for the time of the broker')
   }
-  return buildBatch(records.map((record): NewRecord => ({
-    key: record.key ?? null, value: record.value ?? null,
-    headers: record.headers.map(({ key, value }) => ({ key, value: value ?? null })),
-    timestamp: record.timestamp === 0 ? nowMs : record.timestamp
-  })), { codec, ...producer === undefined ? {} : { ...producer, transactional: true } })
+  return codec
+}
+
+function fromWire({ headers, key, timestamp, value }: WireRecord, nowMs: number): NewRecord {
+  return {
+    key: key ?? null, value: value ?? null, timestamp: timestamp === 0 ? nowMs : timestamp,
+    headers: headers.map((header) => ({ key: header.key, value: header.value ?? null })) }
+}
+
+function producerOptions({ producer }: RecordsToConvert): BatchOptions {
+  return producer === undefined ? {} : { ...producer, transactional: true }
 }

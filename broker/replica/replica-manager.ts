@@ -51,6 +51,7 @@ export interface ReplicaManagerNeeds {
 
 export class ReplicaManager {
   /** Shared by the producers of all partitions. */
+  readonly recompress: PartitionNeeds['recompress']
   readonly expansionQueue: ExpansionQueue
   readonly #needs: ReplicaManagerNeeds
   readonly #partitionNeeds: PartitionNeeds
@@ -74,6 +75,7 @@ export class ReplicaManager {
     this.#needs = needs
     this.expansionQueue = new ExpansionQueue(needs.ports.timers)
     const { brokerId, config, ports: { clock, logger, metrics }, recompress } = needs
+    this.recompress = recompress
     this.#partitionNeeds = {
       brokerId, recompress, clock, logger, unsettled: new Set(),
       waiterLimit: new WaiterLimit(config['max.parked.requests']), parkedMax: config['max.parked.requests'],

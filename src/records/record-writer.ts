@@ -103,11 +103,18 @@ function putStart(to: Uint8Array, at: number, size: number, timestampDelta: numb
 function putHeaders(to: Buffer, at: number, headers: readonly RecordHeader[]): number {
   let end = putVarint(to, at, headers.length)
   for (const { key, value } of headers) {
-    end = putVarint(to, end, Buffer.byteLength(key))
-    end += to.write(key, end)
-    end = putNullable(to, end, value)
+    end = putNullable(to, putKey(to, end, key), value)
   }
   return end
+}
+
+function putKey(to: Buffer, at: number, key: string): number {
+  const length = Buffer.byteLength(key)
+  const from = putVarint(to, at, length)
+  const isShortAscii = length === key.length && length <= SHORT_BYTES
+  if (isShortAscii) for (let index = 0; index < length; index++) to[from + index] = key.charCodeAt(index)
+  else to.write(key, from)
+  return from + length
 }
 
 function putNullable(to: Uint8Array, at: number, value: Uint8Array | null): number {

@@ -5,7 +5,7 @@
 // - ProduceStream responds in the order of the requests, even if replicas confirm them in another order.
 // - An error of one partition is in the status of that partition; only an invalid request fails the whole call.
 
-import { noop } from '../../../src/base/async.ts'
+import { nextTurn, noop } from '../../../src/base/async.ts'
 import { fault, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -14,7 +14,7 @@ import { stream, unary, type Caller, type Handler, type MessageStream } from '..
 import type {
   FetchPartition, FetchRequest as WireFetch, FetchResponse, FetchResult, GetMetadataRequest, GetMetadataResponse,
   ListOffsetsRequest, ListOffsetsResponse, ListOffsetsResult, ProducePartition as WirePartition,
-  ProduceRequest as WireProduce, ProduceResponse, Transaction
+  ProduceRequest as WireProduce, ProduceResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { fetch, quotaBytesMax, type FetchNeeds } from '../../replica/fetch.ts'
@@ -22,18 +22,18 @@ import { offsetFor } from '../../replica/list-offsets.ts'
 import { findLeader } from '../../replica/lookup.ts'
 import type { FetchOutcome } from '../../replica/partition-read.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
-import { produce, type ProduceNeeds, type ProduceOutcome, type ProducePartition } from '../../replica/produce.ts'
+import type { ProduceNeeds, ProduceOutcome } from '../../replica/produce.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
-import { batchFromRecords } from '../../replica/record-conversion.ts'
 import { RecordDecoder } from '../../replica/record-decoder.ts'
 import { serveFetchStream } from './fetch-stream.ts'
 import { describeMetadata } from './metadata-view.ts'
+import { ProduceIntake, timeoutOf } from './produce-intake.ts'
 import { QuotaWaits, WAITING_BYTES_MAX } from './quota-waits.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
-const PRODUCE_TIMEOUT_MS = 30_000
 const PRODUCE_TIMEOUT_MS_MAX = 300_000
 const PARTITIONS_MAX = 10_000
+const PARTITIONS_PER_TURN = 1_000
 /** Most unanswered requests on one stream. */
 const STREAM_REQUESTS_MAX = 10_000
 const PARTITION_FETCH_BYTES = 1024 * 1024
@@ -51,9 +51,10 @@ export interface DataServiceNeeds extends FetchNeeds, ProduceNeeds {
 
 export function dataService(needs: DataServiceNeeds): readonly Handler[] {
   const waits = new QuotaWaits(needs)
+  const intake = new ProduceIntake(needs)
   return [
-    unary(methods.data.produce, (request, caller) => serveProduce(needs, waits, request, caller)),
-    stream(methods.data.produceStream, (incoming, caller) => { serveProduceStream(needs, caller, incoming) }),
+    unary(methods.data.produce, (request, caller) => serveProduce(needs, waits, intake, request, caller)),
+    stream(methods.data.produceStream, (incoming, caller) => { serveProduceStream(needs, intake, caller, incoming) }),
     unary(methods.data.fetch, (request, caller) => serveFetch(needs, waits, request, caller)),
     stream(methods.data.fetchStream, (incoming, caller) => { serveFetchStream(needs, caller, incoming) }),
     unary(methods.data.listOffsets, (request, { principal }) => serveListOffsets(needs, principal, request)),
@@ -73,15 +74,14 @@ function checkProduce(request: WireProduce): Fault | undefined {
   return undefined
 }
 
-function timeoutOf({ timeoutMs }: WireProduce): number { return timeoutMs === 0 ? PRODUCE_TIMEOUT_MS : timeoutMs }
-
 async function serveProduce(
-  needs: DataServiceNeeds, waits: QuotaWaits, request: WireProduce, caller: Caller): Promise<ProduceResponse> {
+  needs: DataServiceNeeds, waits: QuotaWaits, intake: ProduceIntake, request: WireProduce, caller: Caller
+): Promise<ProduceResponse> {
   const malformed = checkProduce(request)
   if (malformed !== undefined) throw new WeirError(malformed)
   const quota = 'producer_byte_rate'
-  const start = () => new Promise<ProduceOutcome[]>((resolve) => {
-    startProduce(needs, caller.principal, request, resolve)
+  const start = () => new Promise<ProduceOutcome[]>((resolve, reject) => {
+    intake.start(caller, request, { spawn: (work) => { work.catch(reject) } }, resolve)
   })
   const outcomes = await (needs.quotas.delayMs(caller, quota) === 0 ? start()
     : waits.run({ caller, quota, bytes: sizeOf(request), timeoutMs: timeoutOf(request) }, start))
@@ -98,39 +98,8 @@ function rejectAboveQuota({ quotas }: DataServiceNeeds, request: WireProduce, ca
     { topic, partition, status, baseOffset: -1, logAppendTime: -1, logStartOffset: -1, recordErrors: [] })) }
 }
 
-function startProduce(needs: DataServiceNeeds, principal: Principal, request: WireProduce,
-  done: (outcomes: ProduceOutcome[]) => void): void {
-  const nowMs = needs.clock.wallMs()
-  const partitions = request.partitions.map((wire) => fromWire(wire, request.transaction ?? undefined, nowMs))
-  const { transactionalId } = request.transaction ?? {}
-  produce(needs, {
-    principal, acks: request.acks, partitions,
-    transaction: transactionalId === undefined ? undefined : { transactionalId, joins: true },
-    timeoutMs: timeoutOf(request)
-  }, done)
-}
-
 function responseTo({ partitions }: WireProduce, outcomes: readonly ProduceOutcome[]): ProduceResponse {
   return { partitions: outcomes.map((outcome, index) => toWire(partitions[index]!, outcome)) }
-}
-
-function fromWire(wire: WirePartition, transaction: Transaction | undefined, nowMs: number): ProducePartition {
-  return {
-    topic: wire.topic, partition: wire.partition, leaderEpoch: wire.leaderEpoch ?? -1,
-    batch: batchOf(wire, transaction, nowMs) }
-}
-
-function batchOf(wire: WirePartition, transaction: Transaction | undefined, nowMs: number): Uint8Array | Fault {
-  if (wire.batch !== undefined && wire.batch !== null) return wire.batch
-  if (wire.records === undefined || wire.records === null) {
-    return fault('INVALID_REQUEST', `${wire.topic}-${wire.partition}: neither records nor a batch`, 'set one')
-  }
-  const { compression, records } = wire.records
-  if (transaction === undefined) return batchFromRecords(records, compression, nowMs)
-  const { baseSequence = -1 } = wire
-  return baseSequence >= 0 ? batchFromRecords(records, compression, nowMs, { ...transaction, baseSequence })
-    : fault('INVALID_REQUEST', `${wire.topic}-${wire.partition}: records in a transaction need a base_sequence`,
-      'count what was sent to the partition in this epoch, from 0')
 }
 
 function toWire(wanted: WirePartition, outcome: ProduceOutcome): ProduceResponse['partitions'][number] {
@@ -142,11 +111,13 @@ function toWire(wanted: WirePartition, outcome: ProduceOutcome): ProduceResponse
   }
 }
 
+type ProduceStream = MessageStream<ProduceResponse, WireProduce>
+
 interface Slot { response: ProduceResponse | undefined; readonly bytes: number }
 
 /** Who the caller is may be known only with the first message. */
 function serveProduceStream(
-  needs: DataServiceNeeds, caller: Caller, incoming: MessageStream<ProduceResponse, WireProduce>): void {
+  needs: DataServiceNeeds, intake: ProduceIntake, caller: Caller, incoming: ProduceStream): void {
   const boundary = streamBoundary(needs, methods.data.produceStream.path, incoming)
   const slots = new Fifo<Slot>(STREAM_REQUESTS_MAX)
   let bytes = 0
@@ -188,7 +159,7 @@ function serveProduceStream(
       }
       heldSinceMs = undefined
       const [request, slot] = held.shift()!
-      startProduce(needs, caller.principal, request, boundary.guard((outcomes) => {
+      intake.start(caller, request, boundary, boundary.guard((outcomes) => {
         slot.response = responseTo(request, outcomes)
         if (slots.peek() === slot) flush()
       }))
@@ -255,7 +226,11 @@ async function serveFetch(
   const storedBytes = outcomes.reduce((sum, { bytes }) => sum + bytes, 0)
   const decoder = request.form === FORM_BATCHES ? undefined
     : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(needs, caller)))
-  const partitions = outcomes.map((outcome, index) => fetchResult(request.partitions[index]!, outcome, decoder))
+  const partitions: FetchResult[] = []
+  for (const [index, outcome] of outcomes.entries()) {
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
+    partitions.push(fetchResult(request.partitions[index]!, outcome, decoder))
+  }
   // `fetch` has charged the stored bytes.
   const expansion = (decoder?.bytes ?? 0) - storedBytes
   if (expansion > 0) needs.quotas.use(caller, quota, expansion)
@@ -290,7 +265,8 @@ async function serveListOffsets(
     throw weirError('INVALID_REQUEST', `${request.partitions.length} partitions: expected at most ${PARTITIONS_MAX}`)
   }
   const partitions: ListOffsetsResult[] = []
-  for (const wanted of request.partitions) {
+  for (const [index, wanted] of request.partitions.entries()) {
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
     const found = findLeader(needs, who, 'findOffsets', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
     const answer = found.ok ? await offsetFor(found.value, wanted.timestamp, isolationOf(request.isolation)) : found
     partitions.push({
@@ -310,6 +286,6 @@ function serveMetadata(
   if (image.offset < 0) {
     return Promise.reject(weirError('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry'))
   }
-  return Promise.resolve(describeMetadata({
-    image, access: needs.access, who, names: request.topics, controllerId: needs.controllerId() }))
+  return describeMetadata({
+    image, access: needs.access, timers: needs.timers, who, names: request.topics, controllerId: needs.controllerId() })
 }

@@ -2,10 +2,12 @@
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { findTopic, visibleTopics } from '../../../src/access/visible-topics.ts'
+import { forEachYielding } from '../../../src/base/async.ts'
 import type { Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
+import type { Timers } from '../../../src/ports.ts'
 import type { GetMetadataResponse, TopicMetadata } from '../../../src/rpc/messages.ts'
 import { checkRepeatedTopics } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
@@ -14,17 +16,20 @@ import { topicMetadata } from '../../../src/rpc/topic-metadata.ts'
 export interface WantedMetadata {
   readonly image: MetadataImage
   readonly access: Access
+  readonly timers: Timers
   readonly who: Principal
   /** None = all topics. */
   readonly names: readonly string[]
   readonly controllerId: number
 }
 
-export function describeMetadata({ access, controllerId, image, names, who }: WantedMetadata): GetMetadataResponse {
+export async function describeMetadata(
+  { access, controllerId, image, names, timers, who }: WantedMetadata): Promise<GetMetadataResponse> {
   checkRepeatedTopics(image, names)
-  const topics = names.length === 0 ? visibleTopics(access, who, image).map(describe) : names.map((name) => {
+  const topics = names.length === 0 ? visibleTopics(access, who, image).map(describe) : []
+  await forEachYielding(timers, names, 1, (name) => {
     const topic = findTopic(access, who, image, name)
-    return topic.ok ? describe(topic.value) : withoutTopic(name, topic.fault)
+    topics.push(topic.ok ? describe(topic.value) : withoutTopic(name, topic.fault))
   })
   return {
     clusterId: image.clusterId, metadataOffset: image.offset, controllerId,

@@ -1,0 +1,158 @@
+// Converts the Produce requests of gRPC clients and appends them. An ordinary request is appended in the turn of the
+// call. One with very many partitions or records takes several turns of the event loop, and later requests of its
+// connection wait until it has been appended.
+
+import { nextTurn, noop } from '../../../src/base/async.ts'
+import { fault, type Fault } from '../../../src/base/error-code.ts'
+import type { ErrorBoundary } from '../../../src/error-boundary.ts'
+import type { Caller, Timers } from '../../../src/ports.ts'
+import type { ProducePartition as WirePartition, ProduceRequest, WireRecord } from '../../../src/rpc/messages.ts'
+import { produce, type ProduceNeeds, type ProduceOutcome, type ProducePartition } from '../../replica/produce.ts'
+import {
+  batchFromManyRecords, batchFromRecords, COMPRESSED_HERE_BYTES_MAX, type RecordsToConvert
+} from '../../replica/record-conversion.ts'
+
+const DEFAULT_TIMEOUT_MS = 30_000
+/** The unit of work is one small record or header. This much takes 10 to 20 ms. */
+const WORK_PER_TURN = 20_000
+const PARTITION_WORK = 20
+const COMPRESSED_BYTES_PER_WORK = COMPRESSED_HERE_BYTES_MAX / WORK_PER_TURN
+/** To start a compressor. */
+const COMPRESSION_WORK = 50
+
+type Done = (outcomes: ProduceOutcome[]) => void
+
+export function timeoutOf({ timeoutMs }: ProduceRequest): number {
+  return timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs
+}
+
+export class ProduceIntake {
+  readonly #needs: ProduceNeeds
+  /** Resolves when the latest request of a connection has been appended. Absent when all have. */
+  readonly #lastByPeer = new Map<string, Promise<void>>()
+
+  constructor(needs: ProduceNeeds) {
+    this.#needs = needs
+  }
+
+  /** Calls `report` as `produce` does. Work in later turns runs in `boundary`. */
+  start(caller: Caller, request: ProduceRequest, boundary: Pick<ErrorBoundary, 'spawn'>, report: Done): void {
+    const { peer } = caller
+    const earlier = this.#lastByPeer.get(peer)
+    const nowMs = this.#needs.clock.wallMs()
+    const isLarge = workOf(request) > WORK_PER_TURN
+    if (earlier === undefined && !isLarge) {
+      this.#append(caller, request, request.partitions.map((wire) => {
+        const content = contentOf(wire, request, nowMs)
+        return withBatch(wire, isRecords(content) ? batchFromRecords(content) : content)
+      }), report)
+      return
+    }
+    const appended = (earlier ?? Promise.resolve()).then(() => this.#appendInTurns(caller, request, nowMs, isLarge))
+    const last = appended.then(noop, noop).then(() => {
+      if (this.#lastByPeer.get(peer) === last) this.#lastByPeer.delete(peer)
+    })
+    this.#lastByPeer.set(peer, last)
+    boundary.spawn(appended.then(async (parts) => (await Promise.all(parts)).flat()).then(report))
+  }
+
+  /** Resolves once all is appended, with the outcomes of each part, which may still wait for replicas. */
+  async #appendInTurns(
+    caller: Caller, request: ProduceRequest, nowMs: number, isLarge: boolean): Promise<Promise<ProduceOutcome[]>[]> {
+    // Otherwise a client could queue any number of requests by cancelling them.
+    if (caller.signal.aborted) return []
+    const { replicas: { recompress }, timers } = this.#needs
+    const parts: Promise<ProduceOutcome[]>[] = []
+    let converted: ProducePartition[] = []
+    const appendConverted = () => {
+      if (converted.length === 0) return
+      parts.push(new Promise((resolve) => { this.#append(caller, request, converted, resolve) }))
+      // A rejection is rethrown by `start`.
+      parts.at(-1)!.catch(noop)
+      converted = []
+    }
+    const pace = pacer(timers, appendConverted)
+    await nextTurn(timers)
+    for (const wire of request.partitions) {
+      const content = contentOf(wire, request, nowMs)
+      const isCompressed = wantsCompression(wire)
+      await pace(partitionWork(wire))
+      const batch = !isRecords(content) ? content
+        : await batchFromManyRecords(content, recompress, (record) => pace(recordWork(record, isCompressed)))
+      converted.push(withBatch(wire, batch))
+    }
+    if (isLarge) await nextTurn(timers)
+    appendConverted()
+    return parts
+  }
+
+  #append({ principal }: Caller, request: ProduceRequest, partitions: readonly ProducePartition[], done: Done): void {
+    const { transactionalId } = request.transaction ?? {}
+    produce(this.#needs, {
+      principal, acks: request.acks, partitions, timeoutMs: timeoutOf(request),
+      transaction: transactionalId === undefined ? undefined : { transactionalId, joins: true }
+    }, done)
+  }
+}
+
+/** The result announces work. If that does not fit into this turn, it calls `endTurn` and returns a pause. */
+function pacer(timers: Timers, endTurn: () => void): (work: number) => Promise<void> | undefined {
+  let spent = 0
+  return (work) => {
+    spent += work
+    if (spent <= WORK_PER_TURN) return undefined
+    spent = work
+    endTurn()
+    return nextTurn(timers)
+  }
+}
+
+function workOf({ partitions }: ProduceRequest): number {
+  let work = 0
+  for (const wire of partitions) {
+    work += partitionWork(wire)
+    const isCompressed = wantsCompression(wire)
+    for (const record of wire.records?.records ?? []) {
+      work += recordWork(record, isCompressed)
+      if (work > WORK_PER_TURN) return work
+    }
+  }
+  return work
+}
+
+function wantsCompression({ records }: WirePartition): boolean {
+  const compression = records?.compression ?? ''
+  return compression !== '' && compression !== 'none'
+}
+
+function partitionWork(wire: WirePartition): number {
+  return PARTITION_WORK + (wantsCompression(wire) ? COMPRESSION_WORK : 0)
+}
+
+function recordWork({ headers, key, value }: WireRecord, isCompressed: boolean): number {
+  if (!isCompressed) return 1 + headers.length
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0)
+  for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0)
+  return 1 + headers.length + bytes / COMPRESSED_BYTES_PER_WORK
+}
+
+function withBatch({ leaderEpoch, partition, topic }: WirePartition, batch: Uint8Array | Fault): ProducePartition {
+  return { topic, partition, leaderEpoch: leaderEpoch ?? -1, batch }
+}
+
+type Content = Uint8Array | RecordsToConvert | Fault
+
+function isRecords(content: Content): content is RecordsToConvert { return 'nowMs' in content }
+
+function contentOf(wire: WirePartition, { transaction }: ProduceRequest, nowMs: number): Content {
+  if (wire.batch !== undefined && wire.batch !== null) return wire.batch
+  if (wire.records === undefined || wire.records === null) {
+    return fault('INVALID_REQUEST', `${wire.topic}-${wire.partition}: neither records nor a batch`, 'set one')
+  }
+  const { compression, records } = wire.records
+  if (transaction === undefined || transaction === null) return { records, compression, nowMs }
+  const { baseSequence = -1 } = wire
+  return baseSequence >= 0 ? { records, compression, nowMs, producer: { ...transaction, baseSequence } }
+    : fault('INVALID_REQUEST', `${wire.topic}-${wire.partition}: records in a transaction need a base_sequence`,
+      'count what was sent to the partition in this epoch, from 0')
+}
