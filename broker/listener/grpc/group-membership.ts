@@ -2,7 +2,7 @@
 // tells the client what to read and what to give up.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { deferred, sleep } from '../../../src/base/async.ts'
+import { deferred, nextTurn, sleep } from '../../../src/base/async.ts'
 import {
   ErrorCode, fault, isRetriable, ok, refuse, refuseWith, type Fault, type Result
 } from '../../../src/base/error-code.ts'
@@ -26,6 +26,7 @@ const COORDINATOR_TIMEOUT_MS = 30_000
 const RETRY_MS = 10
 /** A transaction that commits offsets ends within a few ms, or when its time is up. */
 const UNSTABLE_RETRY_MS = 50
+const PARTITIONS_PER_STEP = 10_000
 const LOST = fault('STALE_MEMBER_EPOCH', 'this client was no member for a while, and has not given up its partitions',
   'another one may read them')
 
@@ -213,8 +214,25 @@ export class GroupMembership {
    * again: if it lost this stream too, nobody could tell that its positions are out of date.
    */
   async #join(): Promise<Fault | undefined> {
-    const failure = await this.#enter(this.#options.join.partitions)
-    if (failure !== LOST) return failure
+    const held = this.#options.join.partitions
+    if (held.length > PARTITIONS_PER_STEP && held.length > partitionCount(this.#needs.image())) {
+      // More than exist, so they are out of date. Revoking them all at once would hold the event loop.
+      for (let at = 0; at < held.length && this.#state === 'joined'; at += PARTITIONS_PER_STEP) {
+        this.#handover.resume(held.slice(at, at + PARTITIONS_PER_STEP), this.#needs.image())
+        this.#handover.loseAll()
+        await this.#revokeLost()
+        await nextTurn(this.#needs.timers)
+      }
+    } else {
+      const failure = await this.#enter(held)
+      if (failure !== LOST) return failure
+      await this.#revokeLost()
+    }
+    return this.#state === 'joined' ? this.#enter([]) : undefined
+  }
+
+  /** Resolves when the client has confirmed, or the membership has ended. */
+  async #revokeLost(): Promise<void> {
     await this.#tell()
     const { timers } = this.#needs
     const timer = timers.after(Math.max(this.#rebalanceTimeoutMs, 0), () => { this.#end(LOST) })
@@ -223,7 +241,6 @@ export class GroupMembership {
       this.#wakeUp = deferred<void>()
     }
     timers.cancel(timer)
-    return this.#state === 'joined' ? this.#enter([]) : undefined
   }
 
   get #rebalanceTimeoutMs(): number {
@@ -364,3 +381,7 @@ export class GroupMembership {
 }
 
 function orNull(text: string): string | null { return text === '' ? null : text }
+
+function partitionCount({ topics }: MetadataImage): number {
+  return [...topics.values()].reduce((sum, { partitions }) => sum + partitions.length, 0)
+}

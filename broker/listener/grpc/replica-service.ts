@@ -2,7 +2,7 @@
 // receives acknowledgements. This file only translates messages; replica/follower-stream.ts has the logic.
 
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
-import { streamBoundary, type BoundaryNeeds } from '../../../src/error-boundary.ts'
+import { streamBoundary, type BoundaryNeeds, type ErrorBoundary } from '../../../src/error-boundary.ts'
 import { stream, unary, type Handler, type MessageStream } from '../../../src/ports.ts'
 import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -14,6 +14,9 @@ import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
 /** Most partitions to which a follower may subscribe on one stream. */
 const SUBSCRIPTIONS_MAX = 100_000
+
+/** Followers of earlier releases send all their subscriptions in one message. */
+const SUBSCRIPTIONS_PER_TURN = 2_000
 
 const NOTHING = new Uint8Array(0)
 
@@ -38,15 +41,33 @@ export function replicaService(needs: ReplicaServiceNeeds): readonly Handler[] {
 }
 
 function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
+  const boundary = streamBoundary(needs, methods.replica.fetchStream.path, incoming)
   let follower: FollowerStream | undefined
+  let isClosed = false
+  /** Reads no further message until all of `wanted` is subscribed. */
+  const subscribeFrom = (start: number, wanted: readonly ReplicaSubscribe[]) => {
+    if (isClosed) return
+    const end = start + SUBSCRIPTIONS_PER_TURN
+    if (!subscribeAll(wanted.slice(start, end), follower!, incoming, needs)) return
+    if (end < wanted.length) {
+      incoming.pause()
+      boundary.soon(() => { subscribeFrom(end, wanted) })
+    } else if (start > 0) {
+      incoming.resume()
+    }
+  }
   incoming.handle({
     message: (request) => {
-      follower ??= open(request, incoming, needs)
-      if (follower !== undefined) take(request, follower, incoming, needs)
+      follower ??= open(request, incoming, boundary, needs)
+      if (follower === undefined) return
+      for (const id of request.unsubscribe) follower.unsubscribe(id)
+      for (const ack of request.acks) follower.acknowledge(ack.subscription, ack)
+      if (request.subscribe.length > 0) subscribeFrom(0, request.subscribe)
     },
     drain: () => { follower?.drained() },
     end: () => { incoming.end() },
     close: (error) => {
+      isClosed = true
       if (follower === undefined) return
       follower.close()
       if (error?.code === 'UNAVAILABLE') needs.onFollowerLost(follower.replicaId)
@@ -54,32 +75,32 @@ function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
   })
 }
 
-function open(request: ReplicaRequest, incoming: Incoming, needs: ReplicaServiceNeeds): FollowerStream | undefined {
+function open(request: ReplicaRequest, incoming: Incoming, boundary: ErrorBoundary, needs: ReplicaServiceNeeds):
+  FollowerStream | undefined {
   const hello = request.open
   if (hello?.leaderId !== needs.brokerId) {
     incoming.destroy(`the first message must open a stream to broker ${needs.brokerId}`)
     return undefined
   }
   return new FollowerStream({
-    replicaId: hello.replicaId, brokerEpoch: hello.brokerEpoch, windowBytes: needs.windowBytes,
-    boundary: streamBoundary(needs, methods.replica.fetchStream.path, incoming),
+    replicaId: hello.replicaId, brokerEpoch: hello.brokerEpoch, windowBytes: needs.windowBytes, boundary,
     emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent) })
 }
 
-function take(
-  request: ReplicaRequest, follower: FollowerStream, incoming: Incoming, needs: ReplicaServiceNeeds): void {
-  for (const id of request.unsubscribe) follower.unsubscribe(id)
-  for (const ack of request.acks) follower.acknowledge(ack.subscription, ack)
+/** Returns false when it has ended the stream. */
+function subscribeAll(
+  all: readonly ReplicaSubscribe[], follower: FollowerStream, incoming: Incoming, needs: ReplicaServiceNeeds): boolean {
   const refusals: ReplicaPush[] = []
-  for (const wanted of request.subscribe) {
+  for (const wanted of all) {
     if (follower.size >= SUBSCRIPTIONS_MAX) {
       incoming.destroy(`more than ${SUBSCRIPTIONS_MAX} subscriptions on one stream`)
-      return
+      return false
     }
     const refused = subscribe(wanted, follower, needs)
     if (refused !== undefined) refusals.push(refused)
   }
   if (refusals.length > 0) incoming.send({ partitions: refusals })
+  return true
 }
 
 function subscribe(
