@@ -37,6 +37,7 @@ export type Outcomes = Record<Reply['outcome'] | 'unanswered', number>
 
 export interface ListenerReport {
   conversations: number
+  requests: number
   /** By the name of the message. */
   readonly outcomes: Record<string, Outcomes>
   longestTurnMs: number
@@ -136,6 +137,7 @@ export class Fuzzer {
       const fields = protocol.messages.find(({ name }) => name === step.message)!.versions.at(-1 - step.age)!
       const sent = session.send(step, buildRequest(step, fields, context))
       const result = await awaitReply(cluster, sent, IDLE_POLLS[index < opening.length ? 'opening' : 'step'], report)
+      report.requests++
       report.outcomes[step.message]![result.reply?.outcome ?? 'unanswered']++
       context.issued.learn(result.reply?.response)
       add(result.violations, step.message)
@@ -203,7 +205,7 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
 
 function emptyReport(messages: readonly string[]): ListenerReport {
   return {
-    conversations: 0, longestTurnMs: 0, peakRssMib: 0, findings: [],
+    conversations: 0, requests: 0, longestTurnMs: 0, peakRssMib: 0, findings: [],
     outcomes: Object.fromEntries(messages.map((name) => [
       name, { accepted: 0, rejected: 0, closed: 0, unanswered: 0 }])) }
 }

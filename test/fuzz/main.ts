@@ -43,13 +43,13 @@ function describeFinding({ conversation, detail, listener, property, seed }: Fin
 }
 
 function summary(
-  name: string, { conversations, findings, longestTurnMs, outcomes, peakRssMib }: ListenerReport): string {
+  name: string, { conversations, findings, longestTurnMs, outcomes, peakRssMib, requests }: ListenerReport): string {
   const all = Object.values(outcomes)
   const totals = (['accepted', 'rejected', 'closed', 'unanswered'] as const)
     .map((outcome) => `${all.reduce((sum, counts) => sum + counts[outcome], 0)} ${outcome}`)
   const neverAccepted = Object.keys(outcomes).filter((message) => outcomes[message]!.accepted === 0)
   return [
-    `${name}: ${conversations} conversations; requests: ${totals.join(', ')}; `
+    `${name}: ${conversations} conversations, ${requests} requests (${totals.join(', ')}); `
       + `longest turn ${longestTurnMs.toFixed(0)} ms, peak RSS ${peakRssMib.toFixed(0)} MiB, `
       + `${findings.length} findings`,
     ...neverAccepted.length === 0 ? [] : [`never accepted: ${neverAccepted.join(', ')}`],

@@ -6,6 +6,8 @@ export interface Field {
   /** Width of an integer. */
   readonly bits?: number
   readonly repeated?: boolean
+  /** Most items that the fuzzer puts into this list. Default: as many as a request may have. */
+  readonly itemsMax?: number
   /** The field may be null or absent. */
   readonly optional?: boolean
   /** Of all fields with the same `oneof`, a valid message has one. */

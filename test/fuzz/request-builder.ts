@@ -79,7 +79,8 @@ class RequestBuilder {
     const { elementsMax } = this.#context
     const { bytes, elements } = sizeOf(item)
     const fitting = change.count > elementsMax ? Infinity : (elementsMax - SPARE_ELEMENTS) / (elements + 1)
-    const length = Math.min(change.count, Math.max(1, Math.floor(Math.min(fitting, LIST_BYTES_MAX / (bytes + 8)))))
+    const count = Math.min(change.count, field.itemsMax ?? Infinity)
+    const length = Math.min(count, Math.max(1, Math.floor(Math.min(fitting, LIST_BYTES_MAX / (bytes + 8)))))
     const name = field.fields?.[change.vary % field.fields.length]?.name
     if (change.vary < 0 || item === null) return new Array<Value>(length).fill(item)
     return Array.from({ length }, (_, index) => (name === undefined ? varied(item, index)

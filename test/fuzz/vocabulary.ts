@@ -1,6 +1,7 @@
 // Valid values of fields, by their names, so that requests get past validation. A field that is not listed gets a small
 // number or a free text.
 
+import { MESSAGE_KINDS } from '../../controller/raft/types.ts'
 import { TOPIC_KEYS } from '../../src/config/keys.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
 import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../src/metadata/quota.ts'
@@ -37,6 +38,7 @@ type Row = readonly [path: RegExp, samples: readonly Sample[] | ((subject: Subje
 /** The first row that matches `Message:path.of.field` applies. */
 const STRINGS: readonly Row[] = [
   [/address$/i, ({ brokerAddress }) => [brokerAddress]],
+  [/votersHash$/, ['1']], [/Raft.*\.kind$/, [...MESSAGE_KINDS, 'census', 'snapshot', 'snapshot']],
   [/topicIds?$/, ({ topicId }) => [topicId]],
   [/clusterId$/, ({ clusterId }) => [clusterId]],
   [/(incarnation|directory)Id$/i, ['f'.repeat(32), 'e'.repeat(32)]],
@@ -67,6 +69,8 @@ const STRINGS: readonly Row[] = [
 ]
 
 const NUMBERS: readonly Row[] = [
+  // The only voter is the controller itself.
+  [/Raft.*\.(from|to)$/, [1]], [/snapshot\.position$/, [0, 10]], [/snapshot\.totalBytes$/, [10, 20]],
   [/(sessionTimeout|transactionTimeout|InitProducerId:timeout)Ms$/, [10_000, 6_000]],
   [/maxWaitMs$/, [0, 10]],
   [/timeoutMs$/i, [5_000, 100]],

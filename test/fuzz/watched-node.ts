@@ -11,10 +11,17 @@ import type { Measurement } from './monitor/main.ts'
 
 const MIB = 1024 * 1024
 export const TURN_MS_MAX = 100
-const PEAK_RSS_MIB_MAX = 1024
-/** Growth of the memory in use after a garbage collection, over the life of a node. */
-const RETAINED_MIB_MAX = 256
 const ANSWER_TIMEOUT_MS = 60_000
+
+export interface MemoryLimits {
+  readonly peakRssMib: number
+  /** Growth of the memory in use after a garbage collection, over the life of a node. */
+  readonly retainedMib: number
+}
+
+const MEMORY_LIMITS: MemoryLimits = { peakRssMib: 1024, retainedMib: 256 }
+
+type NodeProcess = Pick<LocalNode, 'name' | 'dir' | 'logFile' | 'exited'>
 
 export interface Violation {
   readonly property: 'exit' | 'internal error' | 'memory' | 'event loop' | 'service' | 'response'
@@ -31,24 +38,29 @@ export class WatchedNode {
   /** False if the event loop had work during all the time between the last two measurements. */
   hasIdled = true
   #idleMs = 0
-  readonly #node: LocalNode
+  readonly #node: NodeProcess
+  readonly #limits: MemoryLimits
   readonly #monitor: Socket
   #baselineBytes = 0
   #logBytes = 0
   #onMeasurement: (measurement: Measurement | undefined) => void = noop
 
-  private constructor(node: LocalNode) {
+  private constructor(node: NodeProcess, limits: MemoryLimits) {
     this.#node = node
+    this.#limits = limits
     this.#monitor = connect(`${node.dir}.monitor`).on('error', noop)
       .on('data', (bytes: Buffer) => { this.#onMeasurement(JSON.parse(bytes.toString()) as Measurement) })
       .on('close', () => { this.#onMeasurement(undefined) })
   }
 
   /** What the node did before, while it started, does not count. */
-  static async watch(node: LocalNode): Promise<WatchedNode> {
-    const watched = new WatchedNode(node)
+  static async watch(node: NodeProcess, limits = MEMORY_LIMITS): Promise<WatchedNode> {
+    const watched = new WatchedNode(node, limits)
     await once(watched.#monitor, 'connect')
-    watched.#baselineBytes = (await watched.#measure('collect'))?.usedBytes ?? 0
+    const first = await watched.#measure('collect')
+    // Some kernels report zeros, and no turn would ever be too long.
+    if (first?.cpuMs === 0) throw new Error(`cannot measure the CPU time of the main thread of ${node.name}`)
+    watched.#baselineBytes = first?.usedBytes ?? 0
     return watched
   }
 
@@ -65,10 +77,10 @@ export class WatchedNode {
       violations.push({
         property: 'event loop', detail: `${name}: one turn took ${longestTurnMs.toFixed(0)} ms of CPU` })
     }
-    if (peakRssMib > PEAK_RSS_MIB_MAX) {
+    if (peakRssMib > this.#limits.peakRssMib) {
       violations.push({ property: 'memory', detail: `${name}: RSS reached ${peakRssMib.toFixed(0)} MiB` })
     }
-    if (command === 'collect' && retainedMib > RETAINED_MIB_MAX) {
+    if (command === 'collect' && retainedMib > this.#limits.retainedMib) {
       violations.push({ property: 'memory', cause: name, detail: `${name}: retains ${retainedMib.toFixed(0)} MiB` })
     }
     Object.assign(this, { cpuMs, longestTurnMs, peakRssMib, hasIdled: idleMs - this.#idleMs >= 1 })
@@ -104,9 +116,10 @@ export class WatchedNode {
     if (statSync(logFile).size === this.#logBytes) return []
     const log = readFileSync(logFile)
     // A log that has become shorter was rotated.
-    const lines = log.subarray(log.length < this.#logBytes ? 0 : this.#logBytes).toString().trim().split('\n')
-    this.#logBytes = log.length
-    return lines
+    const start = log.length < this.#logBytes ? 0 : this.#logBytes
+    // A line that is still being written is left for the next check.
+    this.#logBytes = log.lastIndexOf('\n') + 1
+    return log.subarray(start, this.#logBytes).toString().trim().split('\n')
   }
 }
 

@@ -21,6 +21,9 @@ const STANDARD_SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
 const UNKNOWN_FIELD: Field = {
   name: 'unknownField', kind: 'integer', bits: 64, id: 31, optional: true, isShared: true }
 
+/** Controllers trust each other, and process an envelope in one turn however long its lists are. */
+const RAFT_ITEMS_MAX = 100
+
 /** Services that only one kind of node has. All others are sent to both. */
 const SERVED_BY: Readonly<Record<string, 'broker' | 'controller'>> = {
   Data: 'broker', Groups: 'broker', Transactions: 'broker', Replica: 'broker', BrokerLink: 'controller',
@@ -55,9 +58,18 @@ function rpcOf(method: protobuf.Method): Rpc {
     name: path.replace(/^\/(weir\.v1\.)?/, ''), path, streamsRequests: method.requestStream === true,
     fields: [...fieldsOf(method.resolvedRequestType!), UNKNOWN_FIELD],
     reply: (bytes) => {
-      const response = bytes && responseType.toObject(responseType.decode(bytes), { longs: Number })
+      const response = bytes && decodeResponse(responseType, bytes)
       return { outcome: hasError(response) ? 'rejected' : 'accepted', response }
     } }
+}
+
+/** Throws RangeError, which the fuzzer reports as a finding. protobufjs also throws other errors for bad bytes. */
+function decodeResponse(type: protobuf.Type, bytes: Buffer): unknown {
+  try {
+    return type.toObject(type.decode(bytes), { longs: Number })
+  } catch (error) {
+    throw new RangeError(String(error), { cause: error })
+  }
 }
 
 function fieldsOf(message: protobuf.Type): Field[] {
@@ -65,7 +77,9 @@ function fieldsOf(message: protobuf.Type): Field[] {
     const { id, name, partOf, repeated } = field.resolve()
     // A field that is marked `optional` is the only member of a oneof.
     const isOptional = partOf?.oneof.length === 1
-    return { name, id, repeated, optional: isOptional, oneof: isOptional ? undefined : partOf?.name, ...typeOf(field) }
+    return {
+      name, id, repeated, optional: isOptional, oneof: isOptional ? undefined : partOf?.name, ...typeOf(field),
+      ...message.name.startsWith('Raft') ? { itemsMax: RAFT_ITEMS_MAX } : {} }
   })
 }
 
