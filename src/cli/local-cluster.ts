@@ -9,6 +9,7 @@ import { deferred, noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import { LOCAL_GROUPS } from '../config/local-settings.ts'
 import { EPHEMERAL_DIR_VARIABLE, removeEphemeral } from '../os/parent-pipe.ts'
+import { PortReservations } from '../os/port-reservations.ts'
 import type { DiskLock } from '../ports.ts'
 import { lockData } from './local-lock.ts'
 import { LocalNode } from './local-node.ts'
@@ -121,7 +122,7 @@ class Nodes {
   readonly brokers: readonly LocalNode[]
   readonly #options: LocalClusterOptions
   readonly #temporary: boolean
-  readonly #lock: DiskLock | undefined
+  readonly #release: () => Promise<void>
   readonly #onExit = () => {
     this.killAll()
     if (this.#temporary) removeEphemeral(this.data)
@@ -136,10 +137,10 @@ class Nodes {
   readonly #failed = deferred<never>()
   #state: 'starting' | 'running' | 'ending' = 'starting'
 
-  /** `lock` is the lock on `options.data`, released when the cluster is closed. */
-  constructor(options: LocalClusterOptions, ports: PortPlan, lock: DiskLock | undefined) {
+  /** `release` frees the lock on `options.data` and the ports when the cluster is closed. */
+  constructor(options: LocalClusterOptions, ports: PortPlan, release: () => Promise<void>) {
     this.#options = options
-    this.#lock = lock
+    this.#release = release
     this.#temporary = options.data === undefined
     this.data = options.data === undefined
       ? mkdtempSync(join(options.temporaryRoot ?? tmpdir(), 'weir-')) : resolve(options.data)
@@ -249,22 +250,24 @@ class Nodes {
     await Promise.all(this.controllers.map(stop))
     process.off('exit', this.#onExit)
     if (this.#temporary) removeEphemeral(this.data)
-    await this.#lock?.release()
+    await this.#release()
   }
 }
 
 /** Creates directories and configuration files, after checking that the directory and the ports are free. */
 async function prepared(options: LocalClusterOptions): Promise<Nodes> {
   let lock: DiskLock | undefined
+  const reservations = new PortReservations()
+  const release = async () => { await Promise.all([lock?.release(), reservations.release()]) }
   try {
     if (options.data !== undefined) lock = await lockData(resolve(options.data))
     const port = options.port ?? BASE_PORT
-    const ports = port === 'free' ? await freePorts(options) : await fixedPorts(port, options)
-    const nodes = new Nodes(options, ports, lock)
+    const ports = port === 'free' ? await freePorts(options, reservations) : await fixedPorts(port, options)
+    const nodes = new Nodes(options, ports, release)
     await nodes.secure()
     return nodes
   } catch (error) {
-    await lock?.release()
+    await release()
     throw fileError(`--data ${options.data ?? tmpdir()}`, error)
   }
 }

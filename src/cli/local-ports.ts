@@ -1,7 +1,6 @@
 // Chooses ports for the nodes of a local cluster: fixed offsets from a base, or any free ones.
 
-import { createServer } from 'node:net'
-
+import { isPortFree, PortReservations } from '../os/port-reservations.ts'
 import { listenerOn } from './listening.ts'
 import { UsageError } from './parse.ts'
 
@@ -23,13 +22,6 @@ const BROKER_KAFKA = 1_992
 export const NODES_MAX = 99
 export const BASE_MAX = 65_535 - BROKER_KAFKA - NODES_MAX
 
-/**
- * The range is below the ephemeral ports of the system (from 32768 on Linux, from 49152 elsewhere). Otherwise an
- * outgoing connection could take a port before its node listens, or while it restarts.
- */
-const FREE_MIN = 12_000
-const FREE_MAX = 32_000
-const FREE_TRIES = 1_000
 const TAKEN_SHOWN = 3
 /** From the base in use to the one that is advised. */
 const SHIFT = 10_000
@@ -50,7 +42,7 @@ export async function fixedPorts(base: number, counts: Counts): Promise<PortPlan
     ...plan.brokers.flatMap((ports, index) => [
       ...namesOf(`broker ${index + 1}`, ports), { port: ports.kafka, what: `broker ${index + 1}, Kafka` }])
   ]
-  const free = await Promise.all(named.map(({ port }) => isFree(port)))
+  const free = await Promise.all(named.map(({ port }) => isPortFree(port)))
   const taken = named.filter((_, index) => free[index] !== true)
   if (taken.length === 0) return plan
   const shown = taken.slice(0, TAKEN_SHOWN).map(({ port, what }) => `port ${port} (${what})`).join(', ')
@@ -65,17 +57,9 @@ function namesOf(node: string, { grpc, http }: NodePorts): readonly { readonly p
   return [{ port: grpc, what: `${node}, gRPC` }, { port: http, what: `${node}, HTTP` }]
 }
 
-export async function freePorts(counts: Counts): Promise<PortPlan> {
-  const taken = new Set<number>()
-  const next = async (): Promise<number> => {
-    for (let attempt = 0; attempt < FREE_TRIES; attempt++) {
-      const port = FREE_MIN + Math.floor(Math.random() * (FREE_MAX - FREE_MIN))
-      if (taken.has(port) || !await isFree(port)) continue
-      taken.add(port)
-      return port
-    }
-    throw new UsageError(`no free port from ${FREE_MIN} to ${FREE_MAX} in ${FREE_TRIES} tries`)
-  }
+/** By default the ports stay reserved until the process ends. */
+export async function freePorts(counts: Counts, reservations = new PortReservations()): Promise<PortPlan> {
+  const next = () => reservations.reserve()
   const of = async (count: number): Promise<NodePorts[]> => {
     const ports: NodePorts[] = []
     for (let index = 0; index < count; index++) ports.push({ grpc: await next(), http: await next() })
@@ -85,14 +69,4 @@ export async function freePorts(counts: Counts): Promise<PortPlan> {
   const brokers: BrokerPorts[] = []
   for (const ports of await of(counts.brokers)) brokers.push({ ...ports, kafka: await next() })
   return { controllers, brokers }
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer()
-    server.once('error', () => { resolve(false) })
-    server.listen({ host: '127.0.0.1', port, exclusive: true }, () => {
-      server.close(() => { resolve(true) })
-    })
-  })
 }

@@ -5,8 +5,8 @@ import { noop, sleep } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'
 import { applyRule, INTEGER, required, STRING } from '../client/argument-rules.ts'
 import { connect, type NewTopic, type Weir } from '../client/index.ts'
+import { PortReservations } from '../os/port-reservations.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
-import { grpcNetwork } from '../rpc/grpc-network.ts'
 import { checkClusterOptions, type ClusterOptions } from './options.ts'
 import { remindToClose } from './reminder.ts'
 import { storedClusterId } from './stored-cluster.ts'
@@ -61,7 +61,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   })
   const cluster = new RunningCluster(shape, forget)
   try {
-    await reservePorts(shape)
+    await cluster.reservePorts()
     await Promise.all(shape.nodes.map((node) => node.start()))
     await cluster.ready()
     await cluster.createTopics(options.topics ?? [])
@@ -72,27 +72,11 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   }
 }
 
-/**
- * Free ports, found by binding and letting go: controllers must know each other's before the first one starts, and
- * every node keeps its own over restarts.
- */
-async function reservePorts(shape: Shape): Promise<void> {
-  const network = grpcNetwork()
-  const bind = (count: number) => Promise.all(
-    Array.from({ length: count }, () => network.listen('127.0.0.1:0', [])))
-  const brokers = shape.nodes.filter(({ kind }) => kind === 'broker')
-  const listeners = await bind(shape.nodes.length + brokers.length)
-  for (const [index, node] of [...shape.nodes, ...brokers].entries()) {
-    if (index < shape.nodes.length) node.address = listeners[index]!.address
-    else node.kafkaAddress = listeners[index]!.address
-  }
-  await Promise.all(listeners.map((listener) => listener.close(0)))
-}
-
 class RunningCluster implements Cluster {
   readonly controllers: readonly TestNode[]
   readonly brokers: readonly TestNode[]
   readonly #clients = new Set<Weir>()
+  readonly #ports = new PortReservations()
   readonly #onClose: () => void
   #own: Promise<Weir> | undefined
   #closing: Promise<void> | undefined
@@ -141,6 +125,13 @@ class RunningCluster implements Cluster {
       const { brokers } = await weir.admin.describeCluster()
       return running.every(({ id }) => brokers.some((broker) => broker.id === id && broker.state === 'active'))
     })
+  }
+
+  /** Controllers must know each other's ports before the first one starts, and every node keeps its own. */
+  async reservePorts(): Promise<void> {
+    const address = async () => `127.0.0.1:${await this.#ports.reserve()}`
+    for (const node of [...this.controllers, ...this.brokers]) node.address = await address()
+    for (const node of this.brokers) node.kafkaAddress = await address()
   }
 
   async createTopics(topics: readonly NewTopic[]): Promise<void> {
@@ -196,6 +187,7 @@ class RunningCluster implements Cluster {
     const own = await this.#own?.catch(noop)
     await Promise.all([...this.#clients, ...(own === undefined ? [] : [own])].map((weir) => weir.close()))
     await Promise.all([...this.brokers, ...this.controllers].map((node) => node.kill()))
+    await this.#ports.release()
   }
 
   [Symbol.asyncDispose](): Promise<void> { return this.close() }
