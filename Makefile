@@ -3,8 +3,11 @@
 MOCHA := node_modules/.bin/mocha
 ROOMS := src controller broker test
 
-# Compiled tests that `make test` leaves out: what takes minutes, and what needs clients from elsewhere.
-LONG := 'dist/test/e2e/long/**' 'dist/test/sim-long/**' 'dist/test/interop/**'
+# Tests with a target of their own: those that take minutes each, and those that need third-party clients.
+LONG := 'dist/test/e2e/long/**' 'dist/test/interop/**'
+SUITE := $(addprefix --ignore ,$(LONG)) 'dist/test/**/*.test.js'
+# Test files that run at the same time: two for each core, since many tests wait for clusters.
+TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')
 # The slice of the suite that SHORT=1 runs on the other Nodes: what leans on native code and on the engine.
 SLICE := $(foreach room,base records raft log rpc,'dist/test/$(room)/**/*.test.js')
 
@@ -32,7 +35,7 @@ DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller p
 TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
-.PHONY: build test e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
+.PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
 	bad-network pack-test pack-test-all kafka-messages kafka-answers differential sim sim-shrink sim-raft mutants compat-sample docs
 
 # Installs when node_modules is missing or older than the lock file.
@@ -51,7 +54,11 @@ build: node_modules/.package-lock.json
 
 # The last line is `N passed, N failed`, with `, N skipped` if any were.
 test: build
-	@test/support/all.sh $(LONG)
+	@$(MOCHA) --parallel --jobs $(TEST_JOBS) --fgrep @slow --invert $(SUITE)
+
+# The tests that `make test` leaves out because their title contains `@slow`.
+test-slow: build
+	@$(MOCHA) --parallel --jobs $(TEST_JOBS) --fgrep @slow $(SUITE)
 
 e2e: build
 	@$(MOCHA) 'dist/test/e2e/**/*.test.js'
@@ -61,7 +68,7 @@ lint: node_modules/.package-lock.json
 	node_modules/.bin/depcruise --config .dependency-cruiser.cjs $(ROOMS)
 
 # Everything that says whether the tree is good; changes no file under version control.
-verify: build lint proto-check test
+verify: build lint proto-check test test-slow
 
 # The only target that rewrites sources.
 fix: node_modules/.package-lock.json

@@ -151,9 +151,7 @@ function plant(root: string, imports: readonly (readonly [string, string])[]): v
   }
 }
 
-describe('layering', function () {
-  this.timeout(60_000)
-
+describe('layering', () => {
   it('knows a planted import for every rule', () => {
     const planted = new Set(PLANTED.map(([, , rule]) => rule))
     expect(rules.forbidden.map((rule) => rule.name).filter((name) => !planted.has(name))).to.deep.equal([])
@@ -190,7 +188,7 @@ describe('layering', function () {
     }
   })
 
-  it('finds the real tree parsed and clean', () => {
+  it('finds the real tree parsed and clean @slow', () => {
     const { modules, summary } = cruise(repoRoot)
     // Without a TypeScript parser the tool reports 0 modules, no violations and success.
     const sources = sourceFiles().filter((file) => !file.startsWith('test/'))

@@ -96,9 +96,7 @@ function ruleOf(code: string): string {
   return code.replace(/^.*\((.*)\)$/, '$1')
 }
 
-describe('lint', function () {
-  this.timeout(60_000)
-
+describe('lint', () => {
   it('refuses every planted line', () => {
     const seen = new Set(lint(PLANTED.map(([file, text]) => [file, text] as const)))
     expect(PLANTED.map(([file, , rule]) => `${file}: ${rule}`).filter((wanted) => !seen.has(wanted)))
@@ -109,7 +107,7 @@ describe('lint', function () {
     expect(lint(ALLOWED)).to.deep.equal([])
   })
 
-  it('finds the real tree read and clean', () => {
+  it('finds the real tree read and clean @slow', () => {
     const report = oxlint(repoRoot, 'src', 'controller', 'broker', 'test')
     expect(report.number_of_files).to.be.at.least(sourceFiles().length)
     expect(report.diagnostics.map(({ filename, code, message }) => `${filename}: ${code}: ${message}`))

@@ -215,9 +215,7 @@ const BUSY_PRODUCERS: typeof CLIENTS = {
   })
 }
 
-describe('a quota of 100 kB/s', function () {
-  this.timeout(60_000)
-
+describe('a quota of 100 kB/s', () => {
   for (const name of Object.keys(CLIENTS)) {
     it(`holds for ${name}, alone and four at once`, async () => {
       for (const copies of [1, 4]) expect(await transferred(name, 50_000, copies)).to.be.within(3.3e6, 3.75e6)

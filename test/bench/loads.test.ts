@@ -18,8 +18,7 @@ const LOAD: Load = {
   recordBytes: 100, batchBytes: 2_048, acks: 'all', compression: 'lz4', lingerMs: 0
 }
 
-describe('loads of the bench', function () {
-  this.timeout(20_000)
+describe('loads of the bench', () => {
   let cluster: Cluster
   let context: BenchContext
 

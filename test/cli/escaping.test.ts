@@ -81,8 +81,7 @@ describe('control characters in the output of the command line', () => {
 })
 
 describe('control characters in the output of a node', () => {
-  it('are escaped in log lines, which stay JSON with the same values', async function () {
-    this.timeout(30_000)
+  it('are escaped in log lines, which stay JSON with the same values', async () => {
     const url = (path: string) => JSON.stringify(new URL(`../../src/${path}.js`, import.meta.url).href)
     const { stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', `
       import { createLogger } from ${url('observe/logger')}

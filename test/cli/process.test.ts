@@ -60,7 +60,6 @@ async function until(holds: () => boolean): Promise<void> {
 }
 
 describe('weir as a process', function () {
-  this.timeout(30_000)
   const dir = scratch('process')
 
   it('exits 0 when done, 2 on wrong usage, 3 when nobody answers', async () => {
@@ -132,8 +131,7 @@ describe('weir as a process', function () {
   })
 })
 
-describe('a local cluster', function () {
-  this.timeout(60_000)
+describe('a local cluster', () => {
   const dir = scratch('local-cluster')
 
   it('serves, survives the death of a node, and keeps its data over a restart', async () => {

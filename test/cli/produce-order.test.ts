@@ -6,8 +6,7 @@ import { addProduce } from '../../src/cli/commands/produce.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { run, type FakeWeir } from './fake-process.ts'
 
-describe('weir produce, order of records', function () {
-  this.timeout(60_000)
+describe('weir produce, order of records', () => {
   let cluster: Cluster
 
   before(async () => { cluster = await startCluster({ controllers: 1, brokers: 1 }) })

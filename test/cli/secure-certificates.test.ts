@@ -15,8 +15,7 @@ import { run } from './fake-process.ts'
 const CLUSTER = ['--cluster-id', 'prod']
 const NODES = [...CLUSTER, '--controllers', 'c:7101', '--brokers', 'a:7201,b:7201']
 
-describe('the certificates of weir secure', function () {
-  this.timeout(30_000)
+describe('the certificates of weir secure', () => {
   const newDir = scratch('secure-certificates')
   let dir: string
   beforeEach(() => { dir = newDir() })

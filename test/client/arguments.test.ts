@@ -18,8 +18,7 @@ describe('SDK arguments', () => {
   let warnings: string[]
   const emitWarning = process.emitWarning.bind(process)
 
-  before(async function () {
-    this.timeout(60_000)
+  before(async () => {
     cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name: TOPIC, replicationFactor: 1 }] })
     weir = await cluster.connect()
   })

@@ -11,8 +11,7 @@ const topics = ['flights']
 const cause = new Error('bug in a callback')
 const FAILURES = { throws: () => { throw cause }, rejects: () => Promise.reject(cause) }
 
-describe('callbacks of a group consumer', function () {
-  this.timeout(60_000)
+describe('callbacks of a group consumer', () => {
   let cluster: Cluster
   let weir: Weir
 

@@ -13,8 +13,7 @@ import { FakeTime } from '../support/fake-time.ts'
 
 const MESSAGE_BYTES_MAX = 300_000
 
-describe('metadata in parts', function () {
-  this.timeout(60_000)
+describe('metadata in parts', () => {
   let bench: ControllerBench
   /** Of the topics, as a broker that does not accept parts has them. */
   let expectedHash = ''

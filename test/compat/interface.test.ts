@@ -36,8 +36,6 @@ function withoutCommand(lines: readonly string[], command: string | undefined): 
 }
 
 describe('interfaces of earlier releases', function () {
-  this.timeout(60_000)
-
   for (const [name, take] of Object.entries(INTERFACES)) {
     it(`keeps ${name}`, async () => {
       const now = await take(today)

@@ -12,8 +12,7 @@ import { scratch } from '../support/scratch.ts'
 
 const SAMPLES = 'test/fixtures/compat'
 
-describe('data stored by earlier releases, after the loss of all controllers', function () {
-  this.timeout(60_000)
+describe('data stored by earlier releases, after the loss of all controllers', () => {
   const newDir = scratch('lost-controllers')
 
   for (const version of readdirSync(repoPath(SAMPLES))) {

@@ -12,8 +12,7 @@ import { typeChecks } from './type-checks.ts'
 
 const SAMPLES = 'test/fixtures/compat'
 
-describe('SDK programs of earlier releases', function () {
-  this.timeout(60_000)
+describe('SDK programs of earlier releases', () => {
   for (const version of readdirSync(repoPath(SAMPLES))) {
     const sample = repoPath(SAMPLES, version)
     let scratch: ReturnType<typeof packageScratch>

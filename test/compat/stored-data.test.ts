@@ -25,8 +25,7 @@ const KEEP_EVERYTHING = {
 const WITH_ACLS = { 'super.users': 'User:admin' }
 const TIMEOUT_MS = 10_000
 
-describe('data stored by earlier releases', function () {
-  this.timeout(60_000)
+describe('data stored by earlier releases', () => {
   const directory = scratch('compat')
 
   for (const version of readdirSync(repoPath(SAMPLES))) {

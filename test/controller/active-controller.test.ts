@@ -211,8 +211,7 @@ describe('active controller', () => {
       expect((await last)[0]!.fault).to.equal(undefined)
     })
 
-    it('fences, registers and unfences a broker whose partitions do not fit in one entry', async function () {
-      this.timeout(60_000)
+    it('fences, registers and unfences a broker whose partitions do not fit in one entry', async () => {
       const bench = await activeBench()
       const { controller } = bench
       const run = <C extends Command>(command: C) => {

@@ -164,9 +164,7 @@ describe('controller maintenance', () => {
     expect(bench.metrics.get('weir_controller_active')).to.equal(0)
   })
 
-  describe('a failover between the entries of one command', function () {
-    this.timeout(60_000)
-
+  describe('a failover between the entries of one command', () => {
     /** Broker 1 is the only replica of more partitions than one entry can change, since their topic ids are long. */
     async function largeBroker() {
       const bench = await new Bench().elect()

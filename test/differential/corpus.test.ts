@@ -13,8 +13,7 @@ import { fromJson, toJson, type Exchange } from './script.ts'
 
 const CONCURRENCY = 8
 
-describe('recorded conversations with Kafka', function () {
-  this.timeout(300_000)
+describe('recorded conversations with Kafka', () => {
   const random = readCorpus('random')
   let weir: Broker
 

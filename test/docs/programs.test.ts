@@ -17,7 +17,6 @@ const RECORD = 'OAK {"delay":12}'
 const RUN_MS = 40_000
 
 describe('programs of the README', function () {
-  this.timeout(240_000)
   let cluster: Cluster
   let scratch: ReturnType<typeof packageScratch>
 

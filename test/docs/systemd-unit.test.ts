@@ -18,7 +18,6 @@ const UNIT = codeBlocks(PAGE, 'ini')[0]!
 const setting = (name: string) => new RegExp(`^${name}=(.*)$`, 'm').exec(UNIT)![1]!
 
 describe('the systemd unit of the manual', function () {
-  this.timeout(30_000)
   const newDir = scratch('systemd-unit')
 
   /** Runs ExecStart with this configuration, and stops the node as systemd does once it has logged its start. */

@@ -122,8 +122,7 @@ const CLUSTER_STEPS: readonly Step[] = [
 
 const STEPS = [...TOPIC_STEPS, ...GROUP_STEPS, ...TRANSACTION_STEPS, ...CLUSTER_STEPS]
 
-describe('the audit log of a cluster', function () {
-  this.timeout(120_000)
+describe('the audit log of a cluster', () => {
   const newDir = scratch('audit')
   let cluster: LocalCluster
   let callers: Callers

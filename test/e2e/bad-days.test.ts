@@ -10,8 +10,7 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
-describe('a cluster on a bad day', function () {
-  this.timeout(60_000)
+describe('a cluster on a bad day', () => {
   const newDir = scratch('bad-days')
   let cluster: Cluster
   let weir: Weir

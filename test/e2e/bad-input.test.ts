@@ -41,8 +41,7 @@ function claiming(payload: Uint8Array): Uint8Array {
   })
 }
 
-describe('bad input at the gRPC door', function () {
-  this.timeout(30_000)
+describe('bad input at the gRPC door', () => {
   let cluster: Cluster
   let peers: Map<number, Peer>
   let leader: Peer

@@ -13,8 +13,7 @@ import { FakeWeir, run } from '../cli/fake-process.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 
-describe('bit rot', function () {
-  this.timeout(60_000)
+describe('bit rot', () => {
   let cluster: Cluster
   let weir: Weir
 

@@ -9,8 +9,7 @@ const BLOCK_MS = 23_000
 
 function block(): void { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCK_MS) }
 
-describe('a member that blocks its event loop', function () {
-  this.timeout(150_000)
+describe('a member that blocks its event loop', () => {
   let cluster: LocalCluster
 
   before(async () => { cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' }) })

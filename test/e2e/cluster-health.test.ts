@@ -22,8 +22,7 @@ interface Report {
   readonly problems: readonly { readonly code: string; readonly message: string }[]
 }
 
-describe('the command line during an outage', function () {
-  this.timeout(60_000)
+describe('the command line during an outage', () => {
   let cluster: Cluster
   const start = async (options: ClusterOptions = {}) => {
     cluster = await startCluster({ topics: [{ name: 't', partitions: 3 }], ...options })

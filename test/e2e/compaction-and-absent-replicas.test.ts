@@ -12,8 +12,7 @@ import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
 const ABSENT = 3
 
-describe('compaction and an absent replica', function () {
-  this.timeout(90_000)
+describe('compaction and an absent replica', () => {
   const stage = useCluster({ controllers: 1, brokerConfig: { ...FAST_CLEANER, 'log.tail.cache.bytes': '0' } })
 
   /**

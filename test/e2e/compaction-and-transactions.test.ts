@@ -12,8 +12,7 @@ import { useCluster } from '../support/faults.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { logOf } from '../support/replicas.ts'
 
-describe('compaction and transactions', function () {
-  this.timeout(60_000)
+describe('compaction and transactions', () => {
   const stage = useCluster({ controllers: 1, brokers: 1, brokerConfig: FAST_CLEANER })
 
   async function create(name: string, configs: Record<string, string>): Promise<void> {

@@ -18,8 +18,7 @@ const CONFIGS = {
   'cleanup.policy': 'compact', 'segment.bytes': '4096', 'max.message.bytes': '2048',
   'min.cleanable.dirty.ratio': '0.1' }
 
-describe('a compacted topic', function () {
-  this.timeout(60_000)
+describe('a compacted topic', () => {
   const stage = useCluster({ controllers: 1, brokerConfig: { 'log.cleaner.backoff.ms': '100' } })
 
   async function readAll(topic: string): Promise<Map<string, string[]>> {

@@ -7,8 +7,7 @@ import { useCluster } from '../support/faults.ts'
 const RECORDS = 30
 const RECORD_BYTES = 500_000
 
-describe('a poll of highly compressed records', function () {
-  this.timeout(60_000)
+describe('a poll of highly compressed records', () => {
   const topic = 'zeros'
   const stage = useCluster({ controllers: 1, brokers: 1, topics: [{ name: topic }] })
 

@@ -38,8 +38,7 @@ import { until } from '../support/ledger.ts'
 
 const TIMEOUT_MS = 10_000
 
-describe('an internal error', function () {
-  this.timeout(60_000)
+describe('an internal error', () => {
   let cluster: Cluster
   let weir: Weir
   let peer: Peer

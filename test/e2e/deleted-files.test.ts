@@ -14,8 +14,7 @@ import { until } from '../support/ledger.ts'
 const NOTICED_MS = 6_000
 const TOPIC = 'kept'
 
-describe('files deleted under running nodes', function () {
-  this.timeout(60_000)
+describe('files deleted under running nodes', () => {
   let cluster: LocalCluster
   let weir: Weir
 
@@ -103,9 +102,7 @@ describe('files deleted under running nodes', function () {
   })
 })
 
-describe('weir up and deleted directories', function () {
-  this.timeout(60_000)
-
+describe('weir up and deleted directories', () => {
   it('starts a node again whose directory is gone, with its configuration', async () => {
     const notes: string[] = []
     const cluster = await LocalCluster.start({

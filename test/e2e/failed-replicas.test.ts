@@ -10,8 +10,7 @@ import { until } from '../support/ledger.ts'
 
 const RECORDS = 50
 
-describe('a replica whose log fails', function () {
-  this.timeout(60_000)
+describe('a replica whose log fails', () => {
   let cluster: Cluster
   let weir: Weir
 

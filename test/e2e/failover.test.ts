@@ -7,8 +7,7 @@ import { KEPT, until } from '../support/ledger.ts'
 import { othersOf, useCluster } from '../support/faults.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
-describe('failover under load', function () {
-  this.timeout(30_000)
+describe('failover under load', () => {
   const stage = useCluster()
 
   it('the leader is killed: another takes over', async () => {

@@ -15,8 +15,7 @@ import { scratch } from '../support/scratch.ts'
 
 const LOST = 'the controllers know neither its data directory nor any of its topics'
 
-describe('data that is not of this cluster', function () {
-  this.timeout(60_000)
+describe('data that is not of this cluster', () => {
   const newDir = scratch('foreign-data')
   let directory: string
   let cluster: Cluster

@@ -11,8 +11,7 @@ import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
 const MIB = 1024 * 1024
 const VALUE = 'x'.repeat(1000)
 
-describe('a full volume', function () {
-  this.timeout(60_000)
+describe('a full volume', () => {
   let cluster: Cluster
   let weir: Weir
 

@@ -10,8 +10,7 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 const PARTITIONS = 6
 const STEP_MS = 10
 
-describe('members of a group', function () {
-  this.timeout(60_000)
+describe('members of a group', () => {
   let cluster: Cluster
   let weir: Weir
   let topic = ''

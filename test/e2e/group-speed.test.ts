@@ -19,8 +19,7 @@ const TAKEOVER_MS_MAX = 5_000
 const WAIT_MS = 30_000
 const POLL_MS = 2
 
-describe('speed of consumer groups', function () {
-  this.timeout(90_000)
+describe('speed of consumer groups', () => {
   let cluster: LocalCluster
   let weir: Weir
 

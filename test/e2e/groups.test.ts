@@ -13,8 +13,7 @@ const TOPIC = 'flights'
 const PARTITIONS = 3
 const CALL_MS = 10_000
 
-describe('groups, for administrators', function () {
-  this.timeout(60_000)
+describe('groups, for administrators', () => {
   let cluster: Cluster
   let weir: Weir
 

@@ -10,9 +10,7 @@ function resources(): string[] {
   return process.getActiveResourcesInfo().filter((name) => name !== 'Immediate').sort()
 }
 
-describe('a closed cluster', function () {
-  this.timeout(30_000)
-
+describe('a closed cluster', () => {
   it('leaves no handle, whatever state its nodes were in', async () => {
     // Mocha's own timer starts when the test has returned its promise.
     await Promise.resolve()

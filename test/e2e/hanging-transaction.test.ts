@@ -12,8 +12,7 @@ import { until } from '../support/ledger.ts'
 
 const PARTITIONS = [0, 1].map((partition) => ({ topic: 't', partition }))
 
-describe('a hanging transaction', function () {
-  this.timeout(90_000)
+describe('a hanging transaction', () => {
   let cluster: LocalCluster
   let weir: Weir
 

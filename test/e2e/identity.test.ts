@@ -25,7 +25,6 @@ const TOPICS = { 'alice': 'User:alice', 'bob': 'User:bob', 'anonymous': 'User:AN
   'full-name': 'User:OU=Billing,O=Example' }
 
 describe('the identity of a client', function () {
-  this.timeout(60_000)
   const newDir = scratch('identity')
   let dir: string
   let secure: SecureCluster

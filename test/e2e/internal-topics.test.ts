@@ -17,8 +17,7 @@ import { until } from '../support/ledger.ts'
 
 const OFFSETS = '__consumer_offsets'
 
-describe('__consumer_offsets', function () {
-  this.timeout(30_000)
+describe('__consumer_offsets', () => {
   const stage = useCluster({ controllers: 1, brokerConfig: { 'offsets.topic.num.partitions': '6' } })
   let client: KafkaClient
 

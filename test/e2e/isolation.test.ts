@@ -10,8 +10,7 @@ import { expectSameReplicas } from '../support/replicas.ts'
 /** Less than broker.session.timeout.ms: nobody is fenced for it. */
 const SHORT_CUT_MS = 250
 
-describe('isolation under load', function () {
-  this.timeout(30_000)
+describe('isolation under load', () => {
   const stage = useCluster()
 
   it('the leader is isolated: another takes over; healed, the old one follows', async () => {

@@ -41,8 +41,7 @@ async function digests({ weir }: Stage, topic: string): Promise<string[]> {
   return found
 }
 
-describe('a record of 9 MB', function () {
-  this.timeout(120_000)
+describe('a record of 9 MB', () => {
   const stage = useCluster({
     ...PATIENT, brokerConfig: { 'log.cleaner.backoff.ms': '100', 'log.tail.cache.bytes': '0' } })
   const value = valueOf(9 * MB)
@@ -140,8 +139,7 @@ describe('a record of 9 MB', function () {
   })
 })
 
-describe('a record of 20 MB', function () {
-  this.timeout(120_000)
+describe('a record of 20 MB', () => {
   const stage = useCluster({ ...PATIENT, brokerConfig: { 'max.request.bytes': String(32 * MB) } })
 
   it('passes the SDK and replication when max.request.bytes allows it too', async () => {

@@ -13,8 +13,7 @@ import { scratch } from '../support/scratch.ts'
 
 const PASSWORD = 'p'
 
-describe('listeners inside and outside', function () {
-  this.timeout(60_000)
+describe('listeners inside and outside', () => {
   const newDir = scratch('listeners')
   let cluster: LocalCluster
   let admin: Weir

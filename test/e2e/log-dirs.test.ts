@@ -8,8 +8,7 @@ import { useCluster } from '../support/faults.ts'
 import { until } from '../support/ledger.ts'
 import { allInSync, logOf } from '../support/replicas.ts'
 
-describe('figures of logs', function () {
-  this.timeout(30_000)
+describe('figures of logs', () => {
   const stage = useCluster()
 
   it('name every replica with its size, and the space that is left', async () => {

@@ -26,8 +26,7 @@ const REFLECTION = '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo'
 const AUTHORIZATION = `Basic ${Buffer.from('a:p').toString('base64')}`
 const MALFORMED = Buffer.concat([frameHead(0, 1), Buffer.from([0xff])])
 
-describe('limits before authentication', function () {
-  this.timeout(60_000)
+describe('limits before authentication', () => {
   let cluster: LocalCluster
   let ca: Buffer
   const cleanUps: (() => void)[] = []
@@ -152,8 +151,7 @@ describe('limits before authentication', function () {
       expect(await slow.status).to.equal(GRPC.unauthenticated)
     })
 
-    it('closes connections that do not authenticate within 10 s, and keeps the others', async function () {
-      this.timeout(25_000)
+    it('closes connections that do not authenticate within 10 s, and keeps the others', async () => {
       const user = dial()
       const getMetadata = () => {
         const { request, status } = call(user, methods.data.getMetadata.path, frameHead(0, 0), AUTHORIZATION)

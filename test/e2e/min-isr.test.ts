@@ -9,8 +9,7 @@ import { KEPT, Ledger, pause, until } from '../support/ledger.ts'
 import { othersOf, useCluster } from '../support/faults.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
-describe('min.insync.replicas=2', function () {
-  this.timeout(30_000)
+describe('min.insync.replicas=2', () => {
   const stage = useCluster()
   const configs = { 'min.insync.replicas': '2' }
 

@@ -20,8 +20,7 @@ async function arrived(stage: Stage, topic: string, replicas: readonly number[])
   })
 }
 
-describe('moving partitions', function () {
-  this.timeout(30_000)
+describe('moving partitions', () => {
   const stage = useCluster({ brokers: 4 })
 
   async function move(topic: string, ...replicas: readonly number[]): Promise<void> {

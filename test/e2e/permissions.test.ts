@@ -28,8 +28,7 @@ const REFUSALS: ReadonlySet<unknown> = new Set([
 const rows = (Object.entries(ACTIONS) as [ActionName, Action][]).flatMap(([name, action]) => (
   action.requests.map((request) => ({ name, request, ...action }))))
 
-describe('permissions', function () {
-  this.timeout(60_000)
+describe('permissions', () => {
   const newDir = scratch('permissions')
   let cluster: LocalCluster
   let admin: Weir

@@ -6,8 +6,7 @@ import { KEPT, until } from '../support/ledger.ts'
 import { useCluster } from '../support/faults.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
-describe('power loss', function () {
-  this.timeout(30_000)
+describe('power loss', () => {
   const stage = useCluster({ brokerConfig: { 'log.checkpoint.interval.ms': '100' } })
 
   it('of every broker: everything acknowledged is there', async () => {

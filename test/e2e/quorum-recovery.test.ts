@@ -12,8 +12,7 @@ import { run } from '../cli/fake-process.ts'
 import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
-describe('weir quorum recover', function () {
-  this.timeout(60_000)
+describe('weir quorum recover', () => {
   const newDir = scratch('quorum-recovery')
   let directory: string
   let cluster: Cluster

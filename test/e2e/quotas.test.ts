@@ -110,9 +110,7 @@ describe('quotas of a cluster', () => {
   })
 })
 
-describe('quotas of a new cluster', function () {
-  this.timeout(60_000)
-
+describe('quotas of a new cluster', () => {
   it('never throttle replication', async () => {
     await using cluster = await startCluster({
       controllers: 1, brokers: 2, topics: [{ name: TOPIC, partitions: 1, replicationFactor: 2 }] })

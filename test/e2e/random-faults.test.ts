@@ -5,9 +5,7 @@ import { expect } from 'chai'
 import { runSchedule } from '../support/fault-schedule.ts'
 import { KEPT } from '../support/ledger.ts'
 
-describe('random faults', function () {
-  this.timeout(60_000)
-
+describe('random faults', () => {
   for (const seed of [1, 2, 3]) {
     it(`seed ${seed}: nothing acknowledged is lost, doubled, out of order or unread`, async () => {
       const { misread, refused, steps, ...report } = await runSchedule({ seed, durationMs: 3_000 })

@@ -11,8 +11,7 @@ import { KEPT, Ledger, pause, until } from '../support/ledger.ts'
 import { useCluster } from '../support/faults.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
-describe('reading and weaker acknowledgements', function () {
-  this.timeout(30_000)
+describe('reading and weaker acknowledgements', () => {
   const stage = useCluster()
   const network = grpcNetwork()
   const peers: Peer[] = []

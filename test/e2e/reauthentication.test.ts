@@ -21,8 +21,7 @@ const WAIT_MS = 20_000
 /** Longer than a token of 2 s, plus the interval at which the broker checks its connections. */
 const EXPIRED_MS = 3_500
 
-describe('re-authentication', function () {
-  this.timeout(60_000)
+describe('re-authentication', () => {
   const newDir = scratch('reauthentication')
   let cluster: LocalCluster
   let weir: Weir

@@ -35,8 +35,7 @@ const ACLS = [
   ...['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'].map((type) => allow('root', 'ALL', type, '*', 'LITERAL')),
   allow('root', 'ALL', 'CLUSTER', 'kafka-cluster', 'LITERAL')]
 
-describe('response contents', function () {
-  this.timeout(120_000)
+describe('response contents', () => {
   const newDir = scratch('response-contents')
   let cluster: LocalCluster
   let callers: Callers

@@ -7,8 +7,7 @@ import { KEPT } from '../support/ledger.ts'
 import { useCluster } from '../support/faults.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
-describe('rolling restart under load', function () {
-  this.timeout(30_000)
+describe('rolling restart under load', () => {
   const stage = useCluster()
 
   it('of the brokers', async () => {

@@ -30,8 +30,7 @@ async function valuesOf(weir: Weir): Promise<string[]> {
   return values
 }
 
-describe('a secure cluster', function () {
-  this.timeout(60_000)
+describe('a secure cluster', () => {
   let cluster: LocalCluster
   before(async () => {
     cluster = await LocalCluster.start({
@@ -181,8 +180,7 @@ describe('a secure cluster', function () {
   }
 })
 
-describe('a plain cluster', function () {
-  this.timeout(60_000)
+describe('a plain cluster', () => {
   const newDir = scratch('to-tls')
 
   it('turns TLS on by rolling restarts, and loses no record', async () => {

@@ -21,8 +21,7 @@ const LIMIT_MS = 2_000
 
 type Act = () => Promise<unknown>
 
-describe('changes of security under load', function () {
-  this.timeout(60_000)
+describe('changes of security under load', () => {
   const newDir = scratch('security-changes')
   let cluster: LocalCluster
   let admin: Weir

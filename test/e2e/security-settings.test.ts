@@ -25,8 +25,7 @@ function topicsOf(options: ConnectOptions): Promise<string> {
   }).catch((error: Error) => error.name)
 }
 
-describe('security settings', function () {
-  this.timeout(60_000)
+describe('security settings', () => {
   const newDir = scratch('security-settings')
   let dir: string
   let secure: SecureCluster
@@ -89,8 +88,7 @@ describe('security settings', function () {
   })
 })
 
-describe('a local cluster that was secure once', function () {
-  this.timeout(60_000)
+describe('a local cluster that was secure once', () => {
   const newDir = scratch('secure-again')
 
   it('stays secure, and gets new certificates with each start', async () => {

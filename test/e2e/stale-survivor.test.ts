@@ -12,8 +12,7 @@ import { run } from '../cli/fake-process.ts'
 import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
-describe('a quorum recovered from a controller that missed changes', function () {
-  this.timeout(60_000)
+describe('a quorum recovered from a controller that missed changes', () => {
   const newDir = scratch('stale-survivor')
   let cluster: Cluster
   let weir: Weir

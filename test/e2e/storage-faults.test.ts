@@ -47,7 +47,6 @@ async function count(weir: Weir, topic: string): Promise<number> {
 }
 
 describe('storage faults', function () {
-  this.timeout(60_000)
   const newDir = scratch('storage')
 
   describe('a directory that is not ours', () => {

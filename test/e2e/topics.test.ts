@@ -7,8 +7,7 @@ import { KEPT, Ledger, pause, until } from '../support/ledger.ts'
 import { useCluster } from '../support/faults.ts'
 import { expectSameReplicas } from '../support/replicas.ts'
 
-describe('topics under load', function () {
-  this.timeout(30_000)
+describe('topics under load', () => {
   const stage = useCluster()
 
   it('partitions are added: the old ones go on, the new ones take records', async () => {

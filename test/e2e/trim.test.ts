@@ -8,8 +8,7 @@ import { othersOf, useCluster } from '../support/faults.ts'
 import { KEPT, pause, until } from '../support/ledger.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
-describe('trimming a partition', function () {
-  this.timeout(30_000)
+describe('trimming a partition', () => {
   const stage = useCluster()
 
   async function start(topic: string): Promise<number> {

@@ -18,8 +18,7 @@ const SETTINGS = {
 const PASSWORD = 'correct: horse, “battery”'
 const TOPIC = 't'
 
-describe('users with passwords', function () {
-  this.timeout(60_000)
+describe('users with passwords', () => {
   const newDir = scratch('users')
   let cluster: LocalCluster
   let admin: Weir

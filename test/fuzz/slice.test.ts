@@ -9,9 +9,7 @@ import { LISTENERS } from './listeners.ts'
 import { fieldsByPath, isAddress } from './message.ts'
 import { runSlice } from './slice.ts'
 
-describe('fuzzer', function () {
-  this.timeout(300_000)
-
+describe('fuzzer', () => {
   it('finds no violation on any listener, with requests that are accepted and others that are not', async () => {
     const fuzzer = new Fuzzer({ sizes: 'small', shrinkMs: 0 })
     try {

@@ -8,8 +8,7 @@ import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
 
 const LONG = 32_767
 
-describe('bad input for a group coordinator', function () {
-  this.timeout(60_000)
+describe('bad input for a group coordinator', () => {
   let bench: CoordinatorBench
 
   beforeEach(async () => {

@@ -6,8 +6,7 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { ALL, answersOf, prepare, readAnswers, SETTINGS } from './kafka-answers.ts'
 import type { TopicNames } from './talk.ts'
 
-describe('conversations with a group coordinator', function () {
-  this.timeout(60_000)
+describe('conversations with a group coordinator', () => {
   const answers = readAnswers()
   let cluster: Cluster
   let topics: readonly TopicNames[]

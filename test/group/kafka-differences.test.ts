@@ -18,8 +18,7 @@ import { batchOf } from '../differential/generators/setup.ts'
 import { connectAs } from '../differential/users.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
 
-describe('coordinators, where they once differed from Kafka', function () {
-  this.timeout(120_000)
+describe('coordinators, where they once differed from Kafka', () => {
   let weir: Broker
   let client: KafkaClient
   let groupId: string

@@ -86,7 +86,7 @@ describe('a stored subscription', () => {
     bench.expectNoErrors()
     expect(bench.groups.describe('g')).to.have.nested.property('value.members[0].subscribedTopicNames.length', 200_001)
     bench.close()
-  }).timeout(30_000)
+  })
 })
 
 describe('the cost of a regular expression', () => {
@@ -106,7 +106,7 @@ describe('the cost of a regular expression', () => {
     ]) {
       expect(reasonFor(text)).to.match(/Unicode classes and ranges: at most 16/)
     }
-  }).timeout(30_000)
+  })
 
   it('does not reject ordinary expressions', () => {
     for (const text of [

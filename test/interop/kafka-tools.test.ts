@@ -18,9 +18,8 @@ const RECORDS = 50
 const TOOL_MS = 60_000
 const run = randomBytes(4).toString('hex')
 
-describe('interop: Kafka\'s tools', function () {
+describe('interop: Kafka\'s tools', () => {
   if (!isSelected('tools')) return
-  this.timeout(120_000)
   const newDir = scratch('kafka-tools')
   let classpath = ''
   let tools: KafkaTools | undefined

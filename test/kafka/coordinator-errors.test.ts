@@ -8,9 +8,7 @@ import { heartbeat, joinGroup, offsetFetch, syncGroup } from '../../src/kafka/me
 import { startCluster } from '../../src/testing/cluster.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
-describe('an unavailable group coordinator', function () {
-  this.timeout(60_000)
-
+describe('an unavailable group coordinator', () => {
   it('accepts heartbeats while it loads, and has SyncGroup start the rebalance again', () => {
     const codes = [heartbeat, syncGroup, joinGroup].map((api) => (
       errorName(clientErrorCode(api, api.last, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))))

@@ -76,8 +76,7 @@ type Question = { [Name in keyof Asker]: Asker[Name] extends (version: number, w
 const APIS: { readonly [Name in Question]: Api } = {
   produce, listOffsets, endOfEpoch: offsetForLeaderEpoch, deleteRecords, describeProducers, metadata }
 
-describe('Kafka error codes', function () {
-  this.timeout(20_000)
+describe('Kafka error codes', () => {
   let cluster: Cluster
   let asker: Asker
 

@@ -45,8 +45,7 @@ describe('Kafka fetch, error codes', () => {
     }
   })
 
-  describe('by situation', function () {
-    this.timeout(20_000)
+  describe('by situation', () => {
     let cluster: Cluster
     let clients: readonly KafkaClient[]
     let idOf: ReadonlyMap<string, string>

@@ -16,8 +16,7 @@ import { KafkaClient } from '../support/kafka-client.ts'
 const LONG_MS = 9_000
 const IDS_FROM = 13
 
-describe('Kafka fetch sessions', function () {
-  this.timeout(20_000)
+describe('Kafka fetch sessions', () => {
   let cluster: Cluster
   let weir: Weir
   let reader: KafkaClient
@@ -103,9 +102,7 @@ describe('Kafka fetch sessions', function () {
   })
 })
 
-describe('the partitions in fetch sessions', function () {
-  this.timeout(60_000)
-
+describe('the partitions in fetch sessions', () => {
   function open(sessions: FetchSessions, sessionId: number, sessionEpoch: number, topic: string, count: number) {
     const wanted = Array.from({ length: count }, (_, partition) => (
       { topic, partition, offset: 0, leaderEpoch: -1, maxBytes: 1 }))

@@ -57,8 +57,7 @@ describe('large Kafka requests', () => {
     })
   }
 
-  it('append and fetch in the order of the request and of the connection', async function () {
-    this.timeout(60_000)
+  it('append and fetch in the order of the request and of the connection', async () => {
     await using cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name: 'one', partitions: 1 }] })
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
     const records = buildBatch([{ key: null, value: null, headers: [], timestamp: 0 }])

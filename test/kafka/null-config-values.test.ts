@@ -7,9 +7,7 @@ import { incrementalAlterConfigs } from '../../src/kafka/messages/config-message
 import { startCluster } from '../../src/testing/cluster.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
-describe('null as the value of a topic setting', function () {
-  this.timeout(20_000)
-
+describe('null as the value of a topic setting', () => {
   it('is accepted only for a list of throttled replicas', async () => {
     const cluster = await startCluster({ controllers: 1, brokers: 1 })
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)

@@ -25,8 +25,7 @@ const LIMITS = { 'max.groups': '2', 'max.transactional.ids': '2' }
 
 function times<T>(count: number, item: T): T[] { return Array.from({ length: count }, () => item) }
 
-describe('the cost of a request', function () {
-  this.timeout(60_000)
+describe('the cost of a request', () => {
   let cluster: Awaited<ReturnType<typeof startCluster>>
   let client: KafkaClient
   let peer: Peer

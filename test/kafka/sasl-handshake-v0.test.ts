@@ -22,8 +22,7 @@ function token(text: string): Buffer {
   return frame
 }
 
-describe('SaslHandshake v0', function () {
-  this.timeout(60_000)
+describe('SaslHandshake v0', () => {
   let cluster: LocalCluster
   let ca: Buffer
 

@@ -24,8 +24,7 @@ const COMMITTED = 1
 
 interface Producer { readonly producerId: number; readonly producerEpoch: number }
 
-describe('transactions of Kafka clients', function () {
-  this.timeout(60_000)
+describe('transactions of Kafka clients', () => {
   let cluster: Cluster
   let client: KafkaClient
   let topics = 0
@@ -246,9 +245,7 @@ describe('transactions of Kafka clients', function () {
   })
 })
 
-describe('a transaction without a coordinator', function () {
-  this.timeout(60_000)
-
+describe('a transaction without a coordinator', () => {
   it('has its offsets refused with a code after which clients try again', async () => {
     await using cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name: 't' }] })
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)

@@ -112,9 +112,7 @@ async function reopened(disk: MemoryDisk, end: number): Promise<{ readonly bench
   return { bench, log: await bench.open({ recoveryPoint: end, highWatermark: end }, CONFIG) }
 }
 
-describe('compaction', function () {
-  this.timeout(120_000)
-
+describe('compaction', () => {
   it('leaves the last record of each key of any log, for any memory', async () => {
     for (let seed = 0; seed < 30; seed++) {
       const random = seeded(seed)

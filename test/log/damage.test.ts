@@ -78,9 +78,7 @@ async function repair(log: PartitionLog, peer: PartitionLog): Promise<void> {
   }
 }
 
-describe('a flipped bit in a log', function () {
-  this.timeout(60_000)
-
+describe('a flipped bit in a log', () => {
   for (const [start, without] of Object.entries(STARTS)) {
     it(`at any byte costs one batch until it is repaired, after ${start}`, async () => {
       const sound = await stopped()

@@ -331,13 +331,13 @@ function checkDeaths(flushMode: LogConfig['flushMode']): void {
       grave.bench.disk.losePower()
       await check(grave, histories, `effect ${at} of ${effects}`)
     }
-  }).timeout(60_000)
+  })
 
   it('keeps what is durable: kill before every other effect', async () => {
     for (let at = 1; at <= effects; at += 2) {
       await check(await live(flushMode, { at, when: 'before' }), histories, `effect ${at} of ${effects}`)
     }
-  }).timeout(60_000)
+  })
 }
 
 describe('partition log and deaths', () => {

@@ -67,8 +67,7 @@ describe('a login by SASL', () => {
     }
   })
 
-  it('fails with a retriable error, not as a wrong password, while too many passwords wait', async function () {
-    this.timeout(60_000)
+  it('fails with a retriable error, not as a wrong password, while too many passwords wait', async () => {
     const waiting = Array.from({ length: 1_000 }, () => logins.withPassword('user', 'wrong'))
     const outcome = await exchange('PLAIN', '\0user\0pencil').catch((error: unknown) => error)
     await Promise.all(waiting)

@@ -6,9 +6,7 @@ import { runMutant } from './run-mutant.ts'
 import { MUTANTS } from './mutants.ts'
 import { compiled, patched, plant } from './plant.ts'
 
-describe('mutants', function () {
-  this.timeout(120_000)
-
+describe('mutants', () => {
   for (const { id, title, edits } of MUTANTS) {
     it(`${id}, ${title}: matches the sources`, () => {
       for (const [file, source] of patched(edits)) expect(compiled(source, file)).to.not.match(/from ['"][.].*[.]ts/)

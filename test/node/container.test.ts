@@ -16,8 +16,7 @@ const NETWORKS = `ip link set lo up && ip link add net2 type veth peer name net1
   ip link set net1 up && ip link set net2 up && ip addr add 10.1.0.5/24 dev net1 &&
   ip addr add 10.2.0.5/24 dev net2 && ip addr add fd00::5/64 dev net2 nodad`
 
-describe('a node without --config', function () {
-  this.timeout(30_000)
+describe('a node without --config', () => {
   const newDir = scratch('environment')
   for (const kind of ['broker', 'controller']) {
     it(`a ${kind} names each missing setting with its variable`, () => {
@@ -37,7 +36,6 @@ describe('a node without --config', function () {
 })
 
 describe('nodes in a network namespace, configured by the environment', function () {
-  this.timeout(60_000)
   const newDir = scratch('container')
   const children: ChildProcess[] = []
   let enter: readonly string[]

@@ -26,8 +26,7 @@ function start(place: string, talk: string): ChildProcess {
   return spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['ignore', 'pipe', 'pipe'] })
 }
 
-describe('a node as a process', function () {
-  this.timeout(20_000)
+describe('a node as a process', () => {
   const dir = scratch('node')
 
   it('serves while nobody reads its log, counts the lines it loses, and says so when somebody reads', async () => {

@@ -31,8 +31,7 @@ async function exitCode(child: ChildProcess): Promise<number | null> {
   return code
 }
 
-describe('stderr', function () {
-  this.timeout(20_000)
+describe('stderr', () => {
   const dir = scratch('error-output')
 
   it('does not block the process when nobody reads, and reports the gap later', async () => {

@@ -21,8 +21,7 @@ interface FakePlatform {
   readonly commands?: Readonly<Record<string, string>>
 }
 
-describe('faked platforms', function () {
-  this.timeout(30_000)
+describe('faked platforms', () => {
   const newDir = scratch('platforms')
 
   /** The value of `expression` as text, or the code of its error. It may use `disk` and `dir`. */

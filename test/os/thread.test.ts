@@ -45,8 +45,6 @@ function nicenesses(): readonly number[] {
 // The thread loads this file, too, and has no test runner.
 if (typeof describe === 'function') {
   describe('thread', function () {
-    this.timeout(30_000)
-
     it('returns values, and errors of the disk as such', async () => {
       const thread = new CalledThread(import.meta.url)
       expect(await Promise.all([thread.call('double', 4), thread.call('double', 5)])).to.deep.equal([8, 10])

@@ -42,8 +42,7 @@ const BUNDLES: Readonly<Record<string, BuildOptions>> = {
   'esm-with-banner': { format: 'esm', banner: { js: BANNER } }
 }
 
-describe('the SDK in an esbuild bundle', function () {
-  this.timeout(60_000)
+describe('the SDK in an esbuild bundle', () => {
   const newDirectory = scratch('esbuild')
   let cluster: Cluster
 

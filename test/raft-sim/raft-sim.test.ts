@@ -12,9 +12,7 @@ const EXPECTED: Readonly<Record<string, number>> = {
   transfers: 20, partitions: 3, leaderIsolations: 3, lostWrites: 3, failedWrites: 50, wipes: 20,
   wipesAfterPromise: 50, levelDbCopies: 500 }
 
-describe('simulated Raft', function () {
-  this.timeout(120_000)
-
+describe('simulated Raft', () => {
   it(`${SEEDS} seeds: R1 to R14 hold after each event, and after the faults all agree`, async () => {
     const coverage = new Map<string, number>()
     for (let seed = 1; seed <= SEEDS; seed++) {

@@ -42,7 +42,7 @@ describe('filter batch', () => {
     const bytes = buildBatch(records, { codec: CODECS[3] })
     expect(new RecordWalk(bytes, 0).bytes.length).to.equal(64 * 2 ** 20)
     expect([...recordsIn(filterBatch(bytes, 0, keeping(() => true))!)]).to.have.length(2)
-  }).timeout(30_000)
+  })
 
   it('returns nothing when no record stays', () => {
     expect(filterBatch(buildBatch(values(3), OPTIONS), 0, keeping(() => false))).to.equal(undefined)

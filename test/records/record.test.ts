@@ -141,5 +141,5 @@ describe('record', () => {
       const bytes = buildBatch([record(new Uint8Array(129 * 2 ** 20))], { codec })
       expect(refusal(bytes).message, codec.name).to.contain('134217728')
     }
-  }).timeout(60_000)
+  })
 })

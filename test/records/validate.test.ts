@@ -273,7 +273,7 @@ describe('validate: compression', () => {
       const bomb = buildBatch([record(new Uint8Array(65 * 2 ** 20))], { codec })
       expect(verdict(bomb)).to.equal('MESSAGE_TOO_LARGE')
       expect(message(bomb)).to.contain('more than 67108864 bytes').and.to.contain(`${bomb.length - 61} bytes`)
-    }).timeout(30_000)
+    })
 
     it(`accepts a small batch that expands to more than 1 MiB, unless the budget is spent (${codec.name})`, () => {
       const zeros = (bytes: number) => buildBatch([record(new Uint8Array(bytes))], { codec })

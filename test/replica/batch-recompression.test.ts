@@ -17,9 +17,7 @@ function batchOf(text: string, codec = CODECS[0]!): Uint8Array {
   { codec, producerId: 5, producerEpoch: 1, baseSequence: 7 })
 }
 
-describe('batch recompression', function () {
-  this.timeout(30_000)
-
+describe('batch recompression', () => {
   it('keeps records and producer, from every codec to every other one, in its thread', async () => {
     const recompress = compressionThread()
     for (const from of CODECS) {

@@ -68,9 +68,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
   return { time, needs, quotaBytes: () => quotaBytes, fetch, openStream, [Symbol.asyncDispose]: broker.stop }
 }
 
-describe('Fetch of highly compressed records', function () {
-  this.timeout(30_000)
-
+describe('Fetch of highly compressed records', () => {
   for (const [shape, batches] of [
     ['many batches', () => copies(200, zeros(1, 100 * KIB))], ['one batch', () => [zeros(200, 100 * KIB)]]] as const) {
     it(`returns ${shape} in responses of bounded size, each record once`, async () => {
@@ -112,9 +110,7 @@ describe('Fetch of highly compressed records', function () {
   })
 })
 
-describe('FetchStream of highly compressed records', function () {
-  this.timeout(30_000)
-
+describe('FetchStream of highly compressed records', () => {
   it('spends credit on decoded bytes, and continues within a batch when it gets more', async () => {
     await using bench = await brokerWith([zeros(100, 100 * KIB)])
     const { grant, messages } = bench.openStream(4 * MIB)
@@ -136,9 +132,7 @@ describe('FetchStream of highly compressed records', function () {
   })
 })
 
-describe('FetchStream of highly compressed records on disk', function () {
-  this.timeout(30_000)
-
+describe('FetchStream of highly compressed records on disk', () => {
   it('does not exceed its credit by a message for each partition', async () => {
     const value = Buffer.concat([crypto.getRandomValues(new Uint8Array(60 * KIB)), new Uint8Array(MIB)])
     const batch = buildBatch([{ key: null, value, headers: [], timestamp: 1 }], { codec: codecByName('zstd') })

@@ -20,8 +20,7 @@ function zeros(bytes: number, options: Parameters<typeof buildBatch>[1] = {}): U
   return buildBatch([record], { codec: codecByName('zstd'), ...options })
 }
 
-describe('a batch beyond the expansion budget', function () {
-  this.timeout(30_000)
+describe('a batch beyond the expansion budget', () => {
   let time: FakeTime
   let broker: ReplicaBench
   /** Two of these spend the budget of a turn. */

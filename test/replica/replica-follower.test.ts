@@ -72,8 +72,7 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
-  it('subscribes to many partitions in requests of bounded size', async function () {
-    this.timeout(60_000)
+  it('subscribes to many partitions in requests of bounded size', async () => {
     const pair = await new Pair().start()
     const sizes: number[] = []
     await pair.apply(topic('2'.repeat(32), 'many', ...Array.from({ length: 1_100 }, () => [1, 2])))

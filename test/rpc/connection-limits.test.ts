@@ -28,8 +28,7 @@ const REQUEST = knownEpoch.decodeRequest(new Uint8Array(0))
 const HANDLER = {
   ...unary(knownEpoch, () => Promise.resolve({ leaderEpoch: 7 })), authenticate: () => Promise.resolve() }
 
-describe('connection limits', function () {
-  this.timeout(30_000)
+describe('connection limits', () => {
   const newDir = scratch('connection-limits')
   const cleanUps: (() => unknown)[] = []
   let tls: ServerTls
@@ -139,7 +138,7 @@ describe('connection limits', function () {
 
     it('closes a connection that does not complete its TLS handshake', async () => {
       await closed(await start(tls))
-    }).timeout(15_000)
+    })
 
     it('serves at most 32 requests on a connection', async () => {
       const socket = await start()

@@ -11,9 +11,7 @@ function repeated(count: number, ...bytes: number[]): Buffer {
   return Buffer.alloc(count * bytes.length, Buffer.from(bytes))
 }
 
-describe('the elements of a gRPC request', function () {
-  this.timeout(60_000)
-
+describe('the elements of a gRPC request', () => {
   it('are accepted up to the limit', () => {
     expect(methods.data.getMetadata.decodeRequest(repeated(LIMIT, 0x0a, 0)).topics).to.have.length(LIMIT)
   })

@@ -14,9 +14,7 @@ function run(): Promise<{ readonly code: number | null; readonly text: string }>
   return new Promise((resolve) => { child.on('close', (code) => { resolve({ code, text }) }) })
 }
 
-describe('process of a network', function () {
-  this.timeout(30_000)
-
+describe('process of a network', () => {
   it('ends by itself once peers and listeners are closed', async () => {
     expect(await run()).to.deep.equal({ code: 0, text: '' })
   })

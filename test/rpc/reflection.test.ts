@@ -13,9 +13,7 @@ import { until } from '../support/ledger.ts'
 const SERVICE = 'weir.v1.Admin'
 const FILE_CONTAINING_SYMBOL = 0x22
 
-describe('the reflection service', function () {
-  this.timeout(30_000)
-
+describe('the reflection service', () => {
   it('reads the next request only once its last response is sent', async () => {
     const unsent: (() => void)[] = []
     const stream = new Duplex({

@@ -23,8 +23,7 @@ const CALL_MS = 2_000
 const NOWHERE = { bootstrap: ['h:1'], kafkaBootstrap: [] }
 const { fetchStream, knownEpoch } = methods.replica
 
-describe('connections with TLS', function () {
-  this.timeout(30_000)
+describe('connections with TLS', () => {
   const newDir = scratch('tls')
   let dir: string
   let node: Certificates

@@ -15,9 +15,7 @@ async function takeOne(consumer: GroupConsumer): Promise<ConsumedRecord> {
   throw new Error('the consumer has ended')
 }
 
-describe('at-most-once delivery', function () {
-  this.timeout(300_000)
-
+describe('at-most-once delivery', () => {
   for (const autoCommit of [true, false]) {
     it(`loses no record at an orderly close, with autoCommit: ${autoCommit}`, () => scenario(51, 2,
       async ({ weir }) => {

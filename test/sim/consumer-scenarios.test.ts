@@ -22,9 +22,7 @@ function resetConnections({ cluster }: Pick<Scenario, 'cluster'>, client: string
   for (const { name } of cluster.brokers) cluster.network.reset(client, name)
 }
 
-describe('scenarios of consumers', function () {
-  this.timeout(300_000)
-
+describe('scenarios of consumers', () => {
   it('a former leader that lacks the committed offset does not send a member back', () => scenario(21, 2,
     async ({ world, cluster, weir, leader }) => {
       await write(weir, 2)

@@ -10,9 +10,7 @@ function termOf({ cluster }: Scenario): number {
   return Math.max(...cluster.controllers.map(({ controller }) => controller?.driver.raft.term ?? 0))
 }
 
-describe('an active controller that brokers cannot reach', function () {
-  this.timeout(300_000)
-
+describe('an active controller that brokers cannot reach', () => {
   for (const [seed, way] of (['both', 'in', 'out'] as const).entries()) {
     it(`is replaced, and writes resume (cut: ${way})`, () => scenario(70 + seed, 2, async (stage) => {
       const { cluster, leader, weir, world } = stage

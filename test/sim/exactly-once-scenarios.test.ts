@@ -39,9 +39,7 @@ async function finish(weir: Weir, members: readonly GroupConsumer[]): Promise<st
   return (await drain(weir.consumer({ topics: ['t'], from: 'start', isolation: 'read_committed' }))).sort()
 }
 
-describe('a transaction that spans several polls', function () {
-  this.timeout(300_000)
-
+describe('a transaction that spans several polls', () => {
   it('fails when a partition that it has read was revoked before commitOffsets', () => scenario(31, 2,
     async ({ weir, world }) => {
       await createInput(weir)

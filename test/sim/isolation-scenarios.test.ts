@@ -54,9 +54,7 @@ async function expectFullIsr(stage: Scenario): Promise<void> {
   expect(await stage.world.until(() => partitionOf(stage).isr.length === 3, 15_000), 'full ISR').to.equal(true)
 }
 
-describe('brokers that cannot reach each other', function () {
-  this.timeout(300_000)
-
+describe('brokers that cannot reach each other', () => {
   for (const [seed, way] of (['both', 'in', 'out'] as const).entries()) {
     for (const minIsr of [1, 2]) {
       it(`an isolated leader is replaced within 3 s and stays out (cut: ${way}, min.insync.replicas=${minIsr})`,

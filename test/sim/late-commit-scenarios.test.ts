@@ -41,9 +41,7 @@ class DelayingNetwork implements Pick<Network, 'dial'> {
   }
 }
 
-describe('a commit that arrives after a later one', function () {
-  this.timeout(300_000)
-
+describe('a commit that arrives after a later one', () => {
   for (const rejoins of [false, true]) {
     it(`does not move the offset back${rejoins ? ' after the member has reconnected' : ''}`, () => scenario(91, 2,
       async ({ cluster, weir, world }) => {

@@ -33,8 +33,7 @@ async function finish(weir: Weir, member: GroupConsumer): Promise<string[]> {
   return drain(weir.consumer({ topics: ['t'], from: 'start', isolation: 'read_committed' }))
 }
 
-describe('commitOffsets after a break', function () {
-  this.timeout(300_000)
+describe('commitOffsets after a break', () => {
   const emitWarning = process.emitWarning.bind(process)
   let warnings: unknown[]
 

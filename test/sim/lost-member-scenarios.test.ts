@@ -21,9 +21,7 @@ async function expire({ cluster, world }: Scenario): Promise<void> {
   await world.sleep(5_000)
 }
 
-describe('a member that has lost its place', function () {
-  this.timeout(300_000)
-
+describe('a member that has lost its place', () => {
   for (const delivery of ['at-least-once', 'at-most-once'] as const) {
     it(`does not undo the commits of its successor: ${delivery}`, () => scenario(2, 2, async (stage) => {
       const { weir } = stage

@@ -13,9 +13,7 @@ async function committedIn(weir: Weir, topic: string): Promise<number> {
   return (await weir.consumer({ topics: [topic], from: 'start', isolation: 'read_committed' }).poll(5_000)).length
 }
 
-describe('scenarios of markers', function () {
-  this.timeout(300_000)
-
+describe('scenarios of markers', () => {
   it('a coordinator with old metadata does not take a new topic for deleted', () => scenario(31, 2,
     async ({ cluster, weir, world }) => {
       const producer = weir.producer({ transactionalId: ID })

@@ -29,9 +29,7 @@ function silence({ cluster }: Scenario): () => void {
   return cluster.split(['x1'], cluster.brokers.map(({ name }) => name))
 }
 
-describe('an SDK consumer under faults', function () {
-  this.timeout(300_000)
-
+describe('an SDK consumer under faults', () => {
   for (const [kind, group] of [['member', { group: 'g' }], ['consumer without a group', {}]] as const) {
     it(`reads the other partitions while one has no leader, and that one later: ${kind}`, () => scenario(61, 2,
       async (stage) => {

@@ -37,9 +37,7 @@ async function recreateUnnoticed(stage: Scenario): Promise<void> {
   for (const name of brokers) cluster.network.reset('x1', name)
 }
 
-describe('a re-created topic', function () {
-  this.timeout(300_000)
-
+describe('a re-created topic', () => {
   for (const [how, replace] of [['', recreate], [' after a lost connection', recreateUnnoticed]] as const) {
     it(`is read from its start by a member that was processing a record of the old one${how}`, () => scenario(41, 2,
       async (stage) => {

@@ -14,8 +14,6 @@ async function readAll(weir: Weir): Promise<string[]> {
 }
 
 describe('scenarios', function () {
-  this.timeout(300_000)
-
   it('an acknowledged record survives when all machines lose power right after the acknowledgement',
     () => scenario(11, 1,
     async ({ world, cluster, weir }) => {

@@ -7,7 +7,8 @@ import type { Failure, Outcome, SeedTask } from './run-seed.ts'
 import { FeatureTable } from './swarm/features.ts'
 
 /** A seed that takes longer in real time hangs, ms. */
-const SEED_LIMIT_MS = 120_000
+/** Real time after which a seed counts as hung. A seed takes a few seconds on an idle core. */
+const SEED_LIMIT_MS = 600_000
 /** One in this many seeds is run a second time and must give the same hash. */
 const AGAIN_ONE_IN = 100
 /** After this many seeds every rare state must have been reached. */

@@ -17,7 +17,6 @@ import { change, contentOf, entries, hard, optionsIn } from './bench.ts'
 const VOLUME = '96m'
 
 describe('RaftStore on a full volume', function () {
-  this.timeout(30_000)
   const newDir = scratch('full-volume')
   let volume: string
   let dir: string

@@ -36,8 +36,7 @@ async function eventually(holds: () => boolean): Promise<void> {
   }
 }
 
-describe('TcpProxy', function () {
-  this.timeout(60_000)
+describe('TcpProxy', () => {
   let time: FakeTime
   let proxy: TcpProxy
   let listener: Server

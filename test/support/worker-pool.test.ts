@@ -8,9 +8,7 @@ import { WorkerPool, type Answer } from './worker-pool.ts'
 const PROGRAM = new URL('../sim/worker/main.js', import.meta.url)
 const raft = (seed: number, tree = '.'): SeedTask => ({ simulator: 'raft', tree, seed, length: 20 })
 
-describe('WorkerPool', function () {
-  this.timeout(60_000)
-
+describe('WorkerPool', () => {
   it('runs every task once, and continues after one that ended its worker', async () => {
     const pool = new WorkerPool<SeedTask, Outcome>(PROGRAM, 50_000, 2)
     const tasks = [1, 2, 3, 4, 5, 6].map((seed) => raft(seed, seed === 2 ? 'nowhere' : '.'))

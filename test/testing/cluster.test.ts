@@ -23,8 +23,7 @@ await weir.producer().send({ topic: 'a', value: 'x' })
 await weir.consumer({ topics: ['a'], from: 'start' }).poll(5_000)
 `
 
-describe('startCluster', function () {
-  this.timeout(60_000)
+describe('startCluster', () => {
   let forgetful: ChildProcessByStdio<null, null, Readable>
 
   // It takes 10 s to speak, in which the other tests run.
@@ -62,7 +61,7 @@ describe('startCluster', function () {
     const [topic, partition] = await missing
     expect(topic).to.be.instanceOf(WeirError).with.property('message', 'there is no topic "fligths"')
     expect(partition).to.have.property('message', 'topic flights has partitions 0 to 3, not 4')
-  }).timeout(60_000)
+  })
 
   it('names what keeps a process alive whose test forgot to close it', async () => {
     const [said] = await once(forgetful.stderr.setEncoding('utf8'), 'data') as [string]

@@ -7,8 +7,7 @@ import { KafkaClient } from '../support/kafka-client.ts'
 import { scratch } from '../support/scratch.ts'
 import { secureCluster } from '../support/secure-cluster.ts'
 
-describe('startCluster with kafka.security', function () {
-  this.timeout(60_000)
+describe('startCluster with kafka.security', () => {
   const newDir = scratch('listener-security')
 
   it('serves a plaintext listener on a broker that requires TLS elsewhere', async () => {

@@ -17,8 +17,7 @@ const OPEN_MS = 60_000
 const ENDED_WITHIN_MS = 30_000
 const TOPIC = 'crowded'
 
-describe(`${TRANSACTIONS} open transactions`, function () {
-  this.timeout(180_000)
+describe(`${TRANSACTIONS} open transactions`, () => {
   let cluster: LocalCluster
   let weir: Weir
 
