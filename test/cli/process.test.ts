@@ -59,7 +59,7 @@ async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise((resolve) => { setTimeout(resolve, 10) })
 }
 
-describe('weir as a process', function () {
+describe('weir as a process', () => {
   const dir = scratch('process')
 
   it('exits 0 when done, 2 on wrong usage, 3 when nobody answers', async () => {

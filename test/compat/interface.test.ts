@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { repoPath, repoRoot } from '../support/paths.ts'
+import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 import { brokenPromises } from './broken-promises.ts'
 import { corrected } from './corrected.ts'
 import { NOT_YET } from './not-yet.ts'
@@ -80,7 +81,7 @@ describe('interfaces of earlier releases', function () {
         const program = join(sample, 'programs', 'grpc.js')
         if (!existsSync(program)) this.skip()
         const { stdout, stderr } = spawnSync(process.execPath, [program, running.document.brokers[0]!.grpc], {
-          encoding: 'utf8', timeout: 50_000 })
+          encoding: 'utf8', timeout: PROCESS_TIMEOUT_MS })
         expect([stderr, stdout]).to.deep.equal(['', 'done\n'])
       })
     }

@@ -6,6 +6,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { repoPath } from '../support/paths.ts'
+import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 import { compile, packageScratch } from './compile.ts'
 import { NOT_YET } from './not-yet.ts'
 import { typeChecks } from './type-checks.ts'
@@ -43,7 +44,7 @@ describe('SDK programs of earlier releases', () => {
       writeFileSync(join(scratch.path, 'sdk.ts'), program.replace(NOT_YET[version]?.statement ?? '', ''))
       expect(compile(scratch.path)).to.deep.equal([])
       const { status, stderr } = spawnSync(process.execPath, [join(scratch.path, 'out', 'sdk.js')], {
-        encoding: 'utf8', timeout: 50_000 })
+        encoding: 'utf8', timeout: PROCESS_TIMEOUT_MS })
       expect(stderr).to.equal('')
       expect(status).to.equal(0)
     })

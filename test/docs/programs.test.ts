@@ -10,13 +10,13 @@ import type { Readable } from 'node:stream'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { compile, packageScratch } from '../compat/compile.ts'
 import { repoRoot } from '../support/paths.ts'
+import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 import { codeBlocks } from './markdown.ts'
 import { read } from './pages.ts'
 
 const RECORD = 'OAK {"delay":12}'
-const RUN_MS = 40_000
 
-describe('programs of the README', function () {
+describe('programs of the README', () => {
   let cluster: Cluster
   let scratch: ReturnType<typeof packageScratch>
 
@@ -33,7 +33,7 @@ describe('programs of the README', function () {
   /** A compiled or shell program, on the cluster of this test. */
   function start(command: string, args: readonly string[]): ChildProcessByStdio<null, Readable, Readable> {
     return spawn(command, args, {
-      stdio: ['ignore', 'pipe', 'pipe'], timeout: RUN_MS, cwd: repoRoot,
+      stdio: ['ignore', 'pipe', 'pipe'], timeout: PROCESS_TIMEOUT_MS, cwd: repoRoot,
       // npx must find the command in this checkout, and never look elsewhere.
       env: { ...process.env, WEIR_BOOTSTRAP: cluster.bootstrap.join(','), npm_config_offline: 'true' } })
   }

@@ -10,6 +10,7 @@ import { freePorts } from '../../src/cli/local-ports.ts'
 import { BROKER_KEYS } from '../../src/config/keys.ts'
 import { repoPath } from '../support/paths.ts'
 import { scratch } from '../support/scratch.ts'
+import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 import { codeBlocks } from './markdown.ts'
 import { read } from './pages.ts'
 
@@ -17,7 +18,7 @@ const PAGE = read('docs/operations.md')
 const UNIT = codeBlocks(PAGE, 'ini')[0]!
 const setting = (name: string) => new RegExp(`^${name}=(.*)$`, 'm').exec(UNIT)![1]!
 
-describe('the systemd unit of the manual', function () {
+describe('the systemd unit of the manual', () => {
   const newDir = scratch('systemd-unit')
 
   /** Runs ExecStart with this configuration, and stops the node as systemd does once it has logged its start. */
@@ -29,7 +30,7 @@ describe('the systemd unit of the manual', function () {
     const { bin } = JSON.parse(read('package.json')) as { bin: Record<string, string> }
     const script = repoPath(bin[command!.replace(`${prefix}/node_modules/.bin/`, '')]!)
     const child = spawn('sh', [script, ...args.map((arg) => (arg === `/etc/weir/${kind}.yaml` ? file : arg))],
-      { stdio: ['ignore', 'ignore', 'pipe'], timeout: 20_000, killSignal: 'SIGKILL' })
+      { stdio: ['ignore', 'ignore', 'pipe'], timeout: PROCESS_TIMEOUT_MS, killSignal: 'SIGKILL' })
     let log = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       log += text

@@ -15,6 +15,7 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { builtPath } from '../support/paths.ts'
 import { expectSameReplicas } from '../support/replicas.ts'
 import { scratch } from '../support/scratch.ts'
+import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 
 const RECORDS = 400
 const TOPIC = 'kept'
@@ -25,7 +26,7 @@ function run(kind: 'broker' | 'controller', dir: string, config: Readonly<Record
   const file = join(dir, `${kind}.json`)
   writeFileSync(file, JSON.stringify(config))
   const child = spawn(process.execPath, [builtPath(`${kind}/main.ts`), '--config', file], {
-    stdio: ['ignore', 'ignore', 'pipe'], timeout: 10_000 })
+    stdio: ['ignore', 'ignore', 'pipe'], timeout: PROCESS_TIMEOUT_MS })
   let said = ''
   child.stderr.on('data', (chunk: Buffer) => { said += chunk.toString() })
   return new Promise((resolve) => { child.on('close', (code) => { resolve({ code, said }) }) })

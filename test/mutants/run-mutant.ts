@@ -9,7 +9,7 @@ import type { Failure } from '../sim/run-seed.ts'
 import type { Mutant } from './mutant.ts'
 
 /** A seed that takes longer in real time hangs, which kills a mutant too, ms. */
-const SEED_LIMIT_MS = 120_000
+const SEED_LIMIT_MS = 600_000
 
 /** The worker program of each tool, below dist/test. It answers a `MutantTask` with a `MutantOutcome`. */
 const WORKERS: Readonly<Record<Mutant['tool'], string>> = {

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { until } from '../support/ledger.ts'
 import { repoPath } from '../support/paths.ts'
 import { scratch } from '../support/scratch.ts'
+import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 
 const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 /** The controllers are on the second of two networks. */
@@ -77,7 +78,7 @@ describe('nodes in a network namespace, configured by the environment', function
       console.log(JSON.stringify([address, httpAddress, host]))
       process.exit()`
     const { stderr, stdout } = spawnSync('nsenter', [...enter, '--input-type=module', '-e', script],
-      { cwd: repoPath('.'), encoding: 'utf8', timeout: 30_000 })
+      { cwd: repoPath('.'), encoding: 'utf8', timeout: PROCESS_TIMEOUT_MS })
     expect(stdout, stderr).not.to.equal('')
     return JSON.parse(stdout)
   }

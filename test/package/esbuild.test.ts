@@ -11,6 +11,7 @@ import { CODECS } from '../../src/records/compression.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { repoPath } from '../support/paths.ts'
 import { scratch } from '../support/scratch.ts'
+import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 
 const CODEC_NAMES = CODECS.map(({ name }) => name)
 const FILLER = ' flight'.repeat(20_000)
@@ -63,7 +64,7 @@ describe('the SDK in an esbuild bundle', () => {
         logLevel: 'error', ...options })
 
       const { stdout, stderr } = await promisify(execFile)(
-        process.execPath, [outfile, cluster.bootstrap[0]!, topic], { cwd, env: {}, timeout: 50_000 })
+        process.execPath, [outfile, cluster.bootstrap[0]!, topic], { cwd, env: {}, timeout: PROCESS_TIMEOUT_MS })
 
       const expected = ['package', 'bundle'].flatMap((writer) => CODEC_NAMES.map((codec) => `${writer}-${codec}`))
       expect(stdout.trim().split('\n')).to.deep.equal(expected)

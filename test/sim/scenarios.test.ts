@@ -13,7 +13,7 @@ async function readAll(weir: Weir): Promise<string[]> {
   return values
 }
 
-describe('scenarios', function () {
+describe('scenarios', () => {
   it('an acknowledged record survives when all machines lose power right after the acknowledgement',
     () => scenario(11, 1,
     async ({ world, cluster, weir }) => {

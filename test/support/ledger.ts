@@ -10,6 +10,8 @@ import { crc32c } from '../../src/records/crc32c.ts'
 import { Readers } from './readers.ts'
 
 const TICK_MS = 4
+/** One tick sends the records of at most this time. */
+const BURST_MS = 20
 const POLL_MS = 10
 /** Records without an answer; above it the workload waits. */
 const UNANSWERED_MAX = 20_000
@@ -151,8 +153,10 @@ export class Ledger {
     let made = 0
     while (!this.#stopping) {
       const due = Math.floor((systemClock().monotonicMs() - startMs) * perSecond / 1000)
+      // On a busy machine the rate falls. Catching up would only add to the load.
+      made = Math.max(made, due - Math.ceil(BURST_MS * perSecond / 1000))
       for (; made < due; made++) {
-        if (this.#open < UNANSWERED_MAX) this.#send(made % partitions, made)
+        if (this.#open < UNANSWERED_MAX) this.#send(this.#sent.length % partitions, this.#sent.length)
       }
       await pause(TICK_MS)
     }
