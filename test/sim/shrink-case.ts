@@ -1,14 +1,14 @@
 // `make sim-shrink`: reduces a failing seed to the few steps that it needs, on all cores, and prints the command that
 // replays them.
 
-import { WorkerPool } from '../support/worker-pool.ts'
+import { WorkerPool, type Answer } from '../support/worker-pool.ts'
 import { caseText, type Case } from './case.ts'
 import type { Failure, Outcome, SeedTask } from './run-seed.ts'
 import { shrink } from './shrink.ts'
 
-/** Shrinking ends after this time with the best result so far, ms. */
-const LIMIT_MS = 50_000
-const RUN_LIMIT_MS = 30_000
+/** Shrinking ends after this time with the best result so far, ms. A swarm seed needs more clients to fail. */
+const LIMIT_MS = { cluster: 50_000, swarm: 300_000 }
+const RUN_LIMIT_MS = 120_000
 /** Number of words of a violation's message that identify the broken rule. */
 const WORDS = 8
 
@@ -26,20 +26,26 @@ class Shrinker {
   readonly #given: Case
   readonly #tree: string
   readonly #pool = new WorkerPool<SeedTask, Outcome>(new URL('./worker/main.js', import.meta.url), RUN_LIMIT_MS)
-  readonly #endMs = performance.now() + LIMIT_MS
+  readonly #endMs: number
   #invariant = ''
   #runs = 0
 
   constructor(given: Case, tree: string) {
     this.#given = given
     this.#tree = tree
+    this.#endMs = performance.now() + LIMIT_MS[given.simulator]
   }
 
   close(): void { this.#pool.close() }
 
   async run(): Promise<boolean> {
-    const first = await this.#try(this.#given)
-    if (first?.failure === undefined) {
+    const answer = await this.#try(this.#given)
+    if ('lost' in answer) {
+      console.log(`seed ${this.#given.seed} cannot be shrunk, because its run did not finish: ${answer.why}`)
+      return false
+    }
+    const first = answer.result
+    if (first.failure === undefined) {
       console.log(`seed ${this.#given.seed} does not fail: there is nothing to shrink`)
       return false
     }
@@ -69,15 +75,14 @@ class Shrinker {
   }
 
   async #failsAlike(what: Case): Promise<Outcome | undefined> {
-    const outcome = await this.#try(what)
+    const answer = await this.#try(what)
+    const outcome = 'lost' in answer ? undefined : answer.result
     return outcome?.failure !== undefined && invariantOf(outcome.failure) === this.#invariant ? outcome : undefined
   }
 
-  /** Undefined: the worker process crashed or hung. */
-  async #try({ ms, seed, simulator, steps }: Case): Promise<Outcome | undefined> {
+  #try({ ms, seed, simulator, steps }: Case): Promise<Answer<Outcome>> {
     this.#runs++
-    const answer = await this.#pool.do({ simulator, tree: this.#tree, seed, length: ms, only: steps })
-    return 'lost' in answer ? undefined : answer.result
+    return this.#pool.do({ simulator, tree: this.#tree, seed, length: ms, only: steps })
   }
 }
 
