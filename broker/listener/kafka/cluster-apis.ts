@@ -174,6 +174,7 @@ function topicPartitions(
     ([name, errorCode]) => ({ errorCode, name, topicId: NO_UUID, partitions: [] }))
   for (const name of wanted) {
     if (hidden.has(name)) continue
+    if (left === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
     const found = findTopic(access, who, image, name)
     const topicAuthorizedOperations = access.operations(who, 'TOPIC', name)
     if (!found.ok) {
@@ -182,7 +183,6 @@ function topicPartitions(
       continue
     }
     const topic = found.value
-    if (left === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
     const from = cursor?.topicName === name ? cursor.partitionIndex : 0
     const partitions = topic.partitions.slice(from, from + left)
       .map((partition, index) => ({ ...partitionMetadata(image, partition, from + index), ...NO_ELIGIBLE_LEADERS }))
