@@ -2,7 +2,7 @@
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import { IP_QUOTA_KEY, QUOTA_KEYS, quotaKey, type QuotaEntity } from '../../src/metadata/quota.ts'
+import { quotaKey, quotaKeysFor, type QuotaEntity } from '../../src/metadata/quota.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
@@ -39,7 +39,7 @@ export function alterQuotas(
 }
 
 function alterationFault(image: MetadataImage, { entity, set, unset }: QuotaAlteration): Fault | undefined {
-  const keys: readonly string[] = 'ip' in entity ? [IP_QUOTA_KEY] : QUOTA_KEYS
+  const keys = quotaKeysFor('ip' in entity)
   const named = [...set.map(({ key }) => key), ...unset]
   const unknown = named.find((key) => !keys.includes(key))
   if (unknown !== undefined) {

@@ -24,6 +24,8 @@ export const QUOTA_KEYS = [
   'producer_byte_rate', 'consumer_byte_rate', 'request_percentage', 'controller_mutation_rate'] as const
 export const IP_QUOTA_KEY = 'connection_creation_rate'
 
+export function quotaKeysFor(isAddress: boolean): readonly string[] { return isAddress ? [IP_QUOTA_KEY] : QUOTA_KEYS }
+
 /** Kafka's name of each part. */
 const PARTS = { 'user': 'user', 'client-id': 'clientId', 'ip': 'ip' } as const
 const NAME_BYTES_MAX = 255

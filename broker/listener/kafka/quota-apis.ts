@@ -3,7 +3,7 @@
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { alterClientQuotas, describeClientQuotas } from '../../../src/kafka/messages/access-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
-import { quotaEntityOf } from '../../../src/metadata/quota.ts'
+import { quotaEntityOf, quotaKeysFor } from '../../../src/metadata/quota.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
@@ -11,6 +11,7 @@ import { repeatedIn } from './distinct.ts'
 
 type Quota = Awaited<ReturnType<AdminCalls['describeQuotas']>>['quotas'][number]
 type Filter = Received<typeof describeClientQuotas.request>
+type Alteration = Received<typeof alterClientQuotas.request>['entries'][number]
 
 const TIMEOUT_MS = 10_000
 /** How a filter matches the name of a part. */
@@ -45,7 +46,7 @@ export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[]
         entity: entity.map(({ entityName, entityType }) => (
           entityName === null ? { type: entityType } : { type: entityType, name: entityName })),
         set: ops.filter(({ remove }) => !remove).map(({ key, value }) => ({ key, value })),
-        unset: ops.filter(({ remove }) => remove).map(({ key }) => key) }))
+        unset: removedKeys({ entity, ops }) }))
       const altered = await resultOf(calls.alterQuotas(
         { quotas, validateOnly, requestId: random.id() }, adminCaller(client, TIMEOUT_MS)))
       if (!altered.ok) return { entries: entries.map(({ entity }) => ({ ...errorFields(altered.fault), entity })) }
@@ -53,6 +54,13 @@ export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[]
         { ...errorFields(isRepeated ? REPEATED_ENTITY : altered.value.quotas[index]), entity })) }
     })
   ]
+}
+
+/** Kafka ignores the removal of a key that the entity cannot have, unless the entry names it twice. */
+function removedKeys({ entity, ops }: Alteration): string[] {
+  const valid = quotaKeysFor(entity.some(({ entityType }) => entityType === 'ip'))
+  const repeated = repeatedIn(ops.map(({ key }) => key))
+  return ops.filter(({ key, remove }) => remove && (valid.includes(key) || repeated.has(key))).map(({ key }) => key)
 }
 
 function filterFault({ components }: Filter): Fault | undefined {
