@@ -116,6 +116,11 @@ export class Connection {
     return responseOf((await this.#play('poll', api, request, version, isSettled as Condition)).outcome)
   }
 
+  /** As `send`, but repeats the request while the coordinator is ending a transaction. */
+  async retry<Req extends Shape, Res extends Shape>(api: Api<Req, Res>, request: Sent<Req>): Promise<Received<Res>> {
+    return responseOf((await this.#play('retry', api, request)).outcome)
+  }
+
   /** The next request opens it again. */
   async close(): Promise<void> { await this.#conversation.play({ kind: 'close', connection: this.#name }) }
 

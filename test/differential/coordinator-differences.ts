@@ -1,82 +1,31 @@
 // The intended differences of the group and transaction coordinators that conversations can show. They are part of the
 // list in intended-differences.ts.
 
-import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
-import type { Difference } from './compare.ts'
-import { errorAt, hasErrors, structsIn } from './difference-patterns.ts'
+import {
+  classicStates, dropsTopicWhileRevoking, followsFencedInit, followsRejectedEpoch, isAfterDowngrade,
+  isOfAbortedTransaction, isPreviousEpoch, isStaticRejoin, isSuccessorOfLeader, isSuperseded,
+  isUnacknowledgedAssignment, isUpgradeAfterInterruption, listsGrantedTopics, sortedAssignment
+} from './coordinator-history.ts'
+import { errorAt, hasErrors } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
 import type { IntendedDifference } from './difference-entry.ts'
-import { isStruct, toJson, type Struct } from './script.ts'
 
+const HEARTBEAT = 'ConsumerGroupHeartbeat'
+const ASSIGNMENT = /(^|\.)(memberA|a)ssignment(\.|$)/
 const ABORTABLE_FROM: Readonly<Record<string, number>> = { Produce: 11, TxnOffsetCommit: 4 }
-
-/** Kafka's earlier responses to the heartbeats of the member that sends `request`. */
-function heartbeatResponses({ history, request }: Difference): Struct[] {
-  return history.flatMap(({ outcome }) => (isStruct(outcome) && 'heartbeatIntervalMs' in outcome
-    && outcome['memberId'] === request['memberId'] ? [outcome] : []))
-}
-
-function isRepeatedAssignment(one: Difference): boolean {
-  if (one.api !== 'ConsumerGroupHeartbeat' || one.path !== 'assignment' || one.kafka !== null) return false
-  const last = heartbeatResponses(one).findLast(({ assignment }) => assignment !== null)
-  return toJson(last?.['assignment']) === toJson(one.weir)
-}
-
-function isPreviousEpoch(one: Difference): boolean {
-  const epochs = [...new Set(heartbeatResponses(one).map(({ memberEpoch }) => memberEpoch))]
-  return epochs.at(-2) === one.request['memberEpoch']
-}
-
-/** The first epoch after a classic group may equal one of its generations on one broker and not on the other. */
-function isFirstEpoch(one: Difference): boolean {
-  return one.path === 'memberEpoch' && one.request['memberEpoch'] === 0 && lastState(one) === 'Empty'
-}
-
-/** The state of the classic group when it was last polled. */
-function lastState({ history }: Difference): unknown {
-  const polls = history.filter(({ step }) => step.kind === 'poll' && step.api === 'DescribeGroups')
-  return structsIn(polls.at(-1)?.outcome).find((one) => 'groupState' in one)?.['groupState']
-}
-
-/** Whether the heartbeat reports other partitions than Kafka last assigned to the member. */
-function isRevoking(one: Difference): boolean {
-  const last = heartbeatResponses(one).findLast(({ assignment }) => assignment !== null)
-  return toJson(last?.['assignment']) !== toJson({ topicPartitions: one.request['topicPartitions'] })
-}
-
-/** Whether the last successful commit for the partition was outside a transaction. */
-function isSuperseded({ history, kafkaParents: [partition, topic] }: Difference): boolean {
-  const isSame = (one: Struct) => 'partitions' in one
-    && (one['name'] === topic!['name'] || one['topicId'] === topic!['topicId'])
-  const last = history.findLast(({ step, outcome }) => {
-    if (!('api' in step) || !step.api.endsWith('OffsetCommit') || !String(step.request['groupId']).endsWith('group')) {
-      return false
-    }
-    const sent = structsIn(step.request).find(isSame)
-    const answered = structsIn(outcome).find((one) => sent !== undefined && 'partitions' in one
-      && (one['name'] === sent['name'] || one['topicId'] === sent['topicId']))
-    return structsIn(answered).some((one) => (
-      one['partitionIndex'] === partition!['partitionIndex'] && one['errorCode'] === 0))
-  })
-  return last !== undefined && 'api' in last.step && last.step.api === 'OffsetCommit'
-}
-
-function sortedAssignment(bytes: unknown): string | undefined {
-  const read = bytes instanceof Uint8Array ? readConsumerAssignment(bytes) : undefined
-  return read?.ok !== true ? undefined : read.value.assignedPartitions
-    .flatMap(({ partitions, topic }) => partitions.map((partition) => `${topic}-${partition}`)).sort().join()
-}
+const COORDINATOR_ERRORS: ReadonlySet<string | undefined> = new Set([
+  'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE', 'INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_ID_MAPPING'])
 
 export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
   {
-    here: 'A producer that commits a transaction which has timed out gets `PRODUCER_FENCED` in version 5 of EndTxn '
-      + 'too',
+    here: 'A producer that commits a transaction which has timed out, or which it has aborted, gets '
+      + '`PRODUCER_FENCED` in version 5 of EndTxn too',
     kafka: '`INVALID_TXN_STATE` from version 5 on',
     why: 'Kafka Streams recovers only from `PRODUCER_FENCED`',
     cost: 'the error does not tell a timeout from a newer instance. Java and franz-go treat both codes as fatal for '
       + 'the producer',
     allows: (one) => one.api === 'EndTxn' && one.version >= 5 && one.request['committed'] === true
-      && hasErrors(one, 'INVALID_TXN_STATE', 'PRODUCER_FENCED')
+      && hasErrors(one, 'INVALID_TXN_STATE', 'PRODUCER_FENCED') && isOfAbortedTransaction(one)
   },
   {
     here: 'A static member of the new group protocol can join again at once: under its own member id, or under a new '
@@ -86,7 +35,7 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'if two live processes share an instance id and the older one has no connection, that one is fenced instead '
       + 'of the newer; both read until its next heartbeat. A coordinator that has not yet heard from the old member '
       + 'behaves as Kafka does',
-    allows: (one) => hasErrors(one, 'UNRELEASED_INSTANCE_ID', 'NONE'),
+    allows: (one) => one.api === HEARTBEAT && hasErrors(one, 'UNRELEASED_INSTANCE_ID', 'NONE') && isStaticRejoin(one),
     changesState: true
   },
   {
@@ -95,14 +44,15 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'it is sent once',
     why: 'librdkafka does not ask again after a heartbeat timed out, and its partitions would stay unread',
     cost: 'larger responses during a rebalance; a revocation can wait for one more heartbeat',
-    allows: isRepeatedAssignment
+    allows: (one) => one.api === HEARTBEAT && one.path === 'assignment' && one.kafka === null
+      && isUnacknowledgedAssignment(one)
   },
   {
     here: 'A heartbeat of the new group protocol may have the member\'s previous epoch until the epoch changes again',
     kafka: 'only until the member\'s next step of reconciliation, then `FENCED_MEMBER_EPOCH`',
     why: 'a member that has lost several responses keeps its partitions',
     cost: 'none: as in Kafka, the heartbeat must report only partitions that the member is assigned',
-    allows: (one) => hasErrors(one, 'FENCED_MEMBER_EPOCH', 'NONE') && isPreviousEpoch(one),
+    allows: (one) => one.api === HEARTBEAT && hasErrors(one, 'FENCED_MEMBER_EPOCH', 'NONE') && isPreviousEpoch(one),
     changesState: true
   },
   {
@@ -111,7 +61,11 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'at the next heartbeat of a member; they start at 2',
     why: 'gRPC members are told of a change without a heartbeat',
     cost: 'tools seldom show the state `Assigning`, and classic members of such a group rejoin sooner',
-    allows: (one) => one.kafkaParents.some(({ groupState }) => groupState === 'Assigning') || isFirstEpoch(one),
+    // The first epoch after a classic group may equal one of its generations on one broker and not on the other.
+    allows: (one) => (one.path === 'groups.groupState'
+      ? one.kafka === 'Assigning' && (one.weir === 'Reconciling' || one.weir === 'Stable')
+      : one.path === 'memberEpoch' && one.request['memberEpoch'] === 0 && hasErrors(one, 'NONE', 'NONE')
+        && classicStates(one).at(-1) === 'Empty'),
     changesState: true
   },
   {
@@ -123,19 +77,26 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       && sortedAssignment(kafka) !== undefined && sortedAssignment(kafka) === sortedAssignment(weir)
   },
   {
+    here: 'A classic group that needs a new leader takes its first member',
+    kafka: 'any member, by the hashes of their random ids',
+    why: 'the choice has no meaning',
+    cost: 'none: clients read the leader from each JoinGroup response',
+    allows: (one) => one.api === 'JoinGroup' && one.path === 'leader' && isSuccessorOfLeader(one),
+    changesState: true
+  },
+  {
     here: 'OffsetFetch with `RequireStable` returns an offset that was committed after the one of an open transaction',
     kafka: '`UNSTABLE_OFFSET_COMMIT` until that transaction ends',
     why: 'the later commit counts whether the transaction commits or aborts',
     cost: 'none: the client gets at once what its retries would get',
-    allows: (one) => hasErrors(one, 'UNSTABLE_OFFSET_COMMIT', 'NONE') && isSuperseded(one)
+    allows: (one) => one.api === 'OffsetFetch' && hasErrors(one, 'UNSTABLE_OFFSET_COMMIT', 'NONE') && isSuperseded(one)
   },
   {
     here: 'ConsumerGroupDescribe leaves out subscribed topics that the caller may not describe',
     kafka: 'it checks only the assigned topics',
     why: 'a subscription reveals the name too',
     cost: 'such a caller sees a shorter subscription',
-    allows: ({ path, user, kafka, weir }) => path.endsWith('subscribedTopicNames') && user !== 'admin'
-      && (weir as string[]).every((topic) => (kafka as string[]).includes(topic))
+    allows: (one) => one.path.endsWith('subscribedTopicNames') && one.user !== 'admin' && listsGrantedTopics(one)
   },
   {
     here: 'A member of the new protocol that drops a topic from its subscription during a revocation loses the '
@@ -143,8 +104,8 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'at once',
     why: 'a member has one revocation at a time',
     cost: 'those partitions reach their next owner one heartbeat later',
-    allows: (one) => one.path.startsWith('assignment') && Array.isArray(one.request['subscribedTopicNames'])
-      && isRevoking(one),
+    allows: (one) => one.api === HEARTBEAT && one.path.startsWith('assignment') && hasErrors(one, 'NONE', 'NONE')
+      && dropsTopicWhileRevoking(one),
     changesState: true
   },
   {
@@ -152,7 +113,7 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'those of the last completed generation',
     why: 'a member that is joining is about to read the offsets',
     cost: 'during a rebalance `GROUP_SUBSCRIBED_TO_TOPIC` begins and ends sooner',
-    allows: (one) => lastState(one) === 'PreparingRebalance' && (
+    allows: (one) => one.api === 'OffsetDelete' && classicStates(one).at(-1) === 'PreparingRebalance' && (
       hasErrors(one, 'GROUP_SUBSCRIBED_TO_TOPIC', 'NONE') || hasErrors(one, 'NONE', 'GROUP_SUBSCRIBED_TO_TOPIC')),
     changesState: true
   },
@@ -161,19 +122,17 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'it aborts that transaction first, and fences the current producer too',
     why: 'a replaced instance must not stop its successor',
     cost: 'none: the sender gets the same error',
-    allows: ({ api, history, weirParents }) => api === 'DescribeTransactions'
-      && weirParents[0]?.['transactionState'] === 'Ongoing' && structsIn(history.at(-1)).some((one) => (
-      one['api'] === 'InitProducerId')) && errorAt(structsIn(history.at(-1)?.outcome)) === 'PRODUCER_FENCED',
+    allows: (one) => one.path === 'transactionStates.transactionState' && one.weir === 'Ongoing'
+      && followsFencedInit(one),
     changesState: true
   },
   {
     here: 'A group that returns to the classic protocol keeps the partitions that its members hold, until they rejoin',
     kafka: 'it takes their target assignments',
     why: 'members may not have reached their targets',
-    cost: 'DescribeGroups shows other partitions during that rebalance',
-    // Only the broker writes version 3 of an assignment in these conversations.
-    allows: ({ path, weir, weirParents }) => path.endsWith('memberAssignment') && (weir as Uint8Array)[1] === 3
-      && weirParents.some(({ groupState }) => groupState !== undefined && groupState !== 'Stable'),
+    cost: 'DescribeGroups shows other partitions during that rebalance, and a member of the new protocol that joins '
+      + 'during it waits for other partitions',
+    allows: (one) => ASSIGNMENT.test(one.path) && isAfterDowngrade(one),
     changesState: true
   },
   {
@@ -181,7 +140,9 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       + 'of its members',
     kafka: 'it treats their partitions as free',
     why: 'cooperative members still read them',
-    cost: 'the new member waits until they have rejoined'
+    cost: 'the new member waits until they have rejoined',
+    allows: (one) => ASSIGNMENT.test(one.path) && isUpgradeAfterInterruption(one),
+    changesState: true
   },
   {
     here: 'A write outside its transaction always gets `TRANSACTION_ABORTABLE` in Produce v11 and TxnOffsetCommit v4, '
@@ -195,12 +156,23 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
         && hasErrors(one, 'TRANSACTION_ABORTABLE', 'INVALID_TXN_STATE'))
   },
   {
+    here: 'A transactional batch with an epoch that was never issued has no effect on later batches',
+    kafka: 'the partition remembers its sequence number, and rejects higher ones of the current epoch with '
+      + '`OUT_OF_ORDER_SEQUENCE_NUMBER`',
+    why: 'a rejected batch must not stop the producer',
+    cost: 'none: clients send only epochs that the coordinator has issued',
+    allows: (one) => one.api === 'Produce' && typeof one.request['transactionalId'] === 'string'
+      && hasErrors(one, 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE') && followsRejectedEpoch(one),
+    changesState: true
+  },
+  {
     here: 'A transactional batch that the coordinator rejects gets the log start offset in its response',
     kafka: '-1',
     why: 'the leader reports it with every error of a partition that it leads',
-    cost: 'none: Java reads it only after `UNKNOWN_PRODUCER_ID`, and librdkafka ignores it',
+    cost: 'none: Java reads it only after `UNKNOWN_PRODUCER_ID`, and franz-go only outside transactions; librdkafka, '
+      + 'kafkajs and Sarama ignore it',
     allows: ({ api, path, kafka, kafkaParents, request }) => api === 'Produce' && path.endsWith('logStartOffset')
-      && kafka === -1 && typeof request['transactionalId'] === 'string' && errorAt(kafkaParents) !== 'NONE'
+      && kafka === -1 && typeof request['transactionalId'] === 'string' && COORDINATOR_ERRORS.has(errorAt(kafkaParents))
   },
   {
     here: 'DescribeProducers reports the timestamp of a producer\'s last batch, also after its transaction has ended',
@@ -208,6 +180,8 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'the leader keeps only the timestamps of batches',
     cost: '`kafka-transactions describe-producers` shows an earlier time; `find-hanging` reads it only for open '
       + 'transactions',
-    allows: ({ api, path, kafka }) => api === 'DescribeProducers' && path.endsWith('lastTimestamp') && kafka === NOW
+    allows: ({ api, path, kafka, kafkaParents: [producer] }) => api === 'DescribeProducers'
+      && path.endsWith('lastTimestamp') && kafka === NOW && producer!['currentTxnStartOffset'] === -1
+      && producer!['coordinatorEpoch'] !== -1
   }
 ]

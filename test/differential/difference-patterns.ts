@@ -13,9 +13,9 @@ export function errorAt(parents: readonly Struct[]): ErrorName | undefined {
   return code === undefined ? undefined : errorName(code as number)
 }
 
-/** Whether the difference lies in an item for which the brokers report these errors. */
-export function hasErrors({ kafkaParents, weirParents }: Difference, kafka: ErrorName, weir: ErrorName): boolean {
-  return errorAt(kafkaParents) === kafka && errorAt(weirParents) === weir
+/** Whether the difference lies in an item for which the brokers report these errors; Weir any of them. */
+export function hasErrors({ kafkaParents, weirParents }: Difference, kafka: ErrorName, ...weir: ErrorName[]): boolean {
+  return errorAt(kafkaParents) === kafka && weir.some((error) => errorAt(weirParents) === error)
 }
 
 /** Every struct in `value`, at any depth. */
@@ -24,10 +24,25 @@ export function structsIn(value: unknown): Struct[] {
   return isStruct(value) ? [value, ...Object.values(value).flatMap(structsIn)] : []
 }
 
-/** Whether a list in `request` names something twice. */
-export function hasRepeats(request: Struct): boolean {
-  return structsIn(request).flatMap((struct) => Object.values(struct)).some((list) => Array.isArray(list)
-    && new Set(list.map((one) => toJson(isStruct(one) ? identityOf(one) : one))).size < list.length)
+/** Whether one broker lists an element more often than the other, or elsewhere, after a repeat in the request. */
+export function isOfRepeated({ request, kafka, weir, kafkaParents, weirParents }: Difference): boolean {
+  const element = kafka ?? weir
+  if ((kafka !== undefined && weir !== undefined) || !isStruct(element)) return false
+  const other = structsIn((kafka === undefined ? kafkaParents : weirParents).at(-1))
+  if (!other.some((one) => toJson(identityOf(one)) === toJson(identityOf(element)))) return false
+  const lists = structsIn(request).flatMap((struct) => Object.values(struct)).filter(Array.isArray)
+  const repeated = new Set(lists.flatMap((list) => list
+    .flatMap((one: unknown) => (isStruct(one) ? identityOf(one) : [one]))
+    .filter((name, index, names) => names.indexOf(name) < index)))
+  return [element, ...kafkaParents].flatMap(identityOf).some((name) => repeated.has(name))
+}
+
+/** A request and Kafka's response. */
+export interface Call { readonly api: string; readonly request: Struct; readonly response: Struct }
+
+export function callsOf(history: readonly Exchange[], ...apis: readonly string[]): Call[] {
+  return history.flatMap(({ step, outcome }) => ('api' in step && apis.includes(step.api) && isStruct(outcome)
+    ? [{ api: step.api, request: step.request, response: outcome }] : []))
 }
 
 export function lastApiOf(history: readonly Exchange[]): string | undefined {

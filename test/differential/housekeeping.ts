@@ -2,9 +2,9 @@
 // what it has created.
 
 import { ErrorCode } from '../../src/base/error-code.ts'
-import { createAcls, deleteAcls, describeAcls } from '../../src/kafka/messages/access-messages.ts'
+import { createAcls, deleteAcls } from '../../src/kafka/messages/access-messages.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
-import { deleteGroups } from '../../src/kafka/messages/group-messages.ts'
+import { deleteGroups, findCoordinator } from '../../src/kafka/messages/group-messages.ts'
 import { listOffsets } from '../../src/kafka/messages/record-messages.ts'
 import { deleteTopics } from '../../src/kafka/messages/topic-messages.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
@@ -12,41 +12,47 @@ import type { KafkaClient } from '../support/kafka-client.ts'
 import { pause } from '../support/ledger.ts'
 import type { Normalizer } from './normalize.ts'
 import { isStruct, type Struct } from './script.ts'
+import type { User } from './users.ts'
 
 const SETTLE_MS = 60_000
 const ANY = 1
-const TOPIC_CHANGES = new Set(['CreateTopics', 'DeleteTopics', 'CreatePartitions'])
+const WITNESS: User = 'bob'
 /** The controller responds to these before the broker has applied the change. */
 const METADATA_CHANGES = new Set([
-  ...TOPIC_CHANGES, 'AlterConfigs', 'IncrementalAlterConfigs', 'CreateAcls', 'DeleteAcls', 'AlterClientQuotas',
-  'AlterUserScramCredentials', 'AlterPartitionReassignments'])
+  'CreateTopics', 'DeleteTopics', 'CreatePartitions', 'AlterConfigs', 'IncrementalAlterConfigs', 'CreateAcls',
+  'DeleteAcls', 'AlterClientQuotas', 'AlterUserScramCredentials', 'AlterPartitionReassignments'])
 
 export class Housekeeping {
-  readonly #admin: () => Promise<KafkaClient>
+  readonly #clientOf: (user: User) => Promise<KafkaClient>
   readonly #normalizer: Normalizer
   /** Names of this play by the field in which they were sent. */
   readonly #names = new Map<string, Set<string>>()
   /** The id that each topic name had first. */
   readonly #firstIds = new Map<string, string>()
-  #markers = 0
+  readonly #markers: string[] = []
 
-  constructor(admin: () => Promise<KafkaClient>, normalizer: Normalizer) {
-    this.#admin = admin
+  constructor(clientOf: (user: User) => Promise<KafkaClient>, normalizer: Normalizer) {
+    this.#clientOf = clientOf
     this.#normalizer = normalizer
   }
 
   /** Resolves when the broker has applied what `request` changed. */
-  async settle(api: string, request: Struct): Promise<void> {
+  async settle(api: string, request: Struct, response: Struct): Promise<void> {
     this.#collectNames(request, api)
-    if (!METADATA_CHANGES.has(api)) return
+    if (!METADATA_CHANGES.has(api) || request['validateOnly'] === true) return
+    if (api === 'CreateTopics') {
+      // The new topics show by themselves that they are applied, which saves the write of a marker.
+      const created = (response['topics'] as Struct[]).filter(({ errorCode }) => errorCode === ErrorCode.NONE)
+      return this.#awaitLeaders(created.map(({ name }) => name))
+    }
     await this.#awaitMetadata()
-    if (TOPIC_CHANGES.has(api)) await this.#awaitLeaders()
+    if (api === 'CreatePartitions') await this.#awaitLeaders([])
   }
 
   /** Keeps responses that list everything short. */
   async cleanUp(): Promise<void> {
     const admin = await this.#admin()
-    const filters = [...this.#named('CreateAcls.resourceName'), ...(this.#markers > 0 ? [this.#marker] : [])]
+    const filters = [...this.#named('CreateAcls.resourceName'), ...this.#markers]
     await admin.send(deleteGroups, 2, { groupsNames: this.#named('.groupId') })
     if (this.#firstIds.size > 0) {
       await admin.send(deleteTopics, 5, { topicNames: [...this.#firstIds.keys()], timeoutMs: SETTLE_MS })
@@ -54,27 +60,31 @@ export class Housekeeping {
     if (filters.length > 0) await admin.send(deleteAcls, 3, { filters: filters.map(aclFilter) })
   }
 
-  /** A resource of no play, so that every play ignores it. */
-  get #marker(): string { return `qzmarker-${this.#normalizer.prefix}` }
+  #admin(): Promise<KafkaClient> { return this.#clientOf('admin') }
 
-  /** Brokers apply metadata in order, and Kafka applies ACLs last: a new ACL shows that all before it is applied. */
+  /**
+   * Brokers apply metadata in order, and Kafka applies ACLs last: a new ACL shows that all before it is applied. It is
+   * tested by its effect, because Weir forwards DescribeAcls to the controller.
+   */
   async #awaitMetadata(): Promise<void> {
-    const admin = await this.#admin()
-    const principal = `User:${this.#markers++}`
+    const [admin, witness] = [await this.#admin(), await this.#clientOf(WITNESS)]
+    // A name of no play, so that every play ignores it.
+    const key = `qzmarker-${this.#normalizer.prefix}${this.#markers.length}`
+    this.#markers.push(key)
     await admin.send(createAcls, 3, { creations: [{
-      resourceType: RESOURCE_TYPES.GROUP, resourceName: this.#marker, resourcePatternType: PATTERN_TYPES.LITERAL,
-      principal, host: '*', operation: OPERATIONS.READ, permissionType: PERMISSIONS.ALLOW }] })
+      resourceType: RESOURCE_TYPES.GROUP, resourceName: key, resourcePatternType: PATTERN_TYPES.LITERAL,
+      principal: `User:${WITNESS}`, host: '*', operation: OPERATIONS.READ, permissionType: PERMISSIONS.ALLOW }] })
     await eventually('the marker ACL', async () => (
-      await admin.send(describeAcls, 3, { ...aclFilter(this.#marker), principalFilter: principal })
-    ).resources.length > 0)
+      await witness.send(findCoordinator, 0, { key })).errorCode === ErrorCode.NONE)
   }
 
-  async #awaitLeaders(): Promise<void> {
+  async #awaitLeaders(created: readonly unknown[]): Promise<void> {
     const admin = await this.#admin()
     await eventually('a leader for each partition', async () => {
       const described = await admin.send(metadata, 12, {
         topics: this.#named('CreateTopics.name').map((name) => ({ name })), allowAutoTopicCreation: false })
       const existing = described.topics.filter(({ errorCode }) => errorCode === 0)
+      if (!created.every((name) => existing.some((topic) => topic.name === name))) return false
       for (const { name, topicId, partitions } of existing) {
         // Only a re-created topic may start above epoch 0: see the intended differences.
         if (!this.#firstIds.has(name!)) this.#firstIds.set(name!, topicId)

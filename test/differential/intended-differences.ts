@@ -1,8 +1,9 @@
 // Every intended difference from Kafka's broker. This list is the allow-list of `make differential`, and `make docs`
 // writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
 
+import { APIS } from '../kafka/apis.ts'
 import { COORDINATOR_DIFFERENCES } from './coordinator-differences.ts'
-import { errorAt, hasErrors, hasRepeats, lastApiOf, nameOf, structsIn } from './difference-patterns.ts'
+import { callsOf, errorAt, hasErrors, isOfRepeated, lastApiOf, nameOf, structsIn } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
 import { isStruct, toJson } from './script.ts'
 import { NOBODY } from './users.ts'
@@ -86,8 +87,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'a program that repeats a name gets a shorter list from clients that pass the response on, such as '
       + '`describeGroups` and `fetchOffsets` of kafkajs. The admin clients of Java and librdkafka never send a group '
       + 'twice, and Sarama finds groups by name',
-    allows: ({ api, kafka, request, weir }) => ANSWERED_ONCE.has(api) && (kafka === undefined || weir === undefined)
-      && hasRepeats(request)
+    allows: (one) => ANSWERED_ONCE.has(one.api) && isOfRepeated(one)
   },
   {
     here: 'A commit of more than 10,000 offsets stores only the last one of a repeated partition',
@@ -195,7 +195,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: '`POLICY_VIOLATION`',
     why: 'it frees a full disk, or gives up corrupt records, without a change of policy',
     cost: 'nothing stops a mistaken call: keys whose last value lies before the offset are lost',
-    allows: (one) => one.api === 'DeleteRecords' && errorAt(one.kafkaParents) === 'POLICY_VIOLATION',
+    allows: (one) => one.api === 'DeleteRecords' && hasErrors(one, 'POLICY_VIOLATION', 'NONE', 'OFFSET_OUT_OF_RANGE'),
     changesState: true
   },
   {
@@ -274,14 +274,16 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'a broker lists what it serves',
     cost: 'clients use the newest version that both sides know; `kafka-features` shows one feature',
     allows: ({ api, path, kafka, weir }) => api === 'ApiVersions' && (path === 'apiKeys.maxVersion'
-      ? Number(weir) < Number(kafka) : weir === undefined && nameOf(kafka) !== 'transaction.version')
+      ? Number(weir) < Number(kafka) : weir === undefined && isStruct(kafka)
+        && nameOf(kafka) !== 'transaction.version' && APIS.every(({ key }) => key !== kafka['apiKey']))
   },
   {
     here: 'ApiVersions accepts any name and version of the client software',
     kafka: '`INVALID_REQUEST` unless both consist of letters, digits, `.` and `-`',
     why: 'Kafka uses them in the names of metrics; Weir does not read them',
     cost: 'a client with such a name works here and fails with Kafka',
-    allows: (one) => one.api === 'ApiVersions' && hasErrors(one, 'INVALID_REQUEST', 'NONE'),
+    allows: (one) => one.api === 'ApiVersions' && hasErrors(one, 'INVALID_REQUEST', 'NONE')
+      && Object.values(one.request).some((text) => !/^[a-z\d]([a-z\d.-]*[a-z\d])?$/i.test(String(text))),
     changesState: true
   },
   {
@@ -290,8 +292,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'it has the largest timestamp of the batch',
     why: 'the repeat gets the same response as the first attempt',
     cost: 'none: the producer reports the timestamp of each record, as it does without a retry',
-    allows: ({ api, path, kafka, weir }) => (
-      api === 'Produce' && path.endsWith('logAppendTimeMs') && weir === -1 && kafka !== NOW)
+    allows: ({ api, path, kafka, weir, history, kafkaParents: [partition] }) => api === 'Produce'
+      && path.endsWith('logAppendTimeMs') && weir === -1 && kafka !== NOW
+      && callsOf(history, api).flatMap(({ response }) => structsIn(response)).some(({ index, baseOffset }) => (
+        index === partition!['index'] && baseOffset === partition!['baseOffset']))
   },
   {
     here: 'Fetch ignores `LastFetchedEpoch`',
@@ -300,9 +304,11 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'none for Java, librdkafka and franz-go, which send -1 and detect truncation with OffsetForLeaderEpoch. '
       + 'kafka-python 3 sends an epoch, but also checks its position when it sees a new leader epoch. '
       + '`@platformatic/kafka` sends one and ignores the reported divergence',
-    allows: ({ api, request, kafkaParents, weirParents }) => api === 'Fetch' && [...kafkaParents, ...weirParents]
-      .some(({ partitionIndex }) => structsIn(request).some(({ partition, lastFetchedEpoch }) => (
-        partition === partitionIndex && Number(lastFetchedEpoch) >= 0))),
+    allows: ({ api, version, request, kafkaParents, weirParents }) => api === 'Fetch' && version >= 12
+      && ['NONE', 'OFFSET_OUT_OF_RANGE'].includes(errorAt(weirParents) ?? '')
+      && kafkaParents.some((one) => (isStruct(one['divergingEpoch']) || errorAt([one]) === 'OFFSET_OUT_OF_RANGE')
+        && structsIn(request).some(({ partition, lastFetchedEpoch }) => (
+          partition === one['partitionIndex'] && Number(lastFetchedEpoch) >= 0))),
     changesState: true
   },
   {
@@ -310,15 +316,16 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'it does, for followers',
     why: 'nodes are recognised by their certificates, not by ACLs',
     cost: 'a user with only that right gets `TOPIC_AUTHORIZATION_FAILED`',
-    allows: ({ api, user, weirParents }) => (
-      api === 'OffsetForLeaderEpoch' && user === 'operator' && errorAt(weirParents) === 'TOPIC_AUTHORIZATION_FAILED')
+    allows: ({ api, user, kafkaParents, weirParents }) => api === 'OffsetForLeaderEpoch' && user === 'operator'
+      && errorAt(weirParents) === 'TOPIC_AUTHORIZATION_FAILED' && errorAt(kafkaParents) !== errorAt(weirParents)
   },
   {
     here: 'One request may change both SCRAM mechanisms of a user',
     kafka: '`DUPLICATE_RESOURCE`',
     why: 'both credentials of a new password take effect together',
     cost: 'a script that relies on it fails with Kafka',
-    allows: (one) => one.api === 'AlterUserScramCredentials' && errorAt(one.kafkaParents) === 'DUPLICATE_RESOURCE'
+    allows: (one) => one.api === 'AlterUserScramCredentials' && hasErrors(one, 'DUPLICATE_RESOURCE', 'NONE',
+      'UNACCEPTABLE_CREDENTIAL', 'UNSUPPORTED_SASL_MECHANISM', 'RESOURCE_NOT_FOUND')
       && new Set(structsIn(one.request).filter(({ name }) => name === one.kafkaParents[0]!['user'])
         .map(({ mechanism }) => mechanism)).size > 1,
     changesState: true
@@ -336,8 +343,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'In a fetch session, a partition of a deleted topic that is named by its id gets `UNKNOWN_TOPIC_ID`',
     kafka: 'the session remembers the name, and the error is the one for that name',
     why: 'sessions hold only what the client sent',
-    cost: 'none: after each of these errors a consumer refreshes its metadata',
-    allows: ({ api, request, weirParents, kafkaParents }) => api === 'Fetch' && Number(request['sessionEpoch']) > 0
+    cost: 'none for Java and librdkafka, which refresh their metadata after each of these errors. franz-go reports '
+      + '`UNKNOWN_TOPIC_ID` to the program from the sixth in a row, as it does outside a session',
+    allows: ({ api, path, request, weirParents, kafkaParents }) => api === 'Fetch'
+      && Number(request['sessionEpoch']) > 0 && path === 'responses.partitions.errorCode'
       && errorAt(weirParents) === 'UNKNOWN_TOPIC_ID' && errorAt(kafkaParents) !== 'NONE'
   },
   {
@@ -375,8 +384,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'once',
     why: 'searching every fetch for repeats would slow down consumers',
     cost: 'none: clients keep their partitions in a map',
-    allows: ({ api, kafka, request, version }) => api === 'Fetch' && kafka === undefined
-      && hasRepeats(version < 13 ? request : { ids: structsIn(request).flatMap(({ topicId }) => topicId ?? []) }),
+    allows: (one) => one.api === 'Fetch' && one.kafka === undefined && isOfRepeated(one),
     changesState: true
   },
   {
@@ -384,7 +392,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'the session keeps the name',
     why: 'the memory of sessions is bounded, and no topic has such a name',
     cost: 'that consumer sends full requests',
-    allows: ({ api, request }) => api === 'Fetch' && Number(request['sessionEpoch']) >= 0
+    allows: ({ api, path, request, version, weir, weirParents }) => api === 'Fetch' && version < 13
+      && (path === 'sessionId' ? weir === 0 : errorAt(weirParents) === 'FETCH_SESSION_ID_NOT_FOUND')
       && structsIn(request['topics']).some(({ topic }) => typeof topic === 'string' && topic.length > 249),
     changesState: true
   },
@@ -393,9 +402,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: '`INVALID_REQUEST` unless both are -1',
     why: 'the meaning is clear, and programs written for earlier releases must keep working',
     cost: 'such a program fails with Kafka',
-    allows: ({ api, kafkaParents, request }) => api === 'CreateTopics' && errorAt(kafkaParents) === 'INVALID_REQUEST'
-      && structsIn(request).some(({ name, assignments, numPartitions, replicationFactor }) => (
-        kafkaParents.some((topic) => topic['name'] === name) && Array.isArray(assignments) && assignments.length > 0
+    allows: (one) => one.api === 'CreateTopics'
+      && hasErrors(one, 'INVALID_REQUEST', 'NONE', 'INVALID_REPLICA_ASSIGNMENT')
+      && structsIn(one.request).some(({ name, assignments, numPartitions, replicationFactor }) => (
+        name === nameOf(one.kafkaParents[0]) && Array.isArray(assignments) && assignments.length > 0
         && (numPartitions === assignments.length || (numPartitions === -1 && replicationFactor !== -1)))),
     changesState: true
   },
@@ -414,9 +424,11 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: '`INVALID_REQUEST`',
     why: 'kafka-go sends an empty value as null, and programs written for earlier releases must keep working',
     cost: 'such a program fails with Kafka',
-    allows: ({ api, kafkaParents, request }) => api.endsWith('AlterConfigs')
-      && errorAt(kafkaParents) === 'INVALID_REQUEST' && structsIn(request).some(({ name, value, configOperation }) => (
-      value === null && configOperation !== 1 && typeof name === 'string' && name.endsWith('.throttled.replicas'))),
+    allows: (one) => one.api.endsWith('AlterConfigs')
+      && hasErrors(one, 'INVALID_REQUEST', 'NONE', 'INVALID_CONFIG', 'UNKNOWN_TOPIC_OR_PARTITION',
+        'INVALID_TOPIC_EXCEPTION', 'TOPIC_AUTHORIZATION_FAILED')
+      && structsIn(one.request).some(({ name, value, configOperation }) => (
+        value === null && configOperation !== 1 && typeof name === 'string' && name.endsWith('.throttled.replicas'))),
     changesState: true
   },
   {

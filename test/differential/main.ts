@@ -71,14 +71,15 @@ function report(results: readonly SeedResult[], findings: readonly Finding[], se
   for (const { recording, compared } of results) coverage.add(recording.exchanges.slice(0, compared))
   const failed = results.filter(({ divergence }) => divergence !== undefined).length
   const steps = results.reduce((sum, { compared }) => sum + compared, 0)
+  const recorded = results.reduce((sum, { recording }) => sum + recording.exchanges.length, 0)
   const unconfirmed = results.flatMap(({ recording: { seed }, unconfirmed: one }) => (
     one === undefined ? [] : [{ seed, kind: signatureOf(one) }]))
   const intended: Record<string, number> = {}
   for (const { here } of results.flatMap((result) => [...result.intended])) intended[here] = (intended[here] ?? 0) + 1
   const differences = findings.map(({ seeds, example }) => ({ seeds, conversation: printDivergence(example) }))
   if (process.env['FORMAT'] === 'json') {
-    console.log(JSON.stringify({ passed: results.length - failed, failed, steps, seconds, differences, unconfirmed,
-      intended, coverage: coverage.counts, missing: coverage.missing }))
+    console.log(JSON.stringify({ passed: results.length - failed, failed, steps, recorded, seconds, differences,
+      unconfirmed, intended, coverage: coverage.counts, missing: coverage.missing }))
     return
   }
   if (runs === 1) console.log(`${printExchanges(results[0]!.recording.exchanges)}\n`)
@@ -90,7 +91,8 @@ function report(results: readonly SeedResult[], findings: readonly Finding[], se
   for (const { seeds, conversation } of differences) {
     console.log(`\nDIFFERENCE in ${seeds.length} conversations, seeds ${seeds.slice(0, 4).join(', ')}\n${conversation}`)
   }
-  console.log(`\n${steps} steps and ${coverage.cells} combinations of API, version and error in ${seconds} s`)
+  console.log(`\n${steps} of ${recorded} steps compared, with ${coverage.cells} combinations of API, version and `
+    + `error, in ${seconds} s`)
   console.log(`${results.length - failed} passed, ${failed} failed`)
 }
 

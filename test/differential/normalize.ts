@@ -7,7 +7,7 @@ import {
   identityOf, LEADER_EPOCHS, MASKED, MASKED_IN, NOW, ORDERED, PRODUCER_IDS, REMOVED, SYMBOL_KINDS, TIMES,
   type Scope, type SymbolKind
 } from './fields.ts'
-import { isStruct, OWN, toJson, type RequestStep, type Struct } from './script.ts'
+import { apiNamed, inVersion, isStruct, OWN, toJson, type RequestStep, type Struct } from './script.ts'
 
 const ANY_PREFIX = /qz[0-9a-z]{6}-/
 const DAY_MS = 86_400_000
@@ -30,8 +30,9 @@ export class Normalizer {
   }
 
   /** The request to send for `step`. A symbol that no response has defined is sent as it is. */
-  request({ request }: RequestStep): Struct {
-    return walk(request, '', scopeOf(request), (value, field, scope) => {
+  request({ api, request, version }: RequestStep): Struct {
+    // A topic id that is not sent must not decide from which leader epoch the request counts.
+    return walk(inVersion(request, apiNamed(api).request, version), '', scopeOf(request), (value, field, scope) => {
       if (value instanceof Uint8Array) {
         return field === 'records' ? withProducerIds(value, (id) => this.#actual(PRODUCER_IDS, id, scope) as number)
           : replaceInBytes(value, OWN, this.prefix)

@@ -1,6 +1,7 @@
 // Plays the steps of a script with one broker, under names of its own, and returns their normalised outcomes.
 
 import { deferred } from '../../src/base/async.ts'
+import { ErrorCode } from '../../src/base/error-code.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
 import { pause } from '../support/ledger.ts'
 import { Housekeeping } from './housekeeping.ts'
@@ -31,7 +32,7 @@ export class Player {
   readonly #address: string
   readonly #patience: Patience
   readonly #normalizer = new Normalizer()
-  readonly #housekeeping = new Housekeeping(() => this.#client('admin#housekeeping'), this.#normalizer)
+  readonly #housekeeping = new Housekeeping((user) => this.#client(`${user}#housekeeping`), this.#normalizer)
   readonly #clients = new Map<string, KafkaClient>()
   readonly #pending = new Map<number, Pending>()
 
@@ -44,6 +45,7 @@ export class Player {
     switch (step.kind) {
       case 'send': return this.#receive(step.id, await this.#start(step))
       case 'poll': return this.#poll(step, isSettled)
+      case 'retry': return this.#poll(step, ({ errorCode }) => errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS)
       case 'receive': {
         const pending = this.#pending.get(step.of)
         return pending === undefined ? null : this.#receive(step.id, pending)
@@ -81,7 +83,7 @@ export class Player {
     const sent = Promise.race([client.send(apiNamed(step.api), step.version, request), client.closed])
     const response = sent.catch(() => undefined).then(async (received): Promise<Raw> => {
       if (isStruct(received)) {
-        await this.#housekeeping.settle(step.api, request)
+        await this.#housekeeping.settle(step.api, request, received)
         return received
       }
       if (this.#clients.get(step.connection) === client) this.#disconnect(step.connection)
@@ -107,7 +109,8 @@ export class Player {
   async #poll(step: RequestStep, isSettled: Condition): Promise<Outcome> {
     const { pollMs, quietMs } = this.#patience
     const endMs = performance.now() + pollMs
-    for (let previous = ''; ; await pause(quietMs)) {
+    // The pauses grow, since a condition that is never met would cost hundreds of requests.
+    for (let previous = '', pauseMs = quietMs; ; await pause(pauseMs), pauseMs *= 1.5) {
       const isLast = performance.now() > endMs
       const raw = await this.#await(await this.#start(step))
       if (typeof raw === 'string') return raw

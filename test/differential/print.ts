@@ -1,11 +1,12 @@
 // Prints conversations and differences for people.
 
 import { ErrorCode } from '../../src/base/error-code.ts'
-import type { Shape, Type } from '../../src/kafka/schema.ts'
 import { decodeBatches } from './batches.ts'
 import type { Difference, Divergence } from './compare.ts'
 import { identityOf, NOW } from './fields.ts'
-import { apiNamed, isStruct, OWN, requestOf, type Exchange, type Outcome, type RequestStep } from './script.ts'
+import {
+  apiNamed, inVersion, isStruct, OWN, requestOf, type Exchange, type Outcome, type RequestStep
+} from './script.ts'
 
 const CONTEXT_CHARS = 400
 const LINE_CHARS = 1_500
@@ -30,7 +31,7 @@ export function printExchanges(exchanges: readonly Exchange[]): string {
     const limit = index === exchanges.length - 1 ? LINE_CHARS : CONTEXT_CHARS
     const action = step.kind === 'sleep' ? `sleep ${step.ms} ms` : step.kind === 'receive' ? `response to ${step.of}`
       : step.kind === 'close' ? `${step.connection} disconnects`
-        : `${step.connection} ${step.kind}s ${step.api} v${step.version} `
+        : `${step.connection} ${step.kind === 'retry' ? 'retries' : `${step.kind}s`} ${step.api} v${step.version} `
           + text(inVersion(step.request, apiNamed(step.api).request, step.version))
     return [`${String(step.id).padStart(4)}. ${cut(action, LINE_CHARS)}`,
       ...(outcome === null || request === undefined ? []
@@ -48,19 +49,6 @@ function differenceText({ path, kafka, weir, kafkaParents }: Difference): string
 
 function outcomeText(outcome: Outcome, { api, version }: RequestStep): string {
   return isStruct(outcome) ? text(inVersion(outcome, apiNamed(api).response, version)) : String(outcome)
-}
-
-/** Without the fields that `version` lacks. */
-function inVersion(value: unknown, shape: Shape, version: number): unknown {
-  if (Array.isArray(value)) return value.map((one) => inVersion(one, shape, version))
-  if (!isStruct(value)) return value
-  const shapeOf = (type: Type): Shape | undefined => (
-    type.kind === 'list' ? shapeOf(type.of) : type.kind === 'struct' ? type.shape : undefined)
-  return Object.fromEntries(Object.entries(shape).flatMap(([name, { traits: { first, last, type } }]) => {
-    if (version < first || version > last || name === 'throttleTimeMs') return []
-    const inner = shapeOf(type)
-    return [[name, inner === undefined ? value[name] : inVersion(value[name], inner, version)]]
-  }))
 }
 
 function text(value: unknown, field = ''): string {

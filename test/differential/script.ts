@@ -4,6 +4,7 @@
 // symbols (normalize.ts). So it can be stored, replayed, and shortened by leaving steps out.
 
 import type { Api } from '../../src/kafka/api.ts'
+import type { Shape, Type } from '../../src/kafka/schema.ts'
 import { APIS } from '../kafka/apis.ts'
 
 /** Begins every name in a script. Each play replaces it with a unique prefix of the same length. */
@@ -16,8 +17,9 @@ export type Struct = Readonly<Record<string, unknown>>
  * - `start` leaves the request pending; a `receive` step waits for its response.
  * - `tell` expects no response.
  * - `poll` repeats a request without side effects until the broker has settled.
+ * - `retry` repeats a request while it gets CONCURRENT_TRANSACTIONS, so it takes effect once.
  */
-export type RequestKind = 'send' | 'start' | 'tell' | 'poll'
+export type RequestKind = 'send' | 'start' | 'tell' | 'poll' | 'retry'
 
 export interface RequestStep {
   readonly id: number
@@ -61,6 +63,19 @@ export function requestOf(step: Step, steps: readonly Step[]): RequestStep | und
 
 export function isStruct(value: unknown): value is Struct {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
+}
+
+/** Without the fields that `version` lacks. */
+export function inVersion(value: unknown, shape: Shape, version: number): unknown {
+  if (Array.isArray(value)) return value.map((one) => inVersion(one, shape, version))
+  if (!isStruct(value)) return value
+  const shapeOf = (type: Type): Shape | undefined => (
+    type.kind === 'list' ? shapeOf(type.of) : type.kind === 'struct' ? type.shape : undefined)
+  return Object.fromEntries(Object.entries(shape).flatMap(([name, { traits: { first, last, type } }]) => {
+    if (version < first || version > last || name === 'throttleTimeMs') return []
+    const inner = shapeOf(type)
+    return [[name, inner === undefined ? value[name] : inVersion(value[name], inner, version)]]
+  }))
 }
 
 /** JSON that keeps bytes. */

@@ -6,9 +6,10 @@ import { CONFIGS } from './configs.ts'
 import { AUTHENTICATION, CLUSTER } from './connections.ts'
 import { COORDINATORS } from './coordinators.ts'
 import { FETCH_SESSIONS, IDEMPOTENCE, RECORDS } from './records.ts'
+import { REGEX_SUBSCRIPTIONS } from './regex-subscriptions.ts'
 import { TOPICS } from './topics.ts'
 
 export const GENERATORS: readonly Generator[] = [
   TOPICS, CONFIGS, RECORDS, IDEMPOTENCE, FETCH_SESSIONS, ACLS, CREDENTIALS, QUOTAS, CLUSTER, AUTHENTICATION,
-  ...COORDINATORS
+  REGEX_SUBSCRIPTIONS, ...COORDINATORS
 ]

@@ -1,6 +1,5 @@
 // A producer of either transaction protocol, with its former instances, and the readers of what it writes.
 
-import { ErrorCode } from '../../../src/base/error-code.ts'
 import {
   describeProducers, fetch, initProducerId, listOffsets, produce
 } from '../../../src/kafka/messages/record-messages.ts'
@@ -44,9 +43,8 @@ export class TransactionalProducer {
   /** Retries as clients do, while the broker aborts the transaction of the former instance. */
   async initialize(former?: Producer, transactionTimeoutMs = LONG_TIMEOUT_MS): Promise<void> {
     const { conversation, transactionalId } = this.#scene
-    const { errorCode, producerEpoch, producerId } = await conversation.admin.poll(
-      initProducerId, { transactionalId, transactionTimeoutMs, ...former },
-      (response) => response.errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS)
+    const { errorCode, producerEpoch, producerId } = await conversation.admin.retry(
+      initProducerId, { transactionalId, transactionTimeoutMs, ...former })
     if (errorCode === 0) this.#history.push({ producerId, producerEpoch })
     else await conversation.admin.poll(describeTransactions, { transactionalIds: [transactionalId] })
   }

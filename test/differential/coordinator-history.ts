@@ -1,0 +1,152 @@
+// Reads from Kafka's side of a conversation whether the situation of an intended difference has arisen.
+
+import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
+import { decodeBatches } from './batches.ts'
+import type { Difference } from './compare.ts'
+import { callsOf, errorAt, structsIn, type Call } from './difference-patterns.ts'
+import { isStruct, toJson, type Struct } from './script.ts'
+
+// ---- members of the new protocol --------------------------------------------------------------------------
+
+/** The earlier successful heartbeats of the member that sends `request`. */
+function heartbeats({ history, request }: Difference): Call[] {
+  return callsOf(history, 'ConsumerGroupHeartbeat').filter(({ response }) => (
+    response['errorCode'] === 0 && response['memberId'] === request['memberId']))
+}
+
+function partitionsIn(value: unknown): string[] {
+  return structsIn(value).flatMap(({ topicId, partitions }) => (
+    Array.isArray(partitions) ? partitions.map((partition) => `${String(topicId)}-${String(partition)}`) : [])).sort()
+}
+
+function lastAssignment(one: Difference): string[] {
+  return partitionsIn(heartbeats(one).findLast(({ response }) => response['assignment'] !== null)?.response)
+}
+
+export function isStaticRejoin(one: Difference): boolean {
+  return one.request['memberEpoch'] === 0 && typeof one.request['instanceId'] === 'string'
+    && Number(heartbeats(one).at(-1)?.response['memberEpoch']) > 0
+}
+
+/** Whether Weir sends Kafka's last assignment again, to a member whose latest report since then is not of it. */
+export function isUnacknowledgedAssignment(one: Difference): boolean {
+  const earlier = heartbeats(one)
+  const assigned = lastAssignment(one).join()
+  const since = earlier.slice(earlier.findLastIndex(({ response }) => response['assignment'] !== null) + 1)
+  const report = [...since, one].map(({ request }) => request['topicPartitions']).findLast(Array.isArray)
+  return partitionsIn(one.weir).join() === assigned
+    && (report === undefined || partitionsIn(report).join() !== assigned)
+}
+
+/** Whether the heartbeat has the member's previous epoch, and reports only partitions that it is assigned. */
+export function isPreviousEpoch(one: Difference): boolean {
+  const { memberEpoch, topicPartitions } = one.request
+  const epochs = [...new Set(heartbeats(one).map(({ response }) => response['memberEpoch']))]
+  return epochs.at(-2) === memberEpoch && Array.isArray(topicPartitions)
+    && partitionsIn(topicPartitions).every((partition) => lastAssignment(one).includes(partition))
+}
+
+/** Whether the heartbeat drops a topic, while the member has not yet reported Kafka's last assignment. */
+export function dropsTopicWhileRevoking(one: Difference): boolean {
+  const { subscribedTopicNames: topics, topicPartitions } = one.request
+  const before = heartbeats(one).map(({ request }) => request['subscribedTopicNames']).findLast(Array.isArray) ?? []
+  return Array.isArray(topics) && before.some((topic) => !topics.includes(topic))
+    && partitionsIn(topicPartitions).some((partition) => !lastAssignment(one).includes(partition))
+}
+
+// ---- classic groups ---------------------------------------------------------------------------------------
+
+/** The states of the classic group, as polled after each request that could change it. */
+export function classicStates({ history }: Difference): unknown[] {
+  return callsOf(history.filter(({ step }) => step.kind === 'poll'), 'DescribeGroups')
+    .map(({ response }) => structsIn(response).find((one) => 'groupState' in one)?.['groupState'])
+}
+
+/** Whether a member of the new protocol joins, or has joined, after a rebalance that ended before its SyncGroup. */
+export function isUpgradeAfterInterruption(one: Difference): boolean {
+  const states = classicStates(one).filter((state) => state !== 'Dead' && state !== '')
+  const isInterrupted = states.includes('Stable') && states.at(-1) !== 'Empty'
+    && states.slice(states.lastIndexOf('Stable'), -1).includes('CompletingRebalance')
+  return isInterrupted && (one.api === 'ConsumerGroupHeartbeat'
+    || callsOf(one.history, 'ConsumerGroupHeartbeat').some(({ response }) => response['errorCode'] === 0))
+}
+
+/** Whether the last member of the new protocol has left, and the classic members have not been assigned anew since. */
+export function isAfterDowngrade({ history }: Difference): boolean {
+  const members = new Set<unknown>()
+  let [hasClassic, isAfter] = [false, false]
+  for (const { api, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
+    const { errorCode, memberEpoch, memberId } = response
+    const state = structsIn(response).find((one) => 'groupState' in one)?.['groupState']
+    if (state === 'Stable' || state === 'Empty') [hasClassic, isAfter] = [state === 'Stable', false]
+    if (api === 'DescribeGroups' || errorCode !== 0) continue
+    if (api === 'JoinGroup') hasClassic = true
+    else if (memberEpoch !== -1) members.add(memberId)
+    else if (members.delete(memberId) && members.size === 0) isAfter = hasClassic
+  }
+  return isAfter
+}
+
+/** Whether the brokers have chosen different members as the leader, after it left or the group changed its protocol. */
+export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boolean {
+  const last = history.findLastIndex(({ outcome }) => isStruct(outcome) && Boolean(outcome['leader']))
+  const since = history.slice(last + 1)
+  const former = structsIn(history[last]?.outcome)[0]?.['leader']
+  const members = new Set(structsIn(callsOf(history, 'DescribeGroups').at(-1)?.response).map((one) => one['memberId']))
+  return members.has(kafka) && members.has(weir) && (callsOf(since, 'ConsumerGroupHeartbeat').length > 0
+    || (callsOf(since, 'LeaveGroup').length > 0 && !members.has(former)))
+}
+
+export function sortedAssignment(bytes: unknown): string | undefined {
+  const read = bytes instanceof Uint8Array ? readConsumerAssignment(bytes) : undefined
+  return read?.ok !== true ? undefined : read.value.assignedPartitions
+    .flatMap(({ partitions, topic }) => partitions.map((partition) => `${topic}-${partition}`)).sort().join()
+}
+
+// ---- offsets and transactions -----------------------------------------------------------------------------
+
+/** Whether Weir returns the last successful commit for the partition, and that was outside a transaction. */
+export function isSuperseded({ history, weirParents: [partition, topic] }: Difference): boolean {
+  const find = (message: Struct, { name, topicId }: Struct) => structsIn(structsIn(message).find((one) => (
+    'partitions' in one && (one['name'] === name || one['topicId'] === topicId))))
+  const isPartition = ({ partitionIndex }: Struct) => partitionIndex === partition!['partitionIndex']
+  const last = callsOf(history, 'OffsetCommit', 'TxnOffsetCommit').findLast(({ request, response }) => {
+    const [sent] = find(request, topic!)
+    return String(request['groupId']).endsWith('group') && sent !== undefined
+      && find(response, sent).some((one) => isPartition(one) && one['errorCode'] === 0)
+  })
+  return last?.api === 'OffsetCommit'
+    && find(last.request, topic!).find(isPartition)?.['committedOffset'] === partition!['committedOffset']
+}
+
+/** Whether the request has the epoch of a transaction that has been aborted, and no other has begun. */
+export function isOfAbortedTransaction({ history, request }: Difference): boolean {
+  const state = callsOf(history, 'DescribeTransactions').flatMap(({ response }) => structsIn(response))
+    .findLast(({ producerId }) => producerId === request['producerId'])
+  return state?.['transactionState'] === 'CompleteAbort'
+    && state['producerEpoch'] === Number(request['producerEpoch']) + 1
+}
+
+/** Whether the partition has rejected a batch of this producer with a higher epoch than the one that it sends now. */
+export function followsRejectedEpoch({ history, request }: Difference): boolean {
+  const sent = (one: Struct): Struct => {
+    const [, topic, partition] = structsIn(one)
+    return { ...decodeBatches(partition!['records'] as Uint8Array)[0], place: [topic!['name'], partition!['index']] }
+  }
+  const now = sent(request)
+  return callsOf(history, 'Produce').filter(({ response }) => errorAt(structsIn(response)) === 'INVALID_PRODUCER_EPOCH')
+    .map((call) => sent(call.request)).some(({ place, producerId, producerEpoch }) => (
+      String(place) === String(now['place']) && producerId === now['producerId']
+      && Number(producerEpoch) > Number(now['producerEpoch'])))
+}
+
+export function followsFencedInit({ history }: Difference): boolean {
+  return callsOf(history.slice(-1), 'InitProducerId').some(({ response }) => errorAt([response]) === 'PRODUCER_FENCED')
+}
+
+/** Whether Weir lists exactly those of Kafka's topics on which the conversation has granted a right. */
+export function listsGrantedTopics({ history, kafka, weir }: Difference): boolean {
+  const granted = new Set(callsOf(history, 'CreateAcls').flatMap(({ request }) => structsIn(request))
+    .map(({ resourceName }) => resourceName))
+  return toJson(weir) === toJson((kafka as string[]).filter((topic) => granted.has(topic)))
+}

@@ -1,0 +1,51 @@
+// The list of intended differences does not hide other differences.
+
+import { expect } from 'chai'
+
+import { differencesOf } from './compare.ts'
+import { readCorpus } from './corpus.ts'
+import { INTENDED_DIFFERENCES } from './intended-differences.ts'
+import { isStruct, requestOf, type Outcome } from './script.ts'
+
+const UNKNOWN_SERVER_ERROR = -1
+const corpus = readCorpus('random')
+
+type Change = (value: unknown, field: string) => unknown
+
+function changed(value: unknown, change: Change, field = ''): unknown {
+  if (Array.isArray(value)) return value.map((one) => changed(one, change, field))
+  if (!isStruct(value)) return change(value, field)
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, changed(one, change, name)]))
+}
+
+/** The fields of the recorded responses in which an entry allows `change`. */
+function allowed(change: Change): string[] {
+  const found = new Set<string>()
+  for (const { exchanges } of corpus) {
+    const steps = exchanges.map(({ step }) => step)
+    for (const [index, { step, outcome }] of exchanges.entries()) {
+      const request = requestOf(step, steps)
+      if (request === undefined) continue
+      const wrong = changed(outcome, change) as Outcome
+      for (const one of differencesOf(request, outcome, wrong, exchanges.slice(0, index))) {
+        const entry = INTENDED_DIFFERENCES.find(({ allows }) => allows?.(one) === true)
+        if (entry !== undefined) found.add(`${one.api} ${one.path}: ${entry.here.slice(0, 60)}`)
+      }
+    }
+  }
+  return [...found]
+}
+
+describe('intended differences from Kafka', function () {
+  this.timeout(120_000)
+
+  it('allow no internal error in any recorded response', () => {
+    expect(allowed((value, field) => (/errorCode$/i.test(field) ? UNKNOWN_SERVER_ERROR : value))).to.deep.equal([])
+  })
+
+  it('allow no arbitrary number in any recorded response', () => {
+    // Another API key would make the API count as missing, which is intended for some.
+    expect(allowed((value, field) => (typeof value === 'number' && !/errorCode$|apiKey/i.test(field)
+      ? 424_242 : value))).to.deep.equal([])
+  })
+})
