@@ -52,6 +52,7 @@ async function runAll(addresses: Addresses) {
     results.push(result)
     if (divergence !== undefined) {
       const finding = findings.get(signatureOf(divergence)) ?? { seeds: [], example: divergence }
+      if (finding.seeds.length === 0) console.error(`\nseed ${seed}: ${signatureOf(divergence)}`)
       findings.set(signatureOf(divergence), finding)
       const isShorter = divergence.exchanges.length < finding.example.exchanges.length
       if (isShorter) finding.example = divergence
