@@ -102,7 +102,7 @@ describe('an OffsetCommit by topic id', () => {
     bench.deleteTopic(TOPIC)
     bench.setTopic(TOPIC, 1)
     const { run } = offsetHandlers(
-      { access: OPEN_ACCESS, groups: bench.groups, timers: bench.time, image: () => imageOnArrival })
+      { access: OPEN_ACCESS, groups: bench.groups, image: () => imageOnArrival })
       .find(({ api }) => api.key === offsetCommit.key)!
     const response = await run({
       groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null, retentionTimeMs: -1,
@@ -122,7 +122,7 @@ describe('an OffsetFetch by topic id', () => {
       bench.deleteTopic(TOPIC)
       if (isRecreated) bench.setTopic(TOPIC, 1)
       const image = () => images.shift() ?? bench.image
-      const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: bench.groups, timers: bench.time, image })
+      const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: bench.groups, image })
         .find(({ api }) => api.key === offsetFetch.key)!
       const response = await run({
         groups: [{

@@ -10,7 +10,6 @@ import {
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
-import type { Timers } from '../../../src/ports.ts'
 import type { AutoCreation } from './auto-creation.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { brokerEndpoints } from './endpoints.ts'
@@ -25,7 +24,6 @@ export interface ClusterNeeds {
   readonly brokerId: number
   readonly autoCreation: AutoCreation
   readonly access: Access
-  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -38,7 +36,7 @@ const IDS_FROM = 12
 
 export function clusterHandlers(needs: ClusterNeeds): readonly Handler[] {
   return [
-    pacedHandler(needs.timers, metadata, async (request, { version, client }, mapPaced) => {
+    pacedHandler(metadata, async (request, { version, client }, mapPaced) => {
       const topics = await topicsOf(needs, request, version, client.principal, mapPaced)
       const image = needs.image()
       return {

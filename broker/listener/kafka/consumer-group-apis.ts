@@ -5,7 +5,6 @@ import type { Access } from '../../../src/access/authorizer.ts'
 import { fault, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import { consumerGroupDescribe, consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Timers } from '../../../src/ports.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { MemberDescription } from '../../group/requests.ts'
 import type { VisibleDescription } from '../../group/visible-description.ts'
@@ -17,7 +16,6 @@ import { distinctNames, pacedHandler } from './pacer.ts'
 export interface ConsumerGroupNeeds {
   readonly access: Access
   readonly groups: GroupCoordinator
-  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -40,7 +38,7 @@ export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handl
         ...answered.value, errorCode: 0, errorMessage: null,
         assignment: assignment === null ? null : { topicPartitions: assignment } }
     }),
-    pacedHandler(needs.timers, consumerGroupDescribe, async (request, { client: { principal } }, mapPaced) => ({
+    pacedHandler(consumerGroupDescribe, async (request, { client: { principal } }, mapPaced) => ({
       groups: await mapPaced(await distinctNames(request.groupIds, mapPaced), (groupId) => {
         const group = describe(groups.describe(groupId, principal), groupId, needs.image())
         return { groupId, ...group, authorizedOperations: request.includeAuthorizedOperations && group.errorCode === 0

@@ -18,6 +18,7 @@ import type { SaslExchange } from '../../../src/login/sasl.ts'
 import type { Clock, Ports, Timers } from '../../../src/ports.ts'
 import { translateErrors } from './error-codes.ts'
 import { errorResponse } from './error-responses.ts'
+import { MS_PER_PERCENT, RequestMeter } from './request-meter.ts'
 
 /** The client that sent a request. */
 export interface Client {
@@ -61,6 +62,8 @@ export interface Call {
   readonly frame: Uint8Array
   /** The request took several turns to decode. Its handler should not process it in one turn either. */
   readonly isLarge: boolean
+  /** For the further turns that the request takes, so that they count for the client's quota. */
+  readonly timers: Timers
   /** Set by a handler to be called once the response was sent. Never called if the connection breaks before. */
   whenSent?: () => void
 }
@@ -88,8 +91,8 @@ export interface Handler {
 }
 
 /**
- * `run` is called in the order of the connection: in the turn in which the request arrived, unless it is large. When it
- * throws, the response has that error for the whole request: the code of a WeirError, or UNKNOWN_SERVER_ERROR.
+ * `run` is called in the order of the connection: for Produce in the turn in which it arrived, unless it is large. When
+ * it throws, the response has that error for the whole request: the code of a WeirError, or UNKNOWN_SERVER_ERROR.
  */
 export function handler<Req extends Shape, Res extends Shape>(
   api: Api<Req, Res>, run: (request: Received<Req>, call: Call) => HandlerResult<Res> | Promise<HandlerResult<Res>>
@@ -114,8 +117,6 @@ const REQUEST_DELAY_MS_MAX = 1_000
  */
 const MUTE_MS_MAX = 10_000
 const INT32_MAX = 2 ** 31 - 1
-/** One percent of a second. */
-const MS_PER_PERCENT = 10
 
 export class Dispatch {
   readonly #handlers: ReadonlyMap<number, Handler>
@@ -170,52 +171,43 @@ export class Dispatch {
     const { version } = header
     const bodyAt = reader.position
     const request = readSmallRequest(api, version, reader)
-    if (request !== undefined) {
-      return this.#run(found, header, request, reader.fault, { version, client, frame, isLarge: false })
+    client.clientId = header.clientId ?? ''
+    const isLarge = request === undefined
+    const timers = isLarge || !carriesRecords(api) ? this.#timersFor(client) : this.#needs.timers
+    const call = { version, client, frame, isLarge, timers }
+    if (!isLarge) {
+      if (timers instanceof RequestMeter) await nextTurn(timers)
+      return this.#run(found, header, request, reader.fault, call)
     }
     client.preventOverlap()
     const body = new ByteReader(frame, bodyAt)
-    const large = await this.#inTurns(readLargeRequest(api, version, body))
-    return this.#run(found, header, large, body.fault, { version, client, frame, isLarge: true })
+    const large = await inTurns(timers, readLargeRequest(api, version, body))
+    return this.#run(found, header, large, body.fault, call)
+  }
+
+  #timersFor(client: Client): Timers {
+    const { quotas, timers } = this.#needs
+    return quotas.perSecond(client, 'request_percentage') === Infinity ? timers : new RequestMeter(this.#needs, client)
   }
 
   async #run(
     { api, run }: Handler, header: RequestHeader, request: Received<Shape>, malformed: string | undefined, call: Call
   ): Promise<DispatchResult> {
     if (malformed !== undefined) return closeAfter(header, `malformed ${api.name}: ${malformed}`)
-    const { client } = call
-    client.clientId = header.clientId ?? ''
+    const { client, timers } = call
+    const meter = timers instanceof RequestMeter ? timers : undefined
     const startedMs = this.#needs.clock.monotonicMs()
     try {
       const running = run(request as never, call)
       const tookMs = this.#needs.clock.monotonicMs() - startedMs
-      this.#needs.quotas.use(client, 'request_percentage', tookMs / MS_PER_PERCENT)
-      const result = this.#throttled(api, client, await running)
-      const encoded = this.#encode(api, header, result, call.isLarge, call.whenSent)
-      return call.isLarge ? await encoded : encoded
+      if (meter === undefined) this.#needs.quotas.use(client, 'request_percentage', tookMs / MS_PER_PERCENT)
+      const result = await running
+      meter?.charge()
+      const encoded = encode(api, header, this.#throttled(api, client, result), call, call.whenSent)
+      return encoded instanceof Promise ? await encoded : encoded
     } catch (error) {
       const errorCode = this.#codeOf(error, api, header, client)
-      const response = errorResponse(api, request, errorCode) ?? closeAfter(header, String(error))
-      return this.#encode(api, header, response, call.isLarge)
-    }
-  }
-
-  #encode(
-    api: Api, { version, correlationId }: RequestHeader, result: HandlerResult<Shape>, isLarge: boolean,
-    whenSent?: () => void): DispatchResult | Promise<DispatchResult> {
-    if (result === NO_RESPONSE || result instanceof CloseConnection) return result
-    translateErrors(api, version, result)
-    if (!isLarge) return { parts: writeResponse(api, version, correlationId, result), whenSent }
-    return this.#inTurns(writeLargeResponse(api, version, correlationId, result)).then((parts) => ({ parts, whenSent }))
-  }
-
-  /** Runs each slice in a turn of its own, and resolves in yet another one. */
-  async #inTurns<T>(work: Sliced<T>): Promise<T> {
-    await nextTurn(this.#needs.timers)
-    for (;;) {
-      const step = work.next()
-      await nextTurn(this.#needs.timers)
-      if (step.done === true) return step.value
+      return encode(api, header, errorResponse(api, request, errorCode) ?? closeAfter(header, String(error)), call)
     }
   }
 
@@ -238,6 +230,32 @@ export class Dispatch {
     if (error instanceof WeirError) return error.code
     this.#needs.onInternalError(error, { request: api.name, version, peer })
     return ErrorCode.UNKNOWN_SERVER_ERROR
+  }
+}
+
+/** Small requests of these APIs are the hot path: they take no extra turn, and their responses are not sliced. */
+function carriesRecords({ key }: Api): boolean { return key === produce.key || key === fetch.key }
+
+function encode(
+  api: Api, { version, correlationId }: RequestHeader, result: HandlerResult<Shape>, { isLarge, timers }: Call,
+  whenSent?: () => void): DispatchResult | Promise<DispatchResult> {
+  if (result === NO_RESPONSE || result instanceof CloseConnection) return result
+  translateErrors(api, version, result)
+  if (!isLarge && carriesRecords(api)) return { parts: writeResponse(api, version, correlationId, result), whenSent }
+  // A small request may have a large response, too.
+  const slices = writeLargeResponse(api, version, correlationId, result)
+  const first = isLarge ? undefined : slices.next()
+  return first?.done === true ? { parts: first.value, whenSent }
+    : inTurns(timers, slices).then((parts) => ({ parts, whenSent }))
+}
+
+/** Runs each slice in a turn of its own, and resolves in yet another one. */
+async function inTurns<T>(timers: Timers, work: Sliced<T>): Promise<T> {
+  await nextTurn(timers)
+  for (;;) {
+    const step = work.next()
+    await nextTurn(timers)
+    if (step.done === true) return step.value
   }
 }
 

@@ -6,7 +6,7 @@ import type { Principal } from '../../../src/base/principal.ts'
 import { SLICE_ELEMENTS } from '../../../src/kafka/message-codec.ts'
 import { fetch as fetchApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received, Sent } from '../../../src/kafka/schema.ts'
-import type { Random } from '../../../src/ports.ts'
+import type { Random, Timers } from '../../../src/ports.ts'
 import { abortedIn } from '../../replica/committed-batches.ts'
 import { findPreferredReadReplica } from '../../replica/preferred-read-replica.ts'
 import { fetch, release, type FetchNeeds, type FetchPartition } from '../../replica/fetch.ts'
@@ -46,24 +46,24 @@ export interface KafkaFetchNeeds extends FetchNeeds {
 
 export function fetchHandler(needs: KafkaFetchNeeds): Handler {
   return handler(fetchApi, async (request, call) => {
-    const { version, client, isLarge } = call
+    const { version, client, isLarge, timers } = call
     const byId = version >= IDS_FROM
     const wanted = wantedPartitions(request, byId)
     const sessionRequest = sessionPart(
-      request, byId, wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(needs, wanted))
+      request, byId, wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(timers, wanted))
     const opened = needs.sessions.open(sessionRequest)
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)
     const partitions = session?.partitions ?? sessionRequest.wanted.map(neverSent)
     const readOf = (partition: SessionPartition) => toRead(needs, client.principal, partition, byId, request.rackId)
-    if (isLarge) await nextTurn(needs.timers)
-    const reads = isLarge ? await pacer(needs.timers)(partitions, readOf) : partitions.map(readOf)
+    if (isLarge) await nextTurn(timers)
+    const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
     // librdkafka rotates its partitions with every request. Those whose turn fell on an empty response would starve.
     const first = session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
       ? needs.random.below(reads.length) : 0
-    const outcomes = rotated(await fetch(needs, {
+    const outcomes = rotated(await fetch(isLarge ? { ...needs, timers } : needs, {
       ...limitsOf(needs, request, reads), scope: scopeOf(request, version), partitions: rotated(reads, first),
       releases: true, isolation
     }, client), -first)
@@ -72,7 +72,7 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     client.throttledSinceMs = isThrottled ? client.throttledSinceMs ?? needs.clock.monotonicMs() : undefined
     const builder = new FetchResponseBuilder(version, isolation === 'committed')
     for (const [index, outcome] of outcomes.entries()) {
-      if (isLarge && index % SLICE_ELEMENTS === 0) await nextTurn(needs.timers)
+      if (isLarge && index % SLICE_ELEMENTS === 0) await nextTurn(timers)
       const partition = partitions[index]!
       const { betterReplica } = reads[index]!
       if (isFull || betterReplica !== undefined || hasChanged(partition, outcome)) {
@@ -150,7 +150,7 @@ function sessionPart(request: FetchRequest, byId: boolean, wanted: readonly Want
   }
 }
 
-async function withoutRepeats({ timers }: FetchNeeds, wanted: readonly WantedPartition[]): Promise<WantedPartition[]> {
+async function withoutRepeats(timers: Timers, wanted: readonly WantedPartition[]): Promise<WantedPartition[]> {
   const seen = new Map<string, Set<number>>()
   const distinct: WantedPartition[] = []
   await pacer(timers)(wanted, (one) => {

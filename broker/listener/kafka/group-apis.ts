@@ -9,7 +9,6 @@ import {
 } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { Timers } from '../../../src/ports.ts'
 import type { InternalTopics } from '../../cluster/internal-topics.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
@@ -24,7 +23,6 @@ export interface GroupNeeds {
   readonly groups: GroupCoordinator
   readonly internalTopics: InternalTopics
   readonly access: Access
-  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -53,7 +51,7 @@ export function groupHandlers(needs: GroupNeeds): readonly Handler[] {
 // ---- FindCoordinator --------------------------------------------------------------------------------------
 
 function findCoordinatorHandler(needs: GroupNeeds): Handler {
-  return pacedHandler(needs.timers, findCoordinator, async (request, { client, version }, mapPaced) => {
+  return pacedHandler(findCoordinator, async (request, { client, version }, mapPaced) => {
     const { coordinatorKeys, key, keyType } = request
     const kind = KINDS.get(keyType)
     if (kind !== undefined) await needs.internalTopics.ensure(kind.topic)
@@ -127,7 +125,7 @@ const MANY_MEMBERS_FROM = 3
 /** In place of the operations that a client may do, when it did not ask for them. */
 export const NOT_ASKED = -(2 ** 31)
 
-function adminHandlers({ access, groups, timers }: GroupNeeds): readonly Handler[] {
+function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
   return [
     handler(listGroups, ({ statesFilter, typesFilter }, { client }) => {
       const found = groups.list(client.principal)
@@ -138,14 +136,14 @@ function adminHandlers({ access, groups, timers }: GroupNeeds): readonly Handler
         groups: found.value.filter(({ groupState, groupType }) => hasState(groupState) && hasType(groupType))
       }
     }),
-    pacedHandler(timers, describeGroups, async (request, { client: { principal }, version }, mapPaced) => ({
+    pacedHandler(describeGroups, async (request, { client: { principal }, version }, mapPaced) => ({
       groups: await mapPaced(await distinctNames(request.groups, mapPaced), (groupId) => {
         const group = describeGroup(groups.describe(groupId, principal), version)
         return { groupId, ...group, authorizedOperations: request.includeAuthorizedOperations && group.errorCode === 0
           ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED }
       })
     })),
-    pacedHandler(timers, deleteGroups, async ({ groupsNames }, { client }, mapPaced) => ({
+    pacedHandler(deleteGroups, async ({ groupsNames }, { client }, mapPaced) => ({
       results: await mapPaced(groupsNames, async (groupId) => (
         { groupId, errorCode: (await groups.delete(groupId, client.principal))?.code ?? 0 }))
     }))

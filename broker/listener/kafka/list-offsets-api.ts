@@ -3,7 +3,6 @@
 import { ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import type { Timers } from '../../../src/ports.ts'
 import { EARLIEST, LATEST, MAX_TIMESTAMP, offsetFor, type OffsetAnswer } from '../../replica/list-offsets.ts'
 import { findLeader, type LookupNeeds, type Wanted } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
@@ -16,8 +15,8 @@ const LATEST_TIERED = -5
 const FIRST_VERSION_OF = new Map([
   [LATEST, 0], [EARLIEST, 0], [MAX_TIMESTAMP, 7], [EARLIEST_LOCAL, 8], [LATEST_TIERED, 9]])
 
-export function listOffsetsHandler(needs: LookupNeeds & { readonly timers: Timers }): Handler {
-  return pacedHandler(needs.timers, listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => ({
+export function listOffsetsHandler(needs: LookupNeeds): Handler {
+  return pacedHandler(listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => ({
     topics: await mapPaced(merged(topics), async ([name, partitions]) => ({
       name,
       partitions: await mapPaced(partitions, async ([partitionIndex, wanted]) => {

@@ -7,7 +7,6 @@ import { getOrCreate } from '../../../src/base/maps.ts'
 import { offsetCommit, offsetDelete, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
 import { NO_UUID, type Received } from '../../../src/kafka/schema.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Timers } from '../../../src/ports.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset } from '../../group/requests.ts'
 import { commitErrors } from './commit-errors.ts'
@@ -18,7 +17,6 @@ import { pacedHandler, type MapPaced } from './pacer.ts'
 export interface OffsetNeeds {
   readonly access: Access
   readonly groups: GroupCoordinator
-  readonly timers: Timers
   image(): MetadataImage
 }
 
@@ -37,7 +35,7 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
   const { groups } = needs
   const resets = new OffsetResets(groups)
   return [
-    pacedHandler(needs.timers, offsetCommit, async (request, { client, isLarge, version }, mapPaced) => {
+    pacedHandler(offsetCommit, async (request, { client, isLarge, timers, version }, mapPaced) => {
       const topics = isLarge ? await mapPaced(request.topics, (topic) => withName(needs.image(), topic, version))
         : request.topics.map((topic) => withName(needs.image(), topic, version))
       const commit = {
@@ -48,9 +46,9 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
             partition: one.partitionIndex, offset: one.committedOffset,
             leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))))
       }
-      if (isLarge) await nextTurn(needs.timers)
+      if (isLarge) await nextTurn(timers)
       const committed = await resets.commit(client, commit)
-      if (isLarge) await nextTurn(needs.timers)
+      if (isLarge) await nextTurn(timers)
       const denied = committed.ok || needs.access.may(client.principal, 'commitOffsets', request.groupId) ? undefined
         : committed.fault.code
       const codes = commitErrors(needs, client.principal, commit.offsets, committed)
@@ -62,7 +60,7 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
           )) }))
       }
     }),
-    pacedHandler(needs.timers, offsetFetch, async (request, call, mapPaced) => {
+    pacedHandler(offsetFetch, async (request, call, mapPaced) => {
       const fetchGroup = (group: RequestedGroup) => fetchOffsets(needs, call, group, request.requireStable, mapPaced)
       if (call.version >= MANY_GROUPS_FROM) {
         return { groups: await mapPaced(await mergeGroups(request.groups, mapPaced), fetchGroup) }

@@ -51,7 +51,7 @@ export async function distinctNames(names: readonly string[], mapPaced: MapPaced
 }
 
 export function pacedHandler<Req extends Shape, Res extends Shape>(
-  timers: Timers, api: Api<Req, Res>,
-  run: (request: Received<Req>, call: Call, mapPaced: MapPaced) => Promise<Sent<Res>>): Handler {
-  return handler(api, (request, call) => run(request, call, pacer(timers)))
+  api: Api<Req, Res>, run: (request: Received<Req>, call: Call, mapPaced: MapPaced) => Promise<Sent<Res>>
+): Handler {
+  return handler(api, (request, call) => run(request, call, pacer(call.timers)))
 }

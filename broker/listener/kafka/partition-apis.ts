@@ -34,7 +34,7 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
           .map(([topic, partitionResult]) => ({ topic, partitionResult }))
       }
     }),
-    pacedHandler(needs.timers, deleteRecords, async ({ topics, timeoutMs }, { client }, mapPaced) => ({
+    pacedHandler(deleteRecords, async ({ topics, timeoutMs }, { client }, mapPaced) => ({
       topics: await mapPaced(topics, async ({ name, partitions }) => ({
         name,
         partitions: await mapPaced(partitions, async ({ partitionIndex, offset }) => {
@@ -45,7 +45,7 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
         })
       }))
     })),
-    pacedHandler(needs.timers, offsetForLeaderEpoch, async ({ topics }, { client }, mapPaced) => ({
+    pacedHandler(offsetForLeaderEpoch, async ({ topics }, { client }, mapPaced) => ({
       topics: await mapPaced(topics, async ({ topic, partitions }) => ({
         topic,
         partitions: await mapPaced(partitions, ({ partition, currentLeaderEpoch, leaderEpoch }) => {

@@ -6,6 +6,7 @@ import { free } from '../../../src/base/free.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { initProducerId, produce as produceApi } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
+import type { Timers } from '../../../src/ports.ts'
 import { BATCH_HEADER_BYTES, codecOf, isTransactional } from '../../../src/records/batch.ts'
 import { checkSingleBatch } from '../../../src/records/validate.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
@@ -36,7 +37,7 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.CORRUPT_MESSAGE, ErrorCode.INVALID_REQUIRED_ACKS])
 
 export function produceHandler(needs: ProduceNeeds): Handler {
-  return handler(produceApi, async (request, { version, client, frame, isLarge }) => {
+  return handler(produceApi, async (request, { version, client, frame, isLarge, timers }) => {
     checkTransactionalId(needs, client.principal, request)
     const all = partitionsOf(request, version)
     const joins = version >= JOINING_FROM
@@ -48,7 +49,7 @@ export function produceHandler(needs: ProduceNeeds): Handler {
           : { transactionalId: request.transactionalId, joins, startsAtZero: joins }
       }, resolve)
     })
-    const outcomes = await (isLarge ? appendInTurns(needs, all, append) : append(all))
+    const outcomes = await (isLarge ? appendInTurns(timers, all, append) : append(all))
     const failed = outcomes.find((outcome) => outcome.fault !== undefined)
     // After a timeout a batch may still wait for its compression or its transaction.
     if (failed === undefined) free(frame)
@@ -56,7 +57,7 @@ export function produceHandler(needs: ProduceNeeds): Handler {
       const respond = (outcome: ProduceOutcome, index: number) => (
         partitionResponse(needs, client.principal, all[index]!, outcome))
       const responses = !isLarge ? outcomes.map(respond)
-        : await pacer(needs.timers)(outcomes.keys(), (index) => respond(outcomes[index]!, index))
+        : await pacer(timers)(outcomes.keys(), (index) => respond(outcomes[index]!, index))
       let next = 0
       return {
         responses: request.topicData.map(({ name, partitionData }) => (
@@ -70,7 +71,7 @@ export function produceHandler(needs: ProduceNeeds): Handler {
 
 /** The parts are appended in order, and wait for their replicas together. */
 async function appendInTurns(
-  { timers }: ProduceNeeds, partitions: readonly ProducePartition[],
+  timers: Timers, partitions: readonly ProducePartition[],
   append: (part: readonly ProducePartition[]) => Promise<ProduceOutcome[]>): Promise<ProduceOutcome[]> {
   const parts: Promise<ProduceOutcome[]>[] = []
   for (let at = 0; at < partitions.length; at += PARTITIONS_PER_TURN) {

@@ -23,7 +23,7 @@ const UNKNOWN = {
 export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly Handler[] {
   const { transactions } = needs
   return [
-    pacedHandler(needs.timers, writeTxnMarkers, async ({ markers }, { client }, mapPaced) => ({
+    pacedHandler(writeTxnMarkers, async ({ markers }, { client }, mapPaced) => ({
       markers: await mapPaced(markers, async ({ coordinatorEpoch, topics, transactionResult, ...producer }) => {
         const places = topics.flatMap(({ name, partitionIndexes }) => (
           partitionIndexes.map((partition) => ({ topic: name, partition }))))
@@ -37,7 +37,7 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
           { partitionIndex: partition, errorCode })).map(([name, partitions]) => ({ name, partitions })) }
       })
     })),
-    pacedHandler(needs.timers, describeTransactions, async ({ transactionalIds }, { client }, mapPaced) => ({
+    pacedHandler(describeTransactions, async ({ transactionalIds }, { client }, mapPaced) => ({
       transactionStates: await mapPaced(await distinctNames(transactionalIds, mapPaced), async (transactionalId) => {
         const found = await transactions.describe(transactionalId, client.principal)
         if (!found.ok) return { ...UNKNOWN, transactionalId, errorCode: found.fault.code }

@@ -1,0 +1,41 @@
+// All turns that a request takes count for its client's request_percentage quota.
+
+import { expect } from 'chai'
+
+import { Dispatch, type Client, type Frame } from '../../broker/listener/kafka/dispatch.ts'
+import { pacedHandler } from '../../broker/listener/kafka/pacer.ts'
+import { Quotas } from '../../src/access/quotas.ts'
+import { noop } from '../../src/base/async.ts'
+import { ANONYMOUS } from '../../src/base/principal.ts'
+import { readResponse, writeRequest } from '../../src/kafka/api.ts'
+import { deleteGroups } from '../../src/kafka/messages/group-messages.ts'
+import { quotaKey } from '../../src/metadata/quota.ts'
+import { failOnInternalError } from '../support/fake-ports.ts'
+import { FakeTime } from '../support/fake-time.ts'
+
+describe('the request time of a Kafka client', () => {
+  /** The quota is 500 ms a second. The handler waits once, and then takes `totalMs` for all items together. */
+  async function throttleTimeAfter(items: number, totalMs: number): Promise<number> {
+    const time = new FakeTime()
+    const limits = new Map([[quotaKey({ user: null }), new Map([['request_percentage', '50']])]])
+    // Unlike FakeTime, Node.js runs promise callbacks after each immediate.
+    const timers = { after: time.after.bind(time), cancel: noop, soon: (run: () => void) => { setImmediate(run) } }
+    const dispatch = new Dispatch([pacedHandler(deleteGroups, async ({ groupsNames }, _call, mapPaced) => {
+      await Promise.resolve()
+      await mapPaced(groupsNames, () => { time.standStill(totalMs / items) })
+      return { results: [] }
+    })], { onInternalError: failOnInternalError, clock: time, timers, quotas: new Quotas(time, () => limits) })
+    const client = { principal: ANONYMOUS, throttle: noop, preventOverlap: noop } as Partial<Client> as Client
+    const frame = Buffer.concat(writeRequest(deleteGroups, { version: 2, correlationId: 1, clientId: null }, {
+      groupsNames: new Array<string>(items).fill('g') }))
+    const { parts } = await dispatch.serve(frame.subarray(4), client) as Frame
+    return readResponse(deleteGroups, 2, Buffer.concat(parts).subarray(4)).response.throttleTimeMs
+  }
+
+  for (const items of [10, 3_000, 20_000]) {
+    it(`includes all work on a request of ${items} items`, async () => {
+      expect(await throttleTimeAfter(items, 400)).to.equal(0)
+      expect(await throttleTimeAfter(items, 1_800)).to.be.above(0)
+    })
+  }
+})
