@@ -2,6 +2,7 @@
 // Compaction leaves the same, so a shard that replays only these is the same shard. Most commits of a busy group are
 // overwritten soon, and need not be decoded.
 
+import { StringMap } from '../../src/base/string-map.ts'
 import { RecordWalker, type StoredRecord } from '../../src/records/record.ts'
 
 export type KeyedRecord = Pick<StoredRecord, 'offset' | 'key' | 'value'>
@@ -18,7 +19,7 @@ interface Place {
 
 export class LatestRecords {
   /** By the bytes of the key, each as one character. */
-  readonly #places = new Map<string, Place>()
+  readonly #places = new StringMap<Place>()
   /** The bytes in which the latest batch has its records. */
   #buffer: Buffer = Buffer.alloc(0)
 

@@ -7,6 +7,7 @@
 // requests of older ones are refused.
 
 import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import type { Timer } from '../../src/ports.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
 import { checkClassicJoin, refusedJoin } from './classic-join.ts'
@@ -45,7 +46,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
   readonly #sessions: MemberSessions<ClassicMember>
   readonly #history: RebalanceHistory
   /** Members that have not sent SyncGroup in this generation. */
-  readonly #unsynced = new Set<string>()
+  readonly #unsynced = new StringMap<true>()
   #state: GroupState = 'Empty'
   #stateSinceMs: number
   #generation = 0
@@ -267,7 +268,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#protocol = chosenProtocol(this.members.all)
     this.#enter('CompletingRebalance')
     for (const member of this.members.all) {
-      this.#unsynced.add(member.id)
+      this.#unsynced.set(member.id, true)
       member.join?.(this.#joined(member))
       member.join = undefined
       this.#sessions.renew(member)
@@ -343,7 +344,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   async #assign({ assignments }: SyncRequest): Promise<void> {
     const generation = this.#generation
-    const byMember = new Map(assignments.map(({ memberId, assignment }) => [memberId, assignment]))
+    const byMember = new StringMap(assignments.map(({ memberId, assignment }) => [memberId, assignment]))
     this.#saving = generation
     const saved = await this.#save((member) => byMember.get(member.id) ?? NO_BYTES)
     if (this.#saving === generation) this.#saving = -1

@@ -2,6 +2,7 @@
 // members were given and have not joined with yet.
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import type { Timer, Timers } from '../../src/ports.ts'
 import type { ClassicMember } from './classic-member.ts'
 import type { MemberIdentity } from './requests.ts'
@@ -13,10 +14,10 @@ export type MemberName = Pick<MemberIdentity, 'groupInstanceId' | 'memberId'>
 
 export class ClassicMembers {
   readonly #timers: Timers
-  readonly #members = new Map<string, ClassicMember>()
-  readonly #byInstance = new Map<string, ClassicMember>()
+  readonly #members = new StringMap<ClassicMember>()
+  readonly #byInstance = new StringMap<ClassicMember>()
   /** With the end of their validity. */
-  readonly #givenIds = new Map<string, Timer>()
+  readonly #givenIds = new StringMap<Timer>()
 
   constructor(timers: Timers) {
     this.#timers = timers

@@ -1,6 +1,7 @@
 // What the coordinator knows of the members of one consumer group beyond its records: when they were last heard of, how
 // long they may take to give partitions up, and who wants to know when there is news for one.
 
+import { StringMap } from '../../src/base/string-map.ts'
 import type { Timer, Timers } from '../../src/ports.ts'
 import type { AssignmentDelivery } from './assignment-delivery.ts'
 import type { ConsumerMember } from './consumer-state.ts'
@@ -27,10 +28,10 @@ export interface ConsumerMembersNeeds {
 
 export class ConsumerMembers {
   readonly #needs: ConsumerMembersNeeds
-  readonly #live = new Map<string, LiveMember>()
+  readonly #live = new StringMap<LiveMember>()
   readonly #sessions: MemberSessions<LiveMember>
   /** By member id. */
-  readonly #watchers = new Map<string, Set<() => void>>()
+  readonly #watchers = new StringMap<Set<() => void>>()
   #willNotify = false
 
   constructor(needs: ConsumerMembersNeeds) {

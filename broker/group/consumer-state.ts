@@ -1,6 +1,7 @@
 // A group of the new protocol as its records tell it. Replaying them is the only way to change it, so every coordinator
 // of the group comes to the same state.
 
+import { StringMap } from '../../src/base/string-map.ts'
 import { difference, intersection, union, type Partitions } from './partitions.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import type { ConsumerMemberRecord, CurrentAssignment, GroupRecord } from './records.ts'
@@ -49,7 +50,7 @@ export class ConsumerState {
     this.epoch = from?.epoch ?? 0
     this.metadataHash = from?.metadataHash ?? 0
     this.assignmentEpoch = from?.assignmentEpoch ?? 0
-    this.members = new Map(from?.members)
+    this.members = new StringMap(from?.members)
     this.expressions = new Map(from?.expressions)
   }
 

@@ -2,6 +2,7 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
@@ -128,7 +129,7 @@ export class GroupShard implements Shard<GroupRecord> {
   #expire(): void {
     this.#deleteOffsetsOfDeletedTopics()
     const nowMs = this.#context.clock.wallMs()
-    const groupsInTransactions = new Set(this.#pending.all.map(({ group }) => group))
+    const groupsInTransactions = new StringMap(this.#pending.all.map(({ group }) => [group, true]))
     for (const group of [...this.groups.all]) {
       const offsets = this.#offsets.of(group.id)
       const expired = expiredOffsets(group, offsets, { nowMs, retentionMs: this.#settings.offsetsRetentionMs })

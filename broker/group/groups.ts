@@ -3,6 +3,7 @@
 import type { Access } from '../../src/access/authorizer.ts'
 import { fault, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
@@ -35,9 +36,9 @@ export class Groups {
   readonly #expressions: TopicExpressions
   /** Why no group may be created now. */
   readonly checkLimit: IdLimit
-  readonly #groups = new Map<string, Group>()
+  readonly #groups = new StringMap<Group>()
   /** Classic groups that were read from the log, and are not alive yet. */
-  readonly #saved = new Map<string, ClassicGroupRecord>()
+  readonly #saved = new StringMap<ClassicGroupRecord>()
 
   constructor(
     context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>,
@@ -192,7 +193,7 @@ export class Groups {
     if (!(group instanceof ConsumerGroup)) return members.map(leave)
     // As in Kafka, each entry is checked before any member leaves, so a repeated one succeeds too.
     const found = members.map((member) => findLeaving(group, member))
-    const left = new Map<string, LeftMember>()
+    const left = new StringMap<LeftMember>()
     return members.map(({ groupInstanceId, memberId }, index) => {
       const one = found[index]!
       const outcome = one.ok ? getOrCreate(left, one.value.id, () => leave(members[index]!)) : one

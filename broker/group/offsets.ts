@@ -1,5 +1,6 @@
 // The offsets that the groups of one shard have committed.
 
+import { StringMap } from '../../src/base/string-map.ts'
 import type { CommittedOffset, GroupRecord } from './records.ts'
 
 type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
@@ -14,7 +15,7 @@ type ByPartition = Map<number, CommittedOffset>
 
 export class Offsets {
   /** By group, topic and partition. */
-  readonly #groups = new Map<string, Map<string, ByPartition>>()
+  readonly #groups = new StringMap<Map<string, ByPartition>>()
 
   get groups(): Iterable<string> { return this.#groups.keys() }
 

@@ -1,6 +1,7 @@
 // Offsets that were committed in transactions which are still open. They count from the marker on, unless somebody has
 // committed another offset for the same partition meanwhile.
 
+import { StringMap } from '../../src/base/string-map.ts'
 import type { GroupRecord } from './records.ts'
 
 export type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
@@ -9,8 +10,8 @@ interface Pending { readonly record: OffsetRecord; readonly offset: number }
 
 export class PendingOffsets {
   /** By group and partition, then by producer id. */
-  readonly #places = new Map<string, Map<number, Pending>>()
-  readonly #producers = new Map<number, Set<string>>()
+  readonly #places = new StringMap<Map<number, Pending>>()
+  readonly #producers = new Map<number, StringMap<true>>()
 
   /** The offsets that `group` has committed for the partition in open transactions. */
   get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
@@ -27,8 +28,8 @@ export class PendingOffsets {
     const key = keyOf(record)
     const place = this.#places.get(key) ?? new Map<number, Pending>()
     this.#places.set(key, place.set(producerId, { record, offset }))
-    const keys = this.#producers.get(producerId) ?? new Set<string>()
-    this.#producers.set(producerId, keys.add(key))
+    const keys = this.#producers.get(producerId) ?? new StringMap<true>()
+    this.#producers.set(producerId, keys.set(key, true))
   }
 
   /** `record` counts: what was committed before it for the same partition does not any more. */
@@ -42,7 +43,7 @@ export class PendingOffsets {
 
   /** Returns what the transaction has committed, in the order of the log, and forgets it. */
   end(producerId: number): readonly Pending[] {
-    const ended = [...this.#producers.get(producerId) ?? []].map((key) => {
+    const ended = [...this.#producers.get(producerId)?.keys() ?? []].map((key) => {
       const pending = this.#places.get(key)!.get(producerId)!
       this.#remove(producerId, key)
       return pending

@@ -1,6 +1,7 @@
 // The range assignor: each member gets consecutive partitions of each of its topics. Topics with the same number of
 // partitions and the same subscribers are divided in the same way.
 
+import { StringMap } from '../../src/base/string-map.ts'
 import { subscriptionsOf, type Assignor } from './assignor.ts'
 import type { TopicPartitions } from './records.ts'
 
@@ -8,7 +9,7 @@ export const assignRanges: Assignor = (members, partitionsOf) => {
   // Static members come first, as in Kafka.
   const sorted = members.toSorted((a, b) => Number(a.instanceId === null) - Number(b.instanceId === null)
     || compareText(a.instanceId ?? a.id, b.instanceId ?? b.id))
-  const assigned = new Map(members.map(({ id }) => [id, [] as TopicPartitions[]]))
+  const assigned = new StringMap(members.map(({ id }) => [id, [] as TopicPartitions[]]))
   for (const [topicId, subscriptions] of subscriptionsOf(sorted).ofTopic) {
     const count = partitionsOf(topicId)
     // Only the first `count` subscribers can get a partition.

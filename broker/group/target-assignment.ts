@@ -2,6 +2,7 @@
 // them ask for.
 
 import { getOrCreate } from '../../src/base/maps.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { ASSIGNORS, DEFAULT_ASSIGNOR } from './assignors.ts'
 import type { ConsumerState } from './consumer-state.ts'
@@ -11,7 +12,7 @@ import { subscriberKey, type RegexPermissions } from './regex-permissions.ts'
 /** By member id. */
 export function assignPartitions(
   state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): ReadonlyMap<string, Partitions> {
-  const topicIdsBySubscription = new Map<string, readonly string[]>()
+  const topicIdsBySubscription = new StringMap<readonly string[]>()
   const members = [...state.members.values()].map(({ id, metadata, target }) => {
     const { instanceId, subscribedTopicNames: names, subscribedTopicRegex: expression } = metadata
     const subscription = JSON.stringify([expression, names, subscriberKey(metadata)])

@@ -4,6 +4,7 @@
 
 import { Heap } from '../../src/base/heap.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import { subscriptionsOf, type Assignor, type AssignorMember, type Subscription } from './assignor.ts'
 
 /** The partitions of one member. */
@@ -33,7 +34,7 @@ export const assignUniformly: Assignor = (members, partitionsOf) => {
   const subscriptions = [...new Set(ofMember)].filter(({ topicIds }) => topicIds.size > 0)
   // A member that has given partitions away may now be able to take some from a member that had no taker before.
   for (let hasMoved = true; hasMoved;) hasMoved = balance(shares, subscriptions, ofTopic)
-  return new Map(members.map(({ id }, index) => [id, [...shares[index]!.topics]
+  return new StringMap(members.map(({ id }, index) => [id, [...shares[index]!.topics]
     .filter(([, partitions]) => partitions.length > 0)
     .map(([topicId, partitions]) => ({ topicId, partitions: partitions.sort(ascending) }))]))
 }

@@ -3,6 +3,7 @@
 
 import { sleep } from '../../src/base/async.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { StringMap } from '../../src/base/string-map.ts'
 import type { Timer } from '../../src/ports.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext } from '../coordinator/shard.ts'
@@ -53,7 +54,7 @@ export interface TransactionListing {
 export class TransactionShard implements Shard<TransactionRecord> {
   readonly #context: ShardContext<TransactionRecord>
   readonly #needs: TransactionNeeds
-  readonly #transactions = new Map<string, Transaction>()
+  readonly #transactions = new StringMap<Transaction>()
 
   constructor(context: ShardContext<TransactionRecord>, needs: TransactionNeeds) {
     this.#context = context

@@ -3,6 +3,7 @@
 
 import { fault, type ErrorName, type Fault } from '../base/error-code.ts'
 import { canonicalHost, principalText, type Principal } from '../base/principal.ts'
+import { StringMap } from '../base/string-map.ts'
 import { CLUSTER_NAME, WILDCARD, OPERATIONS, type Acl, type Operation, type ResourceType } from '../metadata/acl.ts'
 import { AclIndex } from './acl-index.ts'
 import { ACTIONS, type ActionName, type Guarded } from './actions.ts'
@@ -117,7 +118,7 @@ export class Authorizer implements Access {
   #remember(who: Principal, action: ActionName, name: string): Fault | undefined {
     this.refresh()
     let remembered = this.#remembered.get(who)
-    if (remembered === undefined) this.#remembered.set(who, remembered = new Map<string, Fault | undefined>())
+    if (remembered === undefined) this.#remembered.set(who, remembered = new StringMap<Fault | undefined>())
     const key = `${action} ${name}`
     let found = remembered.get(key)
     if (found === undefined && !remembered.has(key)) {

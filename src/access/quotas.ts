@@ -8,6 +8,7 @@
 // waited. Otherwise all would wake at the same time, and the same connection would win every time.
 
 import { canonicalHost, type Principal } from '../base/principal.ts'
+import { StringMap } from '../base/string-map.ts'
 import type { ConfigEntries } from '../metadata/image.ts'
 import { IP_QUOTA_KEY, quotaEntity, quotaKey, type QUOTA_KEYS, type QuotaEntity } from '../metadata/quota.ts'
 import type { Clock } from '../ports.ts'
@@ -36,10 +37,10 @@ export class Quotas {
   readonly #quotas: () => ReadonlyMap<string, ConfigEntries>
   /** The quotas for which `#limits` was found. */
   #known: ReadonlyMap<string, ConfigEntries> | undefined
-  readonly #limits = new Map<string, Meter | undefined>()
+  readonly #limits = new StringMap<Meter | undefined>()
   /** Limits of addresses by their canonical spelling. Built when it is first needed. */
   #addressLimits: Map<string | null, number> | undefined
-  readonly #meters = new Map<string, Meter>()
+  readonly #meters = new StringMap<Meter>()
 
   constructor(clock: Clock, quotas: () => ReadonlyMap<string, ConfigEntries>) {
     this.#clock = clock

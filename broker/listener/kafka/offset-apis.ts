@@ -4,6 +4,7 @@ import type { Access } from '../../../src/access/authorizer.ts'
 import { nextTurn } from '../../../src/base/async.ts'
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import { offsetCommit, offsetDelete, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
 import { NO_UUID, type Received } from '../../../src/kafka/schema.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -95,7 +96,7 @@ type RequestedGroup = Received<typeof offsetFetch.request>['groups'][number]
 
 /** One entry for each group, with the topics of all its entries. Null stands for all committed offsets. */
 async function mergeGroups(entries: readonly RequestedGroup[], mapPaced: MapPaced): Promise<RequestedGroup[]> {
-  const byId = new Map<string, RequestedGroup[]>()
+  const byId = new StringMap<RequestedGroup[]>()
   await mapPaced(entries, (entry) => getOrCreate(byId, entry.groupId, () => []).push(entry))
   return mapPaced(byId.values(), (same) => (same.length === 1 ? same[0]! : {
     ...same[0]!, topics: same.some(({ topics }) => topics === null) ? null : same.flatMap(({ topics }) => topics!) }))

@@ -2,6 +2,7 @@
 // hold it for seconds, and the broker would miss its heartbeats.
 
 import { nextTurn, noop } from '../../../src/base/async.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
 import type { Timers } from '../../../src/ports.ts'
@@ -43,11 +44,10 @@ export function pacer(timers: Timers): MapPaced {
   }
 }
 
-/** The names without repetitions. V8 hashes a long string by its length alone, so a set of them is slow to build. */
-export async function distinctNames(names: readonly string[], mapPaced: MapPaced): Promise<ReadonlySet<string>> {
-  const distinct = new Set<string>()
-  await mapPaced(names, (name) => distinct.add(name))
-  return distinct
+export async function distinctNames(names: readonly string[], mapPaced: MapPaced): Promise<Iterable<string>> {
+  const distinct = new StringMap<true>()
+  await mapPaced(names, (name) => distinct.set(name, true))
+  return distinct.keys()
 }
 
 export function pacedHandler<Req extends Shape, Res extends Shape>(

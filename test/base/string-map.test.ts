@@ -1,0 +1,32 @@
+// StringMap behaves as a Map does, also with keys that V8 hashes by their length alone.
+
+import { expect } from 'chai'
+
+import { seededRandom } from '../../src/base/seeded-random.ts'
+import { StringMap } from '../../src/base/string-map.ts'
+
+describe('StringMap', () => {
+  it('has the entries and the order of a Map after the same changes', () => {
+    const keys = [0, 16_382, 16_383, 32_765, 32_766].flatMap((length) => (
+      ['a', 'b'].flatMap((end) => ['x'.repeat(length) + end, end + 'x'.repeat(length)])))
+    const random = seededRandom(1)
+    const [map, model] = [new StringMap<number>(), new Map<string, number>()]
+    const numbered = (entries: Iterable<[string, number]>) => (
+      Array.from(entries, ([key, value]) => [keys.indexOf(key), value]))
+    for (let step = 0; step < 600; step++) {
+      const key = keys[random.below(keys.length)]!
+      expect([map.get(key), map.has(key)]).to.deep.equal([model.get(key), model.has(key)])
+      if (step === 300) for (const one of [map, model]) one.clear()
+      else if (random.below(3) === 0) expect(map.delete(key)).to.equal(model.delete(key))
+      else for (const one of [map, model]) one.set(key, step)
+      expect([map.get(key), map.size]).to.deep.equal([model.get(key), model.size])
+    }
+    expect(numbered(new StringMap(map))).to.deep.equal(numbered(model))
+    expect([...map.keys()].map((key) => keys.indexOf(key))).to.deep.equal(numbered(model).map(([index]) => index))
+  })
+
+  it('gives V8 no key that it would hash by its length', () => {
+    const map = new StringMap([['x'.repeat(16_384), 1]])
+    expect([...Map.prototype.keys.call(map)].map((key) => typeof key)).to.deep.equal(['object'])
+  })
+})
