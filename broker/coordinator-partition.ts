@@ -27,6 +27,7 @@ export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedP
   }
   return {
     index, leaderEpoch,
+    get batchBytesMax() { return partition.config['max.message.bytes'] },
     get logStartOffset() { return log.logStartOffset },
     get logEndOffset() { return log.logEndOffset },
     read: async (offset) => {

@@ -27,6 +27,6 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 export function readFields(
   shape: Shape, version: number, flexible: boolean, reader: ByteReader): Record<string, unknown> {
   // Whatever was written must load, so only the size of the record limits its elements.
-  const source = { reader, elementsLeft: Infinity, stringBytes: 0, isOneSlice: false }
+  const source = { reader, elementsLeft: Infinity, itemSurcharge: 0, stringBytes: 0, isOneSlice: false }
   return codecFor(shape, { version, flexible }).read(source) as Record<string, unknown>
 }

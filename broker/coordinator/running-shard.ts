@@ -3,6 +3,7 @@
 // A record is appended before the shard replays it, in one turn, so the shard never knows more than its log does.
 // Whoever is answered waits until the replicas have the records as well.
 
+import { assert } from '../../src/base/assert.ts'
 import { deferred, noop, sleep } from '../../src/base/async.ts'
 import {
   ErrorCode, fault, ok, refuse, refuseWith, WeirError, type Fault, type Result
@@ -224,11 +225,20 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     if (this.#state !== 'serving') return Promise.resolve(refuseWith(NOT_COORDINATOR))
     if (records.length === 0) return this.#awaitReplicas(this.#partition.logEndOffset)
     const timestamp = this.#needs.clock.wallMs()
-    const batch = buildBatch(records.map((record) => (
-      { ...this.#needs.codec.encode(record), headers: [], timestamp })),
-    producer === undefined ? {} : { ...producer, transactional: true })
+    const { batchBytesMax } = this.#partition
+    const encoded = []
+    let bytes = 0
+    for (const record of records) {
+      const { key, value } = this.#needs.codec.encode(record)
+      encoded.push({ key, value, headers: [], timestamp })
+      bytes += key.length + (value?.length ?? 0)
+      // The append rejects the batch already. The rest, each with a long group id in its key, may be gigabytes.
+      if (bytes > batchBytesMax) break
+    }
+    const batch = buildBatch(encoded, producer === undefined ? {} : { ...producer, transactional: true })
     const appended = this.#partition.append(batch)
     if (!appended.ok) return Promise.resolve(refuseWith(asCoordinatorFault(appended.fault)))
+    assert(encoded.length === records.length, 'a partition rejects a batch above its limit')
     for (const [index, record] of records.entries()) {
       const offset = appended.value - records.length + index
       if (producer === undefined) this.#shard.replay(record, offset)

@@ -67,6 +67,8 @@ export interface LedPartition {
   readonly leaderEpoch: number
   readonly logStartOffset: number
   readonly logEndOffset: number
+  /** Size of the largest batch that `append` accepts. */
+  readonly batchBytesMax: number
   /** Whole batches from `offset` on, at least one; empty when the log cannot be read. */
   read(offset: number): Promise<{ readonly bytes: Uint8Array; readonly nextOffset: number }>
   /** Appends a batch; the value is the new log end offset. */

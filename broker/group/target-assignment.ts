@@ -17,8 +17,8 @@ export function assignPartitions(
     const { instanceId, subscribedTopicNames: names, subscribedTopicRegex: expression } = metadata
     const subscription = JSON.stringify([expression, names, subscriberKey(metadata)])
     const topicIds = getOrCreate(topicIdsBySubscription, subscription, () => (
-      [...new Set([...names, ...permissions.topicsOf(state, metadata)])]
-        .flatMap((name) => image.topicIdByName.get(name) ?? [])))
+      [...new Set([...names, ...permissions.topicsOf(state, metadata)].map((name) => image.topicIdByName.get(name)))]
+        .filter((topicId) => topicId !== undefined)))
     return { id, instanceId, topicIds, previous: target }
   })
   return ASSIGNORS.get(chosenAssignor(state))!(members, (topicId) => image.topics.get(topicId)?.partitions.length ?? 0)
@@ -33,15 +33,16 @@ export function chosenAssignor({ members }: ConsumerState): string {
   return [...votes].filter(([name]) => ASSIGNORS.has(name)).sort(([, a], [, b]) => b - a)[0]?.[0] ?? DEFAULT_ASSIGNOR
 }
 
-/** The names of all topics to which a member subscribes. The topics may not exist. */
-export function subscribedTopics(state: ConsumerState, permissions: RegexPermissions): ReadonlySet<string> {
+/** The names of all topics to which a member subscribes. Without a filter, the topics may not exist. */
+export function subscribedTopics(
+  state: ConsumerState, permissions: RegexPermissions, isKept = (_name: string) => true): ReadonlySet<string> {
   const names = new Set<string>()
   const matches = new Set<readonly string[]>()
   for (const { metadata } of state.members.values()) {
-    for (const name of metadata.subscribedTopicNames) names.add(name)
+    for (const name of metadata.subscribedTopicNames) if (isKept(name)) names.add(name)
     matches.add(permissions.topicsOf(state, metadata))
   }
-  for (const topics of matches) for (const name of topics) names.add(name)
+  for (const topics of matches) for (const name of topics) if (isKept(name)) names.add(name)
   return names
 }
 
@@ -52,9 +53,9 @@ export function subscribedTopics(state: ConsumerState, permissions: RegexPermiss
 export function subscriptionHash(state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): number {
   let hash = 0x811c9dc5
   const add = (text: string) => { for (const char of text) hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193) }
-  for (const name of [...subscribedTopics(state, permissions)].sort()) {
-    const topic = topicByName(image, name)
-    if (topic !== undefined) add(`${topic.id}:${topic.partitions.length};`)
+  for (const name of [...subscribedTopics(state, permissions, (one) => image.topicIdByName.has(one))].sort()) {
+    const topic = topicByName(image, name)!
+    add(`${topic.id}:${topic.partitions.length};`)
   }
   const permitted = new Map<string, readonly string[]>()
   for (const { metadata } of state.members.values()) {

@@ -76,9 +76,12 @@ export async function fetch(
   let deadlineMs = Infinity
   let firstFaults: readonly number[] | undefined
   for (;;) {
-    const move = watchForMove(needs, principal, request)
+    const move = watchForMove(needs, principal)
     try {
-      if (start.length > PARTITIONS_PER_TURN) await nextTurn(needs.timers)
+      for (let index = 0; index < start.length; index++) {
+        if (start.length > PARTITIONS_PER_TURN && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
+        move.watch(request.partitions[index]!)
+      }
       const outcomes = await readAll(needs, principal, request, progress)
       const faults = outcomes.map(({ fault: found }) => found?.code ?? 0)
       if (firstFaults === undefined) {
@@ -193,7 +196,8 @@ async function readAll(
 }
 
 /** Watches before the read, so that nothing between read and wait is missed. */
-function watchForMove(needs: FetchNeeds, reader: Principal, request: FetchRequest): {
+function watchForMove(needs: FetchNeeds, reader: Principal): {
+  watch(wanted: FetchPartition): void
   happened(timeoutMs: number, signal: AbortSignal): Promise<void>
   stop(): void
 } {
@@ -205,13 +209,13 @@ function watchForMove(needs: FetchNeeds, reader: Principal, request: FetchReques
   }
   const watcher: Watcher = { highWatermarkMoved: move, lost: move }
   const partitions: Partition[] = []
-  for (const wanted of request.partitions) {
-    const found = findReplica(needs, reader, 'fetch', wanted)
-    if (!found.ok) continue
-    found.value.watchers.add(watcher)
-    partitions.push(found.value)
-  }
   return {
+    watch: (wanted) => {
+      const found = findReplica(needs, reader, 'fetch', wanted)
+      if (!found.ok) return
+      found.value.watchers.add(watcher)
+      partitions.push(found.value)
+    },
     happened: (timeoutMs, signal) => new Promise((resolve) => {
       if (moved || signal.aborted) return resolve()
       const timer = needs.timers.after(timeoutMs, move)

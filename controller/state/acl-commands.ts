@@ -1,6 +1,7 @@
 // The commands that add and remove access control lists.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
 import { aclKey, matchesAcl, type Acl, type AclFilter } from '../../src/metadata/acl.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
@@ -30,10 +31,19 @@ export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandR
 /** What each filter has removed. */
 export function deleteAcls(
   image: MetadataImage, { filters }: DeleteAcls): CommandResult<readonly (readonly Acl[])[]> {
-  const left = new Map(image.acls)
+  const all = [...image.acls.values()]
+  const [byName, byPrincipal] = [new Map<string, Acl[]>(), new Map<string, Acl[]>()]
+  for (const acl of all) {
+    getOrCreate(byName, acl.resourceName, () => []).push(acl)
+    getOrCreate(byPrincipal, acl.principal, () => []).push(acl)
+  }
+  const gone = new Set<Acl>()
   const reply = filters.map((filter) => {
-    const removed = [...left.values()].filter((acl) => matchesAcl(filter, acl))
-    for (const acl of removed) left.delete(aclKey(acl))
+    const { patternType, principal, resourceName } = filter
+    const candidates = resourceName !== undefined && patternType !== 'MATCH' ? byName.get(resourceName)
+      : principal !== undefined ? byPrincipal.get(principal) : all
+    const removed = candidates?.filter((acl) => matchesAcl(filter, acl) && !gone.has(acl)) ?? []
+    for (const acl of removed) gone.add(acl)
     return removed
   })
   return accept(reply, reply.flat().map((acl): MetadataRecord => ({ kind: 'removeAcl', ...acl })))

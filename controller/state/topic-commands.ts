@@ -7,7 +7,7 @@ import { topicByName, type MetadataImage, type TopicImage } from '../../src/meta
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionRecord } from '../../src/metadata/records.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { isInternalTopic, topicCollisionFault, topicNameFault } from '../../src/metadata/topic-name.ts'
+import { isInternalTopic, TopicCollisions, topicNameFault } from '../../src/metadata/topic-name.ts'
 import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacity.ts'
 import { activeIn, type CanLead } from './election.ts'
 import { accept, type CommandResult } from './command-result.ts'
@@ -61,6 +61,7 @@ interface CreationBatch {
   readonly capacity: ReplicaCapacity
   readonly active: CanLead
   readonly takenNames: Set<string>
+  readonly collisions: TopicCollisions
   readonly clusterMax: number
   clusterPartitions: number
   commandPartitions: number
@@ -72,7 +73,8 @@ function beginBatch(image: MetadataImage, command: CreateTopics | AddPartitions)
   for (const topic of image.topics.values()) clusterPartitions += topic.partitions.length
   return {
     image, placement: new Placement(image, seed, limits.full), capacity: new ReplicaCapacity(image, limits),
-    active: activeIn(image), takenNames: new Set(), clusterMax, clusterPartitions, commandPartitions: 0
+    active: activeIn(image), takenNames: new Set(), clusterMax, clusterPartitions, commandPartitions: 0,
+    collisions: new TopicCollisions(image.topicIdByName.keys())
   }
 }
 
@@ -113,6 +115,7 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
   const full = batch.capacity.reserve(assignment)
   if (full !== undefined) return refuseWith(full)
   batch.takenNames.add(topic.name)
+  if (replaced === undefined) batch.collisions.add(topic.name)
   const start = { topicId: topic.topicId, leaderEpoch: firstLeaderEpoch(batch.image, topic.name, replaced) }
   return ok({
     assignment,
@@ -148,13 +151,13 @@ function newPartition(
 // ---- checks ---------------------------------------------------------------------------------------------
 
 function checkName(
-  { image, takenNames }: CreationBatch, name: string, replaced: TopicImage | undefined): Fault | undefined {
+  { collisions, image, takenNames }: CreationBatch, name: string, replaced: TopicImage | undefined): Fault | undefined {
   const bad = topicNameFault(name)
   if (bad !== undefined) return bad
   const exists = image.topicIdByName.has(name) && replaced === undefined
   if (exists) return fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
   if (takenNames.has(name)) return fault('INVALID_REQUEST', `topic ${name} is named twice`)
-  return topicCollisionFault(name, image.topicIdByName.keys()) ?? topicCollisionFault(name, takenNames)
+  return collisions.check(name)
 }
 
 function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<Assignment> {

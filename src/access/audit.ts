@@ -8,6 +8,8 @@ import type { Clock, LogFields, Logger } from '../ports.ts'
 const LINES_MAX = 100
 const PERIOD_MS = 10_000
 const TEXT_CHARS_MAX = 500
+/** More than fit in a text. */
+const LIST_ITEMS_MAX = TEXT_CHARS_MAX / 2
 const USER_CHARS_MAX = 250
 
 /** The authorizer has logged these as refusals. */
@@ -108,6 +110,6 @@ function truncated(text: string): string {
 function loggable(value: unknown): unknown {
   if (value instanceof Uint8Array || value === '' || value === null || value === false) return undefined
   if (typeof value !== 'object') return value
-  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map(loggable)
+  if (Array.isArray(value)) return value.length === 0 ? undefined : value.slice(0, LIST_ITEMS_MAX).map(loggable)
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, loggable(field)]))
 }

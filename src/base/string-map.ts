@@ -56,8 +56,11 @@ export class StringMap<V> extends Map<string, V> {
   }
 
   override *keys(): MapIterator<string> { for (const key of super.keys()) yield textOf(key) }
-  override *entries(): MapIterator<[string, V]> { for (const [key, value] of super.entries()) yield [textOf(key), value] }
   override [Symbol.iterator](): MapIterator<[string, V]> { return this.entries() }
+
+  override *entries(): MapIterator<[string, V]> {
+    for (const [key, value] of super.entries()) yield [textOf(key), value]
+  }
 
   override forEach(visit: (value: V, key: string, map: Map<string, V>) => void): void {
     for (const [key, value] of this) visit(value, key, this)

@@ -36,7 +36,8 @@ export function api<const Req extends Shape, const Res extends Shape>(
     codec: (direction, version) => {
       const known = compiled[direction].get(version)
       if (known !== undefined) return known
-      const made = compile(description[direction], { version, flexible: version >= description.flexibleFrom })
+      const made = compile(description[direction], {
+        version, flexible: version >= description.flexibleFrom, isRequest: direction === 'request' })
       compiled[direction].set(version, made)
       return made
     }

@@ -14,6 +14,11 @@ export const TAGGED_FIELDS_MAX = 64
 const STRING_BYTES_MAX = 32_767
 /** Longest text that a field remembers. */
 const REMEMBERED_BYTES_MAX = 255
+/** Fields of requests with the name of a topic, user or setting. One above `NAME_LENGTH_MAX` is rarely valid. */
+const NAME_FIELD = /^(name|topic|(topic|subscribedTopic|resource|entity)Names?|entityType|key)$/
+const NAME_LENGTH_MAX = 255
+/** A longer name counts as one element for each so many characters. */
+const NAME_LENGTH_PER_ELEMENT = 8
 const UUID_BYTES = 16
 const encoder = new TextEncoder()
 /** Reused for every string, because allocating a buffer takes longer than encoding. */
@@ -22,6 +27,8 @@ const encodedString = new Uint8Array(STRING_BYTES_MAX)
 export interface DecodeState {
   readonly reader: ByteReader
   elementsLeft: number
+  /** What the items of the next list cost beyond one element each. */
+  itemSurcharge: number
   /** Of the strings read so far. */
   stringBytes: number
   /** Whether to fail with TOO_LARGE_FOR_ONE_TURN instead of reading more than one slice. */
@@ -52,10 +59,10 @@ export interface StructParts {
   writeTags(to: PartsWriter, value: Readonly<Record<string, unknown>>): void
 }
 
-export interface Version { readonly version: number; readonly flexible: boolean }
+export interface Version { readonly version: number; readonly flexible: boolean; readonly isRequest?: boolean }
 
 export function startDecoding(reader: ByteReader, isOneSlice = false): DecodeState {
-  return { reader, elementsLeft: ELEMENTS_MAX, stringBytes: 0, isOneSlice }
+  return { reader, elementsLeft: ELEMENTS_MAX, itemSurcharge: 0, stringBytes: 0, isOneSlice }
 }
 
 function chargeElements(from: DecodeState, count: number): void {
@@ -77,7 +84,9 @@ export function codecFor(shape: Shape, at: Version): Codec {
 export function compile(shape: Shape, at: Version): Codec {
   const fields = Object.entries(shape)
     .filter(([, { traits }]) => traits.first <= at.version && at.version <= traits.last)
-  const untagged = fields.filter(([, { traits }]) => traits.tag < 0).map(([name, field]) => memberOf(name, field, at))
+  const isListAfter = (index: number) => fields.slice(index + 1).some(([, { traits }]) => traits.type.kind === 'list')
+  const untagged = fields.flatMap(([name, field], index) => (
+    field.traits.tag < 0 ? memberOf(name, field, at, isListAfter(index)) : []))
   const tagged = fields.filter(([, { traits }]) => traits.tag >= 0)
     .map(([name, field]) => ({ ...memberOf(name, field, at), tag: field.traits.tag })).sort((a, b) => a.tag - b.tag)
   assert(tagged.length === 0 || at.flexible, 'tagged fields in flexible versions only')
@@ -117,11 +126,22 @@ export function valueToWrite({ absent, name, nullable }: Member, struct: Readonl
   return given === undefined || (given === null && !nullable) ? absent : given
 }
 
-function memberOf(name: string, { traits }: AnyField, at: Version): Member {
+function memberOf(name: string, { traits }: AnyField, at: Version, precedesList = false): Member {
   const nullable = at.version >= traits.nullableFrom
   // In versions in which the field cannot be null, its default is the empty value.
   const absent = traits.absent === null && !nullable ? emptyOf(traits.type) : traits.absent
-  return { name, codec: codecOf(traits.type, nullable, at), nullable, absent }
+  const onLong = at.isRequest === true && NAME_FIELD.test(name)
+    ? chargeName(precedesList && traits.type.kind === 'string') : undefined
+  return { name, codec: codecOf(traits.type, nullable, at, onLong), nullable, absent }
+}
+
+/** Handlers hash a name, and copy it into keys and error messages: a topic's name once for each of its partitions. */
+function chargeName(precedesList: boolean): OnLongString {
+  return (from, length) => {
+    const elements = Math.ceil(length / NAME_LENGTH_PER_ELEMENT)
+    chargeElements(from, elements)
+    if (precedesList) from.itemSurcharge = elements
+  }
 }
 
 function emptyOf(type: Type): unknown {
@@ -160,7 +180,7 @@ function writeTagged(to: PartsWriter, tagged: readonly TaggedMember[], value: Re
   }
 }
 
-function codecOf(type: Type, nullable: boolean, at: Version): Codec {
+function codecOf(type: Type, nullable: boolean, at: Version, onLong?: OnLongString): Codec {
   switch (type.kind) {
     case 'int8': return simple(1, ({ reader }) => reader.int8(), ({ small }, value) => { small.int8(value as number) })
     case 'int16':
@@ -175,9 +195,9 @@ function codecOf(type: Type, nullable: boolean, at: Version): Codec {
     case 'bool':
       return simple(1, ({ reader }) => reader.int8() !== 0, ({ small }, value) => { small.int8(Number(value)) })
     case 'uuid': return simple(UUID_BYTES, uuidReader(), writeUuid)
-    case 'string': return stringCodec(lengthCodec(at.flexible, 2, nullable))
+    case 'string': return stringCodec(lengthCodec(at.flexible, 2, nullable), onLong)
     case 'bytes': return bytesCodec(lengthCodec(at.flexible, 4, nullable))
-    case 'list': return listCodec(codecOf(type.of, false, at), lengthCodec(at.flexible, 4, nullable))
+    case 'list': return listCodec(codecOf(type.of, false, at, onLong), lengthCodec(at.flexible, 4, nullable))
     case 'struct': return nullable ? nullableStruct(compile(type.shape, at)) : compile(type.shape, at)
   }
 }
@@ -233,13 +253,15 @@ function lengthCodec(flexible: boolean, width: 2 | 4, nullable: boolean): Length
   }
 }
 
+type OnLongString = (from: DecodeState, length: number) => void
+
 function lengthOf(value: { readonly length: number } | null): number { return value === null ? -1 : value.length }
 
 /**
  * A field often has the same text many times in a row, such as the topic of the records that a coordinator reads. Then
  * all share one string: comparing is faster than decoding, and it saves memory.
  */
-function stringCodec(length: LengthCodec): Codec {
+function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
   let last = ''
   return {
     minBytes: length.minBytes,
@@ -257,6 +279,7 @@ function stringCodec(length: LengthCodec): Codec {
       const text = reader.lenientUtf8(size)
       // Only ASCII has as many characters as bytes.
       if (text.length === size && size <= REMEMBERED_BYTES_MAX) last = text
+      else if (text.length > NAME_LENGTH_MAX) onLong?.(from, text.length)
       return text
     },
     write: (to, value) => {
@@ -292,9 +315,11 @@ function listCodec(element: Codec, length: LengthCodec): Codec {
   /** -1 for null. */
   const readCount = (from: DecodeState) => {
     const declared = length.read(from)
+    const { itemSurcharge } = from
+    from.itemSurcharge = 0
     if (declared < 0) return -1
     const count = from.reader.count(declared, element.minBytes)
-    chargeElements(from, count)
+    chargeElements(from, count * (1 + itemSurcharge))
     return count
   }
   return {

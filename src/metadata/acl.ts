@@ -85,8 +85,11 @@ function lengthFault(name: string): string | undefined {
 }
 
 export function matchesAcl(filter: AclFilter, acl: Acl): boolean {
-  const { patternType, resourceName, ...others } = filter
-  if (!Object.entries(others).every(([field, value]) => acl[field as keyof Acl] === value)) return false
+  const { host, operation, patternType, permission, principal, resourceName, resourceType } = filter
+  const isSame = (principal ?? acl.principal) === acl.principal && (host ?? acl.host) === acl.host
+    && (resourceType ?? acl.resourceType) === acl.resourceType && (operation ?? acl.operation) === acl.operation
+    && (permission ?? acl.permission) === acl.permission
+  if (!isSame) return false
   if (patternType !== 'MATCH') {
     return (patternType === undefined || acl.patternType === patternType)
       && (resourceName === undefined || acl.resourceName === resourceName)

@@ -26,13 +26,24 @@ export function topicNameFault(name: string): Fault | undefined {
 }
 
 /** In names of metrics both `.` and `_` become an underscore (KAFKA-2337). */
-export function topicCollisionFault(name: string, others: Iterable<string>): Fault | undefined {
-  if (!/[._]/.test(name)) return undefined
-  const folded = name.replaceAll('.', '_')
-  for (const other of others) {
-    if (other !== name && other.length === name.length && other.replaceAll('.', '_') === folded) {
-      return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with a topic whose name differs only in . and _`)
-    }
+export class TopicCollisions {
+  readonly #byFolded = new Map<string, string>()
+  #unread: Iterable<string>
+
+  /** `existing` is read when the first name with one of these characters is checked. */
+  constructor(existing: Iterable<string>) { this.#unread = existing }
+
+  add(name: string): void {
+    const folded = name.replaceAll('.', '_')
+    // Topics of earlier releases may collide already. Then every name differs from one of them.
+    this.#byFolded.set(folded, this.#byFolded.has(folded) ? '' : name)
   }
-  return undefined
+
+  check(name: string): Fault | undefined {
+    if (!/[._]/.test(name)) return undefined
+    for (const other of this.#unread) this.add(other)
+    this.#unread = []
+    return (this.#byFolded.get(name.replaceAll('.', '_')) ?? name) === name ? undefined
+      : fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with a topic whose name differs only in . and _`)
+  }
 }

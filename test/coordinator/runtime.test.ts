@@ -52,6 +52,7 @@ class TestPartition implements LedPartition {
   isReadable = true
   mayWait = true
   isStillLeader = true
+  readonly batchBytesMax = Infinity
   readonly waiting: ((code: number) => void)[] = []
   lose: () => void = () => { /* nobody leads yet */ }
 

@@ -46,6 +46,7 @@ function elected() {
   const openLog = () => {
     runtime.lead({
       index: 0, leaderEpoch: 0, logStartOffset: 0, logEndOffset: 0, append: () => ok(1), onLost: () => undefined,
+      batchBytesMax: Infinity,
       read: () => Promise.reject(new Error('the log is empty')), confirmLeadership: () => Promise.resolve(true),
       awaitReplicas: (_endOffset, wake) => {
         wake(0)

@@ -135,7 +135,7 @@ export class CoordinatorBench {
   #partition(): LedPartition {
     const { batches } = this
     return {
-      index: 0, leaderEpoch: 1, logStartOffset: 0,
+      index: 0, leaderEpoch: 1, logStartOffset: 0, batchBytesMax: Infinity,
       get logEndOffset() { return batches.length },
       read: (offset) => Promise.resolve({
         bytes: Buffer.concat(batches.slice(offset, offset + READ_BATCHES)),

@@ -2,7 +2,9 @@
 
 import { expect } from 'chai'
 
+import { sortedNames } from '../../broker/listener/kafka/paced-lists.ts'
 import { pacer } from '../../broker/listener/kafka/pacer.ts'
+import { sleep } from '../../src/base/async.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 describe('the pacer of a request', () => {
@@ -32,6 +34,23 @@ describe('the pacer of a request', () => {
     const done = pacer(time)(names(), (name) => name.length)
     expect(visited).to.be.below(10)
     expect(await time.result(done)).to.have.length(100)
+  })
+
+  it('lets at most 2,000 items wait at the same time', async () => {
+    const time = new FakeTime()
+    let [waiting, most] = [0, 0]
+    await time.result(pacer(time)(new Array<number>(5_000).keys(), async () => {
+      most = Math.max(most, ++waiting)
+      await sleep(time, 100)
+      waiting--
+    }))
+    expect(most).to.equal(2_000)
+  })
+
+  it('sorts names and removes repetitions', async () => {
+    const time = new FakeTime()
+    const names = Array.from({ length: 9_000 }, (_, index) => String((index * 7_919) % 5_000))
+    expect(await time.result(sortedNames(names, pacer(time)))).to.deep.equal([...new Set(names)].sort())
   })
 
   it('rejects when an early item fails while later ones still wait', async () => {

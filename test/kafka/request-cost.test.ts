@@ -4,14 +4,17 @@ import { expect } from 'chai'
 
 import { ByteReader, ByteWriter } from '../../src/base/bytes.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
-import { readRequest } from '../../src/kafka/api.ts'
-import { alterUserScramCredentials, describeClientQuotas } from '../../src/kafka/messages/access-messages.ts'
+import { readRequest, readRequestHeader, writeRequest } from '../../src/kafka/api.ts'
+import {
+  alterUserScramCredentials, deleteAcls, describeClientQuotas
+} from '../../src/kafka/messages/access-messages.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { describeConfigs } from '../../src/kafka/messages/config-messages.ts'
 import {
-  consumerGroupDescribe, describeGroups, findCoordinator, joinGroup, offsetCommit, offsetFetch
+  consumerGroupDescribe, describeGroups, findCoordinator, joinGroup, leaveGroup, offsetCommit, offsetFetch
 } from '../../src/kafka/messages/group-messages.ts'
 import { describeProducers, fetch, initProducerId, listOffsets } from '../../src/kafka/messages/record-messages.ts'
+import { electLeaders } from '../../src/kafka/messages/topic-messages.ts'
 import { describeTransactions } from '../../src/kafka/messages/transaction-messages.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -110,10 +113,42 @@ describe('the cost of a request', () => {
     expect(faultOf(4_000)).to.include('more than 200000 elements')
   })
 
-  it('rejects an admin request of more than 10,000 items without forwarding it', async () => {
+  it('rejects an admin request of more than 5,000 items without forwarding it', async () => {
     const { results } = await client.send(describeConfigs, 4, {
-      resources: times(10_001, { resourceType: 2, resourceName: '/', configurationKeys: null }) })
+      resources: times(5_001, { resourceType: 2, resourceName: '/', configurationKeys: null }) })
     expect(results[0]).to.include({ errorCode: ErrorCode.INVALID_REQUEST })
+  })
+
+  it('rejects lists that are too long to succeed, and names the limit', async () => {
+    const { filterResults } = await client.send(deleteAcls, 3, { filters: times(5_001, {
+      resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null, hostFilter: null,
+      operation: 1, permissionType: 1 }) })
+    expect(filterResults.at(-1)).to.include({
+      errorCode: ErrorCode.INVALID_REQUEST, errorMessage: '5001 filters in one request: at most 5000; split it' })
+    const left = await client.send(leaveGroup, 4, { groupId: 'x', members: times(10_001, { memberId: 'm' }) })
+    expect(left.errorCode).to.equal(ErrorCode.INVALID_REQUEST)
+  })
+
+  it('counts a long topic name once for each of its partitions', () => {
+    const faultOf = (length: number, partitions: number) => {
+      const reader = new ByteReader(Buffer.concat(writeRequest(
+        describeProducers, { version: 0, correlationId: 1, clientId: null },
+        { topics: [{ name: 'x'.repeat(length), partitionIndexes: times(partitions, 0) }] })).subarray(4))
+      readRequestHeader(reader)
+      readRequest(describeProducers, 0, reader)
+      return reader.fault
+    }
+    expect([faultOf(249, 10_000), faultOf(32_767, 10)]).to.deep.equal([undefined, undefined])
+    expect(faultOf(32_767, 100)).to.include('more than 200000 elements')
+  })
+
+  it('answers for every partition of an election that takes several calls to the controller', async () => {
+    const partitions = Array.from({ length: 2_100 }, (_, index) => 2_099 - index)
+    const { replicaElectionResults } = await client.send(electLeaders, 2, {
+      electionType: 0, timeoutMs: CALL_MS, topicPartitions: times(2, { topic: 't', partitions }) })
+    expect(replicaElectionResults[0]!.partitionResult.map(({ errorCode, partitionId }) => [partitionId, errorCode]))
+      .to.deep.equal(partitions.map((index) => (
+        [index, index < 200 ? ErrorCode.ELECTION_NOT_NEEDED : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])))
   })
 
   it('answers every item of a request that is spread over several turns, in order', async () => {
@@ -154,6 +189,20 @@ describe('the cost of a request', () => {
     })).topics[0]!.partitions[0]!.errorCode)
     expect([await commit('a'), await commit('b'), await commit('c'), await commit('a')])
       .to.deep.equal([0, 0, ErrorCode.GROUP_MAX_SIZE_REACHED, 0])
+  })
+
+  it('commits the last offset of each partition of a long request, and fetches it', async () => {
+    const indexes = Array.from({ length: 1_200 }, (_, index) => index % 600)
+    const { topics } = await client.send(offsetCommit, 5, {
+      groupId: 'a', generationIdOrMemberEpoch: -1, memberId: '',
+      topics: [{ name: 't', partitions: indexes.map((partitionIndex, committedOffset) => (
+        { partitionIndex, committedOffset })) }] })
+    expect(topics[0]!.partitions.map(({ errorCode }) => errorCode))
+      .to.deep.equal(indexes.map((index) => (index < 200 ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)))
+    const fetched = await client.send(
+      offsetFetch, 5, { groupId: 'a', topics: [{ name: 't', partitionIndexes: indexes }] })
+    expect(fetched.topics[0]!.partitions.map((one) => [one.partitionIndex, one.committedOffset]))
+      .to.deep.equal(indexes.map((index) => [index, index < 200 ? 600 + index : -1]))
   })
 
   it('registers no more than max.transactional.ids ids, and serves those that exist', async () => {

@@ -53,7 +53,7 @@ export function aclHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
 
 /** The number itself when it has no name: the controller refuses that. */
 function nameOf(names: Readonly<Record<string, number>>, number: number): string {
-  return Object.entries(names).find(([, value]) => value === number)?.[0] ?? String(number)
+  return Object.keys(names).find((name) => names[name] === number) ?? String(number)
 }
 
 function filterOf(filter: Filter): WireAcl {

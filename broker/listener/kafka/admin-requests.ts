@@ -1,7 +1,7 @@
 // Shared by the handlers of admin requests: the wait for the controller, and errors in the fields of Kafka's responses.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { ok, refuseWith, WeirError, weirError, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { ok, refuseWith, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
@@ -21,14 +21,6 @@ export function adminTimeoutMs(timeoutMs: number): number { return Math.max(time
 /** For whom a request is forwarded, with the time-out that the request names. */
 export function adminCaller({ principal }: Pick<AdminCaller, 'principal'>, timeoutMs: number): AdminCaller {
   return { principal, timeoutMs: adminTimeoutMs(timeoutMs) }
-}
-
-/** Far more than the controller accepts in one request. */
-const ITEMS_MAX = 10_000
-
-/** Throws INVALID_REQUEST, as the controller would, before any work is done for each of the items. */
-export function checkItemCount({ length }: readonly unknown[]): void {
-  if (length > ITEMS_MAX) throw weirError('INVALID_REQUEST', `${length} items: at most ${ITEMS_MAX}`, 'split it')
 }
 
 /** The response, or the fault that refused the whole call. Kafka's responses repeat that fault for each item. */

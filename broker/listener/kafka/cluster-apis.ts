@@ -14,6 +14,7 @@ import type { AutoCreation } from './auto-creation.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { brokerEndpoints } from './endpoints.ts'
 import { faultResponse } from './error-responses.ts'
+import { sortedNames } from './paced-lists.ts'
 import { pacedHandler, type MapPaced } from './pacer.ts'
 
 type MetadataRequest = Received<typeof metadata.request>
@@ -60,7 +61,8 @@ export function clusterHandlers(needs: ClusterNeeds): readonly Handler[] {
           ? needs.access.operations(client.principal, 'CLUSTER') : NOT_ASKED
       }
     }),
-    handler(describeTopicPartitions, (request, { client }) => topicPartitions(needs, client.principal, request))
+    pacedHandler(describeTopicPartitions, (request, { client }, mapPaced) => (
+      topicPartitions(needs, client.principal, request, mapPaced)))
   ]
 }
 
@@ -85,7 +87,8 @@ async function topicsOf(
     return visibleTopics(access, principal, image).map((topic) => topicMetadata(image, topic, operationsOn(topic.name)))
   }
   if (request.allowAutoTopicCreation) {
-    await autoCreation.createMissing(wanted.flatMap(({ name }) => name ?? []), principal, mapPaced)
+    await autoCreation.createMissing(
+      wanted.map(({ name }) => name).filter((name) => name !== null), principal, mapPaced)
   }
   const image = needs.image()
   return mapPaced(wanted, ({ name, topicId }) => {
@@ -143,42 +146,45 @@ function partitionMetadata(image: MetadataImage, partition: PartitionImage, part
 
 // ---- DescribeTopicPartitions ------------------------------------------------------------------------------
 
+type Page = Sent<typeof describeTopicPartitions.response>
+
 const PARTITIONS_MAX = 2_000
 /** There are no eligible leaders outside the ISR (KIP-966). Clients fail on null. */
 const NO_ELIGIBLE_LEADERS = { eligibleLeaderReplicas: [], lastKnownElr: [] }
 
 /** The topics in order of their names, from the cursor on, up to the limit of partitions in one response. */
-function topicPartitions(
-  needs: ClusterNeeds, who: Principal, request: Received<typeof describeTopicPartitions.request>
-): Sent<typeof describeTopicPartitions.response> {
+async function topicPartitions(
+  needs: ClusterNeeds, who: Principal, request: Received<typeof describeTopicPartitions.request>, mapPaced: MapPaced
+): Promise<Page> {
   const { access } = needs
   const image = needs.image()
   const { cursor } = request
   const names = (request.topics.length > 0 ? request.topics : visibleTopics(access, who, image)).map(({ name }) => name)
-  const wanted = [...new Set(names)].filter((name) => cursor === null || name >= cursor.topicName)
-    .sort((a, b) => (a < b ? -1 : 1))
+  const wanted = await sortedNames(names.filter((name) => cursor === null || name >= cursor.topicName), mapPaced)
   if (cursor !== null
     && (cursor.partitionIndex < 0 || (request.topics.length > 0 && !names.includes(cursor.topicName)))) {
     throw weirError('INVALID_REQUEST',
       `the cursor ${cursor.topicName}-${cursor.partitionIndex} is not among the topics`)
   }
   let left = Math.min(Math.max(request.responsePartitionLimit, 1), PARTITIONS_MAX)
+  const topics: Page['topics'][number][] = []
+  const visible: string[] = []
   // Every page names all of the topics that the caller may not describe.
-  const hidden = new Map(wanted.flatMap((name) => {
+  await mapPaced(wanted, (name) => {
     const refused = access.fault(who, 'describeTopic', name)
-    return refused === undefined ? [] : [[name, refused.code] as const]
-  }))
-  const topics: Sent<typeof describeTopicPartitions.response>['topics'][number][] = [...hidden].map(
-    ([name, errorCode]) => ({ errorCode, name, topicId: NO_UUID, partitions: [] }))
-  for (const name of wanted) {
-    if (hidden.has(name)) continue
-    if (left === 0) return { topics, nextCursor: { topicName: name, partitionIndex: 0 } }
+    if (refused === undefined) visible.push(name)
+    else topics.push({ errorCode: refused.code, name, topicId: NO_UUID, partitions: [] })
+  })
+  let nextCursor: Page['nextCursor'] = null
+  await mapPaced(visible, (name) => {
+    if (left === 0) nextCursor ??= { topicName: name, partitionIndex: 0 }
+    if (nextCursor !== null) return
     const found = findTopic(access, who, image, name)
     const topicAuthorizedOperations = access.operations(who, 'TOPIC', name)
     if (!found.ok) {
       const errorCode = topicNameFault(name)?.code ?? found.fault.code
       topics.push({ errorCode, name, topicId: NO_UUID, partitions: [], topicAuthorizedOperations })
-      continue
+      return
     }
     const topic = found.value
     const from = cursor?.topicName === name ? cursor.partitionIndex : 0
@@ -188,7 +194,7 @@ function topicPartitions(
     topics.push({
       errorCode: 0, name, topicId: topic.id, isInternal: isInternalTopic(name), partitions, topicAuthorizedOperations })
     const next = from + partitions.length
-    if (next < topic.partitions.length) return { topics, nextCursor: { topicName: name, partitionIndex: next } }
-  }
-  return { topics, nextCursor: null }
+    if (next < topic.partitions.length) nextCursor = { topicName: name, partitionIndex: next }
+  })
+  return { topics, nextCursor }
 }

@@ -1,6 +1,7 @@
 // The error code of each partition in OffsetCommit and TxnOffsetCommit. As in Kafka, a partition that is forbidden or
 // unknown keeps its own error whatever the group says.
 
+import type { ActionName } from '../../../src/access/actions.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
 import { ErrorCode, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -13,8 +14,10 @@ export interface CommitErrorNeeds {
   image(): MetadataImage
 }
 
-export function partitionError(needs: CommitErrorNeeds, who: Principal, offset: OffsetToCommit): number | undefined {
-  return needs.access.may(who, 'fetch', offset.topic) ? checkPartitionExists(needs.image(), offset)?.code
+export function partitionError(
+  needs: CommitErrorNeeds, who: Principal, entry: Pick<OffsetToCommit, 'topic' | 'partition'>,
+  action: ActionName = 'fetch'): number | undefined {
+  return needs.access.may(who, action, entry.topic) ? checkPartitionExists(needs.image(), entry)?.code
     : ErrorCode.TOPIC_AUTHORIZATION_FAILED
 }
 

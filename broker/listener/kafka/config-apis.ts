@@ -5,12 +5,14 @@ import { ADMIN_KEYS } from '../../../src/config/admin-keys.ts'
 import { defaultSynonymOf } from '../../../src/config/kafka-broker-keys.ts'
 import { formatValue, lookup } from '../../../src/config/keys.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
+import { bounded } from '../../../src/metadata/bounded.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, checkItemCount, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
-import { handler, type Client, type Handler } from './dispatch.ts'
+import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import type { Client, Handler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
+import { pacedHandler, type MapPaced } from './pacer.ts'
 
 type Described = Awaited<ReturnType<AdminCalls['describeConfigs']>>['resources'][number]
 type ConfigValue = Described['values'][number]
@@ -20,6 +22,10 @@ type Alteration = Parameters<AdminCalls['alterConfigs']>[0]['resources'][number]
 const TOPIC_RESOURCE = 2
 const SCOPES = new Map<number, 0 | 1>([[TOPIC_RESOURCE, 0], [4, 1]])
 const TIMEOUT_MS = 10_000
+/** A resource with its settings takes as long as so many other items. */
+const RESOURCE_WEIGHT = 20
+/** The controller describes every setting of a resource, with its documentation, and all of a call in one turn. */
+const DESCRIPTIONS_PER_CALL = 50
 
 /** Kafka's numbers for the source and the type of a value. */
 const SOURCES: Readonly<Record<string, number>> = { topic: 1, broker: 2, cluster: 3, static: 4, default: 5 }
@@ -31,24 +37,19 @@ const KAFKA_FOREVER = '9223372036854775807'
 
 export function configHandlers(needs: AdminNeeds): readonly Handler[] {
   return [
-    handler(describeConfigs, async ({ resources, includeDocumentation, includeSynonyms }, { client }) => ({
-      results: await forEachResource(resources, (known) => describe(needs, client, known),
+    pacedHandler(describeConfigs, async (request, { client }, mapPaced) => ({
+      results: await forEachResource(request.resources, mapPaced, (known) => describe(needs, client, known),
         (resource, described, refused) => {
-          const wanted = resource.configurationKeys
-          // For all brokers together Kafka lists only what was set.
-          const values = (described?.values ?? []).filter(({ key, source }) => (
-            (wanted === null || wanted.length === 0 || wanted.includes(key))
-            && (resource.resourceName !== '' || source === 'cluster')))
-          const configs = configEntries(values, {
-            documentation: includeDocumentation, synonyms: includeSynonyms,
+          const configs = configEntries(wantedValues(resource, described?.values ?? []), {
+            documentation: request.includeDocumentation, synonyms: request.includeSynonyms,
             isTopic: resource.resourceType === TOPIC_RESOURCE })
           return { ...named(resource), ...errorFields(refused ?? described?.status), configs }
         }, (resource) => descriptionFault(needs, client, resource))
     })),
-    handler(alterConfigs, async (request, { client }) => (
-      { responses: await alter(needs, client, request, (resource) => replacement(needs.image(), resource)) })),
-    handler(incrementalAlterConfigs, async (request, { client }) => (
-      { responses: await alter(needs, client, request, (resource) => increments(needs.image(), resource)) }))
+    pacedHandler(alterConfigs, async (request, { client }, mapPaced) => (
+      { responses: await alter(needs, client, request, mapPaced, (one) => replacement(needs.image(), one)) })),
+    pacedHandler(incrementalAlterConfigs, async (request, { client }, mapPaced) => (
+      { responses: await alter(needs, client, request, mapPaced, (one) => increments(needs.image(), one)) }))
   ]
 }
 
@@ -62,19 +63,18 @@ function toConfigResource({ resourceType, resourceName }: Resource) {
 
 /** Asks the controller, in one call, for the resources that can exist, and answers for all, in order. */
 async function forEachResource<R extends Resource, A, Out>(
-  resources: readonly R[], ask: (known: readonly R[]) => Promise<readonly A[]>,
+  resources: readonly R[], mapPaced: MapPaced, ask: (known: readonly R[]) => Promise<readonly A[]>,
   answer: (resource: R, found: A | undefined, refused: Fault | undefined) => Out,
   check: (resource: R) => Fault | undefined): Promise<Out[]> {
-  checkItemCount(resources)
-  const faults = resources.map(check)
+  const faults = await mapPaced(resources, check, RESOURCE_WEIGHT)
   const known = resources.filter((_, at) => faults[at] === undefined)
   const asked = await resultOf(ask(known))
   const indexes = new Map(known.map((resource, index) => [resource, index]))
-  return resources.map((resource, at) => {
+  return mapPaced(resources.entries(), ([at, resource]) => {
     const index = indexes.get(resource)
     if (index === undefined) return answer(resource, undefined, faults[at])
     return asked.ok ? answer(resource, asked.value[index], undefined) : answer(resource, undefined, asked.fault)
-  })
+  }, RESOURCE_WEIGHT)
 }
 
 /** As in Kafka, a missing permission is reported before an invalid name. */
@@ -93,9 +93,24 @@ function typeFault({ resourceType }: Resource): Fault | undefined {
 
 async function describe(
   { calls }: AdminNeeds, client: Client, resources: readonly Resource[]): Promise<readonly Described[]> {
-  if (resources.length === 0) return []
-  const request = { resources: resources.map(toConfigResource) }
-  return (await calls.describeConfigs(request, adminCaller(client, TIMEOUT_MS))).resources
+  bounded(resources)
+  const described: Described[] = []
+  for (let at = 0; at < resources.length; at += DESCRIPTIONS_PER_CALL) {
+    const request = { resources: resources.slice(at, at + DESCRIPTIONS_PER_CALL).map(toConfigResource) }
+    described.push(...(await calls.describeConfigs(request, adminCaller(client, TIMEOUT_MS))).resources)
+  }
+  return described
+}
+
+function wantedValues(
+  { configurationKeys, resourceName }: Resource & { readonly configurationKeys: readonly string[] | null },
+  values: readonly ConfigValue[]): readonly ConfigValue[] {
+  // For all brokers together Kafka lists only what was set.
+  const listed = values.filter(({ source }) => resourceName !== '' || source === 'cluster')
+  if (configurationKeys === null || configurationKeys.length === 0) return listed
+  const unwanted = new Set(listed.map(({ key }) => key))
+  for (const key of configurationKeys) unwanted.delete(key)
+  return listed.filter(({ key }) => !unwanted.has(key))
 }
 
 /** Configuration values in the form of Kafka's responses. */
@@ -127,13 +142,14 @@ function asKafka(value: string, type: string): string {
 
 async function alter<R extends Alterable>(needs: AdminNeeds, client: Client,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
-  alterationOf: (resource: R) => Alteration) {
+  mapPaced: MapPaced, alterationOf: (resource: R) => Alteration) {
   const { calls, random } = needs
   const keyOf = ({ resourceType, resourceName }: Resource) => `${resourceType} ${resourceName}`
   const repeated = repeatedIn(resources.map(keyOf))
-  return forEachResource(resources, async (known) => {
+  return forEachResource(resources, mapPaced, async (known) => {
     if (known.length === 0) return []
-    const request = { resources: known.map(alterationOf), validateOnly, requestId: random.id() }
+    const request = {
+      resources: await mapPaced(known, alterationOf, RESOURCE_WEIGHT), validateOnly, requestId: random.id() }
     return (await calls.alterConfigs(request, adminCaller(client, TIMEOUT_MS))).resources
   }, (resource, altered, refused) => {
     const { errorCode, errorMessage } = errorFields(refused ?? altered?.status)
@@ -229,7 +245,8 @@ function increments(image: MetadataImage, resource: Increments): Alteration {
       throw weirError('INVALID_REQUEST', `operation ${configOperation} on ${name}: there are 0 to ${SUBTRACT}`)
     } else {
       const items = itemsOf(value ?? '')
-      const others = itemsOf(before.get(name) ?? defaultOf(name)).filter((item) => !items.includes(item))
+      const given = new Set(items)
+      const others = itemsOf(before.get(name) ?? defaultOf(name)).filter((item) => !given.has(item))
       set.push({ key: name, value: [...others, ...configOperation === APPEND ? items : []].join(',') })
     }
   }

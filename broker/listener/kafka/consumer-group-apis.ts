@@ -9,9 +9,10 @@ import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { MemberDescription } from '../../group/requests.ts'
 import type { VisibleDescription } from '../../group/visible-description.ts'
 import { errorFields } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
+import type { Handler } from './dispatch.ts'
 import { groupClient, NOT_ASKED } from './group-apis.ts'
-import { distinctNames, pacedHandler } from './pacer.ts'
+import { distinctNames, sortedNames } from './paced-lists.ts'
+import { pacedHandler } from './pacer.ts'
 
 export interface ConsumerGroupNeeds {
   readonly access: Access
@@ -25,7 +26,10 @@ const OWN_IDS_FROM = 1
 export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handler[] {
   const { access, groups } = needs
   return [
-    handler(consumerGroupHeartbeat, async (request, call) => {
+    pacedHandler(consumerGroupHeartbeat, async (received, call, mapPaced) => {
+      // The coordinator sorts the names in one turn, which is fast if they are in order.
+      const request = !call.isLarge || received.subscribedTopicNames === null ? received
+        : { ...received, subscribedTopicNames: await sortedNames(received.subscribedTopicNames, mapPaced) }
       const answered = request.memberId === '' && call.version >= OWN_IDS_FROM
         ? refuseWith(fault('INVALID_REQUEST', 'memberId is empty: from version 1 on the client chooses it'))
         : await groups.consumerHeartbeat(request, groupClient(call))

@@ -1,36 +1,40 @@
 // DescribeUserScramCredentials and AlterUserScramCredentials: the passwords of users, forwarded to the active
 // controller.
 
-import { fault, weirError } from '../../../src/base/error-code.ts'
+import { fault } from '../../../src/base/error-code.ts'
 import {
   alterUserScramCredentials, describeUserScramCredentials
 } from '../../../src/kafka/messages/access-messages.ts'
 import { scramKeys } from '../../../src/login/scram-keys.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
+import type { Handler } from './dispatch.ts'
 import { faultResponse } from './error-responses.ts'
+import { distinctNames } from './paced-lists.ts'
+import { pacedHandler } from './pacer.ts'
 
 type UserAlteration = Parameters<AdminCalls['alterUsers']>[0]['users'][number]
 
 const TIMEOUT_MS = 10_000
 /** Both mechanisms for as many users as the controller accepts. Each is hashed here, before authorization. */
-const UPSERTIONS_MAX = 2_000
+const CREDENTIALS_MAX = 2_000
+/** Hashing a credential takes as long as so many other items. */
+const HASH_WEIGHT = 10
 /** By Kafka's number. */
 const MECHANISMS = ['UNKNOWN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 
 export function credentialHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
   return [
-    handler(describeUserScramCredentials, async ({ users }, { client }) => {
+    pacedHandler(describeUserScramCredentials, async ({ users }, { client }, mapPaced) => {
       const listed = await resultOf(calls.listUsers({}, adminCaller(client, TIMEOUT_MS)))
       if (!listed.ok) return faultResponse(describeUserScramCredentials, { users }, listed.fault)
       const known = new Map(listed.value.users.map(({ mechanisms, name }) => [name, mechanisms]))
       const wanted = users === null || users.length === 0 ? [...known.keys()] : users.map(({ name }) => name)
       const isRepeated = new Map<string, boolean>()
-      for (const user of wanted) isRepeated.set(user, isRepeated.has(user))
+      await mapPaced(wanted, (user) => isRepeated.set(user, isRepeated.has(user)))
       return {
         errorCode: 0, errorMessage: null,
-        results: [...isRepeated].map(([user, repeated]) => {
+        results: await mapPaced(isRepeated, ([user, repeated]) => {
           const wrong = repeated
             ? fault('DUPLICATE_RESOURCE', `user ${user} is named twice`)
             : known.has(user) ? undefined : fault('RESOURCE_NOT_FOUND', `there is no user ${user} with a password`)
@@ -41,9 +45,13 @@ export function credentialHandlers({ calls, random }: AdminNeeds): readonly Hand
         })
       }
     }),
-    handler(alterUserScramCredentials, async ({ deletions, upsertions }, { client }) => {
-      if (upsertions.length > UPSERTIONS_MAX) {
-        throw weirError('INVALID_REQUEST', `${upsertions.length} credentials: at most ${UPSERTIONS_MAX}`, 'split it')
+    pacedHandler(alterUserScramCredentials, async ({ deletions, upsertions }, { client }, mapPaced) => {
+      const count = deletions.length + upsertions.length
+      if (count > CREDENTIALS_MAX) {
+        const error = errorFields(
+          fault('INVALID_REQUEST', `${count} credentials: at most ${CREDENTIALS_MAX}`, 'split it'))
+        const names = await distinctNames([...deletions, ...upsertions].map(({ name }) => name), mapPaced)
+        return { results: await mapPaced(names, (user) => ({ user, ...error })) }
       }
       const users = new Map<string, { readonly set: UserAlteration['set'][number][]; readonly remove: string[] }>()
       const of = (name: string) => {
@@ -51,10 +59,10 @@ export function credentialHandlers({ calls, random }: AdminNeeds): readonly Hand
         return users.get(name)!
       }
       for (const { mechanism, name } of deletions) of(name).remove.push(nameOf(mechanism))
-      for (const { iterations, mechanism, name, salt, saltedPassword } of upsertions) {
+      await mapPaced(upsertions, ({ iterations, mechanism, name, salt, saltedPassword }) => {
         const known = nameOf(mechanism)
         of(name).set.push({ mechanism: known, iterations, salt, ...scramKeys(known, saltedPassword) })
-      }
+      }, HASH_WEIGHT)
       const altered = await resultOf(calls.alterUsers({
         users: [...users].map(([user, { remove, set }]) => ({ user, remove, set })), requestId: random.id()
       }, adminCaller(client, TIMEOUT_MS)))

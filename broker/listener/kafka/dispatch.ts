@@ -3,7 +3,7 @@
 import type { Quotas } from '../../../src/access/quotas.ts'
 import { nextTurn } from '../../../src/base/async.ts'
 import { ByteReader } from '../../../src/base/bytes.ts'
-import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
+import { ErrorCode, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import {
   readLargeRequest, readRequest, readRequestHeader, readSmallRequest, serves, writeLargeResponse, writeResponse,
@@ -16,6 +16,7 @@ import type { Sliced } from '../../../src/kafka/sliced-codec.ts'
 import type { Login } from '../../../src/login/logins.ts'
 import type { SaslExchange } from '../../../src/login/sasl.ts'
 import type { Clock, Ports, Timers } from '../../../src/ports.ts'
+import { messageOf } from './admin-requests.ts'
 import { translateErrors } from './error-codes.ts'
 import { errorResponse } from './error-responses.ts'
 import { MS_PER_PERCENT, RequestMeter } from './request-meter.ts'
@@ -107,6 +108,8 @@ export interface DispatchNeeds {
   readonly quotas: Quotas
   /** Why a client may not send a request to `api`; undefined when it may. */
   readonly faultOf?: (api: Api, client: Client) => string | undefined
+  /** Why a large request is rejected without running its handler. */
+  readonly checkLimits?: (api: Api, request: unknown) => Fault | undefined
 }
 
 /** Longest wait of a client whose requests take too much time, ms: it must not miss its heartbeats. */
@@ -195,6 +198,11 @@ export class Dispatch {
   ): Promise<DispatchResult> {
     if (malformed !== undefined) return closeAfter(header, `malformed ${api.name}: ${malformed}`)
     const { client, timers } = call
+    const exceeded = call.isLarge ? this.#needs.checkLimits?.(api, request) : undefined
+    if (exceeded !== undefined) {
+      const response = errorResponse(api, request, exceeded.code, messageOf(exceeded))!
+      return encode(api, header, this.#throttled(api, client, response), call)
+    }
     const meter = timers instanceof RequestMeter ? timers : undefined
     const startedMs = this.#needs.clock.monotonicMs()
     try {

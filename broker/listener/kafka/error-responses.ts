@@ -29,17 +29,18 @@ import { errorFields } from './admin-requests.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
-type Row = readonly [key: number, response: (request: never, errorCode: number) => Sent<Shape> | undefined]
+type Respond<Req, Res> = (request: Req, errorCode: number, errorMessage: string | null) => Res | undefined
+type Row = readonly [key: number, response: Respond<never, Sent<Shape>>]
 
 function row<Req extends Shape, Res extends Shape>(
-  { key }: Api<Req, Res>, response: (request: Received<Req>, errorCode: number) => Sent<Res> | undefined): Row {
+  { key }: Api<Req, Res>, response: Respond<Received<Req>, Sent<Res>>): Row {
   return [key, response]
 }
 
 interface Resource { readonly resourceType: number; readonly resourceName: string }
 
-function forResources(resources: readonly Resource[], errorCode: number) {
-  return resources.map(({ resourceType, resourceName }) => ({ resourceType, resourceName, errorCode }))
+function forResources(resources: readonly Resource[], errorCode: number, errorMessage: string | null) {
+  return resources.map(({ resourceType, resourceName }) => ({ resourceType, resourceName, errorCode, errorMessage }))
 }
 
 const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
@@ -148,19 +149,21 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
     results: groupsNames.map((groupId) => ({ groupId, errorCode }))
   })),
 
-  row(createTopics, ({ topics }, errorCode) => ({ topics: topics.map(({ name }) => ({ name, errorCode })) })),
-  row(deleteTopics, ({ topics, topicNames }, errorCode) => ({
-    responses: [...topicNames.map((name) => ({ name, errorCode })),
-      ...topics.map(({ name, topicId }) => ({ name, topicId, errorCode }))]
+  row(createTopics, ({ topics }, errorCode, errorMessage) => ({
+    topics: topics.map(({ name }) => ({ name, errorCode, errorMessage })) })),
+  row(deleteTopics, ({ topics, topicNames }, errorCode, errorMessage) => ({
+    responses: [...topicNames.map((name) => ({ name, errorCode, errorMessage })),
+      ...topics.map(({ name, topicId }) => ({ name, topicId, errorCode, errorMessage }))]
   })),
-  row(createPartitions, ({ topics }, errorCode) => ({ results: topics.map(({ name }) => ({ name, errorCode })) })),
-  row(electLeaders, ({ topicPartitions }, errorCode) => ({
+  row(createPartitions, ({ topics }, errorCode, errorMessage) => ({
+    results: topics.map(({ name }) => ({ name, errorCode, errorMessage })) })),
+  row(electLeaders, ({ topicPartitions }, errorCode, errorMessage) => ({
     errorCode,
     replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => (
-      { topic, partitionResult: partitions.map((partitionId) => ({ partitionId, errorCode })) }))
+      { topic, partitionResult: partitions.map((partitionId) => ({ partitionId, errorCode, errorMessage })) }))
   })),
-  row(alterPartitionReassignments, ({ topics }, errorCode) => ({
-    errorCode,
+  row(alterPartitionReassignments, ({ topics }, errorCode, errorMessage) => ({
+    errorCode, errorMessage,
     responses: topics.map(({ name, partitions }) => (
       { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) }))
   })),
@@ -170,28 +173,31 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
       name, partitions: partitionIndexes.map((partitionIndex) => (
         { partitionIndex, replicas: [], addingReplicas: [], removingReplicas: [] })) }))
   })),
-  row(describeConfigs, ({ resources }, errorCode) => ({
-    results: forResources(resources, errorCode).map((resource) => ({ ...resource, configs: [] })) })),
-  row(alterConfigs, ({ resources }, errorCode) => ({ responses: forResources(resources, errorCode) })),
-  row(incrementalAlterConfigs, ({ resources }, errorCode) => ({ responses: forResources(resources, errorCode) })),
+  row(describeConfigs, ({ resources }, errorCode, errorMessage) => ({
+    results: resources.map(({ resourceType, resourceName }) => (
+      { resourceType, resourceName, errorCode, errorMessage, configs: [] })) })),
+  row(alterConfigs, ({ resources }, ...error) => ({ responses: forResources(resources, ...error) })),
+  row(incrementalAlterConfigs, ({ resources }, ...error) => ({ responses: forResources(resources, ...error) })),
 
   row(describeAcls, (_request, errorCode) => ({ errorCode, resources: [] })),
-  row(createAcls, ({ creations }, errorCode) => ({ results: creations.map(() => ({ errorCode })) })),
-  row(deleteAcls, ({ filters }, errorCode) => ({
-    filterResults: filters.map(() => ({ errorCode, matchingAcls: [] })) })),
+  row(createAcls, ({ creations }, errorCode, errorMessage) => ({
+    results: creations.map(() => ({ errorCode, errorMessage })) })),
+  row(deleteAcls, ({ filters }, errorCode, errorMessage) => ({
+    filterResults: filters.map(() => ({ errorCode, errorMessage, matchingAcls: [] })) })),
   row(describeUserScramCredentials, ({ users }, errorCode) => ({
     errorCode, results: (users ?? []).map(() => ({ user: '', errorCode, credentialInfos: [] })) })),
   row(alterUserScramCredentials, ({ deletions, upsertions }, errorCode) => ({
     results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => ({ user, errorCode }))
   })),
   row(describeClientQuotas, (_request, errorCode) => ({ errorCode, entries: null })),
-  row(alterClientQuotas, ({ entries }, errorCode) => ({
-    entries: entries.map(({ entity }) => ({ errorCode, entity })) }))
+  row(alterClientQuotas, ({ entries }, errorCode, errorMessage) => ({
+    entries: entries.map(({ entity }) => ({ errorCode, errorMessage, entity })) }))
 ])
 
 /** Undefined when the response of this API has no place for an error. */
-export function errorResponse(api: Api, request: unknown, errorCode: number): Sent<Shape> | undefined {
-  return RESPONSES.get(api.key)?.(request as never, errorCode)
+export function errorResponse(
+  api: Api, request: unknown, errorCode: number, errorMessage: string | null = null): Sent<Shape> | undefined {
+  return RESPONSES.get(api.key)?.(request as never, errorCode, errorMessage)
 }
 
 /** As `errorResponse`, with the message, for an API whose response has an error of its own. */

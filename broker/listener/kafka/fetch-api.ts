@@ -51,6 +51,7 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     const wanted = wantedPartitions(request, byId)
     const sessionRequest = sessionPart(
       request, byId, wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(timers, wanted))
+    if (isLarge) await nextTurn(timers)
     const opened = needs.sessions.open(sessionRequest)
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
@@ -158,7 +159,6 @@ async function withoutRepeats(timers: Timers, wanted: readonly WantedPartition[]
     if (!partitions.has(one.partition)) distinct.push(one)
     partitions.add(one.partition)
   })
-  await nextTurn(timers)
   return distinct
 }
 

@@ -4,6 +4,7 @@
 import type { ActionName } from '../../../src/access/actions.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
 import { ErrorCode, fault, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
 import {
   deleteGroups, describeGroups, findCoordinator, heartbeat, joinGroup, leaveGroup, listGroups, syncGroup
 } from '../../../src/kafka/messages/group-messages.ts'
@@ -17,7 +18,8 @@ import { errorFields } from './admin-requests.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
 import { brokerEndpoints, type Endpoint } from './endpoints.ts'
 import { offsetHandlers } from './offset-apis.ts'
-import { distinctNames, pacedHandler } from './pacer.ts'
+import { distinctNames } from './paced-lists.ts'
+import { pacedHandler, type MapPaced } from './pacer.ts'
 
 export interface GroupNeeds {
   readonly groups: GroupCoordinator
@@ -127,10 +129,10 @@ export const NOT_ASKED = -(2 ** 31)
 
 function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
   return [
-    handler(listGroups, ({ statesFilter, typesFilter }, { client }) => {
+    pacedHandler(listGroups, async ({ statesFilter, typesFilter }, { client }, mapPaced) => {
+      const [hasState, hasType] = [await matcherOf(statesFilter, mapPaced), await matcherOf(typesFilter, mapPaced)]
       const found = groups.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, groups: [] }
-      const [hasState, hasType] = [matcherOf(statesFilter), matcherOf(typesFilter)]
       return {
         errorCode: 0,
         groups: found.value.filter(({ groupState, groupType }) => hasState(groupState) && hasType(groupType))
@@ -151,8 +153,9 @@ function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
 }
 
 /** Ignores case. An empty filter matches everything. */
-function matcherOf(filter: readonly string[]): (value: string) => boolean {
-  const wanted = new Set(filter.map((one) => one.toLowerCase()))
+async function matcherOf(filter: readonly string[], mapPaced: MapPaced): Promise<(value: string) => boolean> {
+  const wanted = new StringMap<true>()
+  await mapPaced(filter, (one) => wanted.set(one.toLowerCase(), true))
   return (value) => wanted.size === 0 || wanted.has(value.toLowerCase())
 }
 

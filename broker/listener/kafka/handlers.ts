@@ -32,6 +32,7 @@ import { partitionHandlers } from './partition-apis.ts'
 import { initProducerIdHandler, produceHandler } from './produce-apis.ts'
 import { quorumHandler } from './quorum-api.ts'
 import { quotaHandlers } from './quota-apis.ts'
+import { requestLimits } from './request-limits.ts'
 import { KafkaListener } from './connections.ts'
 import { loginFault, saslHandlers } from './sasl-apis.ts'
 import { topicHandlers } from './topic-apis.ts'
@@ -97,6 +98,8 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
       ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),
       ...reassignmentHandlers(admin),
       quorumHandler({ ...admin, clock })
-    ], { onInternalError, clock, timers, quotas, faultOf: (api, client) => loginFault(logins, api, client) })
+    ], {
+      onInternalError, clock, timers, quotas, faultOf: (api, client) => loginFault(logins, api, client),
+      checkLimits: requestLimits(config['group.max.size']) })
   })
 }

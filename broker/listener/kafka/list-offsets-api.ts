@@ -1,13 +1,14 @@
 // ListOffsets: finds offsets by time, on the leader.
 
 import { ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import { EARLIEST, LATEST, MAX_TIMESTAMP, offsetFor, type OffsetAnswer } from '../../replica/list-offsets.ts'
 import { findLeader, type LookupNeeds, type Wanted } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import type { Handler } from './dispatch.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler, type MapPaced } from './pacer.ts'
 
 /** Special timestamps, each with the first version that knows it. */
 const EARLIEST_LOCAL = -4
@@ -17,7 +18,7 @@ const FIRST_VERSION_OF = new Map([
 
 export function listOffsetsHandler(needs: LookupNeeds): Handler {
   return pacedHandler(listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => ({
-    topics: await mapPaced(merged(topics), async ([name, partitions]) => ({
+    topics: await mapPaced(await merged(topics, mapPaced), async ([name, partitions]) => ({
       name,
       partitions: await mapPaced(partitions, async ([partitionIndex, wanted]) => {
         const refused = needs.access.fault(client.principal, 'findOffsets', name)
@@ -33,15 +34,14 @@ export function listOffsetsHandler(needs: LookupNeeds): Handler {
 }
 
 /** The partitions by topic and index; undefined for one that is named more than once. */
-function merged<T extends { readonly partitionIndex: number }>(
-  topics: readonly { readonly name: string; readonly partitions: readonly T[] }[]
-): Map<string, Map<number, T | undefined>> {
+async function merged<T extends { readonly partitionIndex: number }>(
+  topics: readonly { readonly name: string; readonly partitions: readonly T[] }[], mapPaced: MapPaced
+): Promise<Map<string, Map<number, T | undefined>>> {
   const byTopic = new Map<string, Map<number, T | undefined>>()
-  for (const { name, partitions } of topics) {
-    const found = byTopic.get(name) ?? new Map<number, T | undefined>()
-    for (const one of partitions) found.set(one.partitionIndex, found.has(one.partitionIndex) ? undefined : one)
-    byTopic.set(name, found)
-  }
+  await mapPaced(topics, ({ name, partitions }) => {
+    const found = getOrCreate(byTopic, name, () => new Map<number, T | undefined>())
+    return mapPaced(partitions, (one) => found.set(one.partitionIndex, found.has(one.partitionIndex) ? undefined : one))
+  })
   return byTopic
 }
 

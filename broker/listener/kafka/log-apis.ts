@@ -6,13 +6,15 @@ import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { describeLogDir, type LogDirNeeds } from '../../replica/log-dir.ts'
 import { findReplica, type LookupNeeds } from '../../replica/lookup.ts'
 import { byTopic, errorFields } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
+import type { Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
+import { pacedHandler } from './pacer.ts'
 
 export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[] {
   return [
-    handler(describeLogDirs, async ({ topics }, { client }) => {
-      const wanted = topics === null ? undefined : partitionsByTopic(topics, (one) => [one.topic, one.partitions])
+    pacedHandler(describeLogDirs, async ({ topics }, { client }, mapPaced) => {
+      const wanted = topics === null ? undefined
+        : await partitionsByTopic(topics, (one) => [one.topic, one.partitions], mapPaced)
       const { path, totalBytes, usableBytes, replicas } = await describeLogDir(needs, client.principal)
       const shown = replicas.filter(({ topic, partition }) => (
         wanted === undefined || wanted.get(topic)?.has(partition) === true))
@@ -26,10 +28,11 @@ export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[
         }]
       }
     }),
-    handler(describeProducers, ({ topics }, { client }) => ({
-      topics: [...partitionsByTopic(topics, (one) => [one.name, one.partitionIndexes])].map(([name, indexes]) => ({
+    pacedHandler(describeProducers, async ({ topics }, { client }, mapPaced) => {
+      const wanted = await partitionsByTopic(topics, (one) => [one.name, one.partitionIndexes], mapPaced)
+      return { topics: await mapPaced(wanted, async ([name, indexes]) => ({
         name,
-        partitions: [...indexes].map((partitionIndex) => {
+        partitions: await mapPaced(indexes, (partitionIndex) => {
           const found = findReplica(
             needs, client.principal, 'describeProducers', { topic: name, partition: partitionIndex })
           // Java retries an unknown topic for ever, but not an invalid name.
@@ -37,7 +40,7 @@ export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[
           if (!found.ok) return { partitionIndex, ...errorFields(wrong), activeProducers: [] }
           return { partitionIndex, errorCode: 0, activeProducers: found.value.log.activeProducers }
         })
-      }))
-    }))
+      })) }
+    })
   ]
 }

@@ -1,37 +1,43 @@
 // ElectLeaders, DeleteRecords and OffsetForLeaderEpoch.
 
-import { weirError } from '../../../src/base/error-code.ts'
+import { ok, weirError, type Result } from '../../../src/base/error-code.ts'
 import { deleteRecords, offsetForLeaderEpoch } from '../../../src/kafka/messages/record-messages.ts'
 import { electLeaders } from '../../../src/kafka/messages/topic-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { AdminCaller } from '../../cluster/admin-calls.ts'
 import { findLeader } from '../../replica/lookup.ts'
 import { deleteRecordsBefore, type DeleteRecordsNeeds } from '../../replica/delete-records.ts'
-import { adminCaller, byTopic, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import type { Handler } from './dispatch.ts'
+import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
+import { groupByTopic, mapPartitions } from './paced-lists.ts'
 import { pacedHandler } from './pacer.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
+/** The controller decides each call in one turn of its event loop. */
+const ELECTIONS_PER_CALL = 1_000
 
 export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): readonly Handler[] {
   return [
-    handler(electLeaders, async (request, { client }) => {
+    pacedHandler(electLeaders, async (request, { client }, mapPaced) => {
       const { electionType, topicPartitions, timeoutMs } = request
       if (electionType !== PREFERRED && electionType !== UNCLEAN) {
         throw weirError('INVALID_REQUEST', `election type ${electionType}: there are preferred (0) and unclean (1)`)
       }
       const unclean = electionType === UNCLEAN
       const partitions = topicPartitions === null ? electable(needs.image(), unclean)
-        : topicPartitions.flatMap(({ topic, partitions: all }) => all.map((partition) => ({ topic, partition })))
-      const elected = await resultOf(needs.calls.electLeaders(
-        { partitions, unclean, requestId: needs.random.id() }, adminCaller(client, timeoutMs)))
+        : await mapPartitions(
+          [...await partitionsByTopic(topicPartitions, (one) => [one.topic, one.partitions], mapPaced)],
+          ([, indexes]) => [...indexes], (partition, [topic]) => ({ topic, partition }), mapPaced)
+      const elected = await elect(needs, partitions, unclean, adminCaller(client, timeoutMs))
       if (!elected.ok) return faultResponse(electLeaders, request, elected.fault)
+      const results = await groupByTopic(elected.value, ({ partition, status }) => (
+        { partitionId: partition, ...errorFields(status) }), mapPaced)
       return {
         errorCode: 0,
-        replicaElectionResults: byTopic(elected.value.partitions, ({ partition, status }) => (
-          { partitionId: partition, ...errorFields(status) }))
-          .map(([topic, partitionResult]) => ({ topic, partitionResult }))
+        replicaElectionResults: await mapPaced(results, ([topic, partitionResult]) => ({ topic, partitionResult }))
       }
     }),
     pacedHandler(deleteRecords, async ({ topics, timeoutMs }, { client }, mapPaced) => ({
@@ -59,6 +65,26 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
       }))
     }))
   ]
+}
+
+interface TopicPartition { readonly topic: string; readonly partition: number }
+interface Election extends TopicPartition { readonly status: Parameters<typeof errorFields>[0] }
+
+/** Elections are independent of each other. When a later call fails, the partitions that are left get its error. */
+async function elect(
+  { calls, random }: AdminNeeds, partitions: readonly TopicPartition[], unclean: boolean, caller: AdminCaller
+): Promise<Result<Election[]>> {
+  const elections: Election[] = []
+  for (let at = 0; at === 0 || at < partitions.length; at += ELECTIONS_PER_CALL) {
+    const elected = await resultOf(calls.electLeaders(
+      { partitions: partitions.slice(at, at + ELECTIONS_PER_CALL), unclean, requestId: random.id() }, caller))
+    if (!elected.ok) {
+      return at === 0 ? elected : ok(elections.concat(
+        partitions.slice(at).map(({ partition, topic }) => ({ topic, partition, status: elected.fault }))))
+    }
+    elections.push(...elected.value.partitions)
+  }
+  return ok(elections)
 }
 
 /** The partitions whose leader an election would change. */

@@ -18,6 +18,7 @@ import type { TransactionCoordinator } from '../../transaction/transaction-coord
 import { adminTimeoutMs, messageOf } from './admin-requests.ts'
 import { CloseConnection, handler, NO_RESPONSE, type Handler } from './dispatch.ts'
 import { leaderEndpoints } from './endpoints.ts'
+import { mapPartitions } from './paced-lists.ts'
 import { pacer } from './pacer.ts'
 
 type ProduceRequest = Received<typeof produceApi.request>
@@ -39,7 +40,9 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
 export function produceHandler(needs: ProduceNeeds): Handler {
   return handler(produceApi, async (request, { version, client, frame, isLarge, timers }) => {
     checkTransactionalId(needs, client.principal, request)
-    const all = partitionsOf(request, version)
+    const all = !isLarge ? partitionsOf(request, version) : await mapPartitions(
+      request.topicData, ({ partitionData }) => partitionData, (one, { name }) => toPartition(name, one, version),
+      pacer(timers))
     const joins = version >= JOINING_FROM
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
     const append = (partitions: readonly ProducePartition[]) => new Promise<ProduceOutcome[]>((resolve) => {
@@ -87,12 +90,15 @@ async function appendInTurns(
 function partitionsOf({ topicData }: ProduceRequest, version: number): ProducePartition[] {
   const partitions: ProducePartition[] = []
   for (const { name, partitionData } of topicData) {
-    for (const { index, records } of partitionData) {
-      const batch = envelopeFault(records ?? NO_BYTES, version) ?? records!
-      partitions.push({ topic: name, partition: index, leaderEpoch: -1, batch })
-    }
+    for (const one of partitionData) partitions.push(toPartition(name, one, version))
   }
   return partitions
+}
+
+function toPartition(
+  topic: string, { index, records }: ProduceRequest['topicData'][number]['partitionData'][number], version: number
+): ProducePartition {
+  return { topic, partition: index, leaderEpoch: -1, batch: envelopeFault(records ?? NO_BYTES, version) ?? records! }
 }
 
 /** What Kafka rejects before it looks at the log, or at `acks`. */

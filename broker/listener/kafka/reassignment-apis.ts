@@ -5,6 +5,7 @@ import { adminCaller, byTopic, errorFields, resultOf, type AdminNeeds } from './
 import { handler, type Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
+import { pacedHandler } from './pacer.ts'
 
 /** No broker has this id, so the controller refuses the assignment. */
 const NOBODY = -1
@@ -24,9 +25,9 @@ export function reassignmentHandlers({ calls, random, image }: AdminNeeds): read
       return {
         errorCode: 0, errorMessage: null, responses: responses.map(([name, partitions]) => ({ name, partitions })) }
     }),
-    handler(listPartitionReassignments, async (request, { client }) => {
+    pacedHandler(listPartitionReassignments, async (request, { client }, mapPaced) => {
       const { topics, timeoutMs } = request
-      const wanted = partitionsByTopic(topics ?? [], (one) => [one.name, one.partitionIndexes])
+      const wanted = await partitionsByTopic(topics ?? [], (one) => [one.name, one.partitionIndexes], mapPaced)
       // The controller would refuse topics that do not exist. They have no reassignments.
       const names = [...wanted.keys()].filter((name) => image().topicIdByName.has(name))
       const listed = await resultOf(calls.listMoves({ topics: names }, adminCaller(client, timeoutMs)))

@@ -5,12 +5,13 @@ import { ErrorCode, fault, ok, refuse, refuseWith, type Result } from '../../../
 import { ADMIN_KEYS, checkTopicConfigs, describeValues, plainTopicValue } from '../../../src/config/admin-keys.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
-import { topicCollisionFault, topicNameFault } from '../../../src/metadata/topic-name.ts'
+import { TopicCollisions, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, checkItemCount, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import { configEntries } from './config-apis.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
+import { pacedHandler, type MapPaced } from './pacer.ts'
 
 type NewTopic = Received<typeof createTopics.request>['topics'][number]
 type Created = Sent<typeof createTopics.response>['topics'][number]
@@ -18,22 +19,21 @@ type ControllerNewTopic = Parameters<AdminCalls['createTopics']>[0]['topics'][nu
 
 /** In a request: use the cluster's default. */
 const BY_DEFAULT = -1
+/** A topic with its settings takes as long as so many other items. */
+const TOPIC_WEIGHT = 20
 
 export function topicHandlers(needs: AdminNeeds): readonly Handler[] {
   return [
-    handler(createTopics, async ({ topics, timeoutMs, validateOnly }, { client }) => {
-      checkItemCount(topics)
-      const created = await create(needs, topics, adminCaller(client, timeoutMs), validateOnly)
+    pacedHandler(createTopics, async ({ topics, timeoutMs, validateOnly }, { client }, mapPaced) => {
+      const created = await create(needs, topics, adminCaller(client, timeoutMs), validateOnly, mapPaced)
       return { topics: created, throttleTimeMs: waitAfter(created) }
     }),
     handler(deleteTopics, async ({ topics, topicNames, timeoutMs }, { client }) => {
       const wanted = [...topicNames.map((name) => ({ name, topicId: NO_UUID })), ...topics]
-      checkItemCount(wanted)
       const responses = await remove(needs, wanted, adminCaller(client, timeoutMs))
       return { responses, throttleTimeMs: waitAfter(responses) }
     }),
     handler(createPartitions, async ({ topics, timeoutMs, validateOnly }, { client }) => {
-      checkItemCount(topics)
       const results = await grow(needs, topics, adminCaller(client, timeoutMs), validateOnly)
       return { results, throttleTimeMs: waitAfter(results) }
     })
@@ -50,24 +50,26 @@ function waitAfter(results: readonly { readonly errorCode: number }[]): number {
 // ---- create -----------------------------------------------------------------------------------------------
 
 async function create(
-  needs: AdminNeeds, topics: readonly NewTopic[], caller: AdminCaller, validateOnly: boolean): Promise<Created[]> {
+  needs: AdminNeeds, topics: readonly NewTopic[], caller: AdminCaller, validateOnly: boolean, mapPaced: MapPaced
+): Promise<Created[]> {
   const byName = new Map<string, Result<ControllerNewTopic>>()
-  for (const topic of topics) {
+  const existing = new TopicCollisions(needs.image().topicIdByName.keys())
+  await mapPaced(topics, (topic) => {
     byName.set(topic.name, byName.has(topic.name)
-      ? refuse('INVALID_REQUEST', `topic ${topic.name} is named twice`) : checked(needs, caller, topic))
-  }
+      ? refuse('INVALID_REQUEST', `topic ${topic.name} is named twice`) : checked(needs, caller, topic, existing))
+  }, TOPIC_WEIGHT)
   const sound = [...byName.values()].flatMap((topic) => (topic.ok ? topic.value : []))
   const made = await resultOf(needs.calls.createTopics(
     { topics: sound, validateOnly, requestId: needs.random.id() }, caller))
   const indexes = new Map(sound.map(({ name }, index) => [name, index]))
-  return [...byName].map(([name, topic]) => {
+  return mapPaced(byName, ([name, topic]) => {
     if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
     const showsConfigs = needs.access.may(caller.principal, 'describeTopicConfigs', name)
     const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
     // Kafka returns the id that the topic would have had.
     const hasId = validateOnly && created.errorCode === 0
     return { name, configs: [], ...created, ...hasId ? { topicId: needs.random.id() } : {} }
-  })
+  }, TOPIC_WEIGHT)
 }
 
 function createdAs(
@@ -90,13 +92,13 @@ function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
 
 /** Kafka reports a missing permission, a wrong name and wrong settings before any other mistake. */
 function checked({ access, image }: AdminNeeds, { principal }: AdminCaller,
-  topic: NewTopic): Result<ControllerNewTopic> {
+  topic: NewTopic, existing: TopicCollisions): Result<ControllerNewTopic> {
   const converted = toNewTopic(topic)
   if (converted.ok) return converted
   const { name, configs } = topic
   return refuseWith(access.fault(principal, 'createTopic', name) ?? topicNameFault(name)
     ?? (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`) : undefined)
-    ?? topicCollisionFault(name, image().topicIdByName.keys())
+    ?? existing.check(name)
     ?? checkTopicConfigs(new Map(configs.flatMap(({ name: key, value }) => (
       value === null ? [] : [[key, plainTopicValue(key, value)]]))))
     ?? converted.fault)

@@ -6,9 +6,9 @@ import {
 import { writeMarker, type MarkerNeeds } from '../../replica/write-marker.ts'
 import { STATUSES } from '../../transaction/records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
-import { byTopic } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
-import { distinctNames, pacedHandler } from './pacer.ts'
+import type { Handler } from './dispatch.ts'
+import { distinctNames, groupByTopic, mapPartitions } from './paced-lists.ts'
+import { pacedHandler } from './pacer.ts'
 
 export interface TransactionAdminNeeds extends MarkerNeeds { readonly transactions: TransactionCoordinator }
 
@@ -25,16 +25,17 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
   return [
     pacedHandler(writeTxnMarkers, async ({ markers }, { client }, mapPaced) => ({
       markers: await mapPaced(markers, async ({ coordinatorEpoch, topics, transactionResult, ...producer }) => {
-        const places = topics.flatMap(({ name, partitionIndexes }) => (
-          partitionIndexes.map((partition) => ({ topic: name, partition }))))
-        const results = await mapPaced(places, async (place) => {
-          const refused = await writeMarker(needs, {
-            ...place, ...producer, coordinatorEpoch, isCommitted: transactionResult, raisesEpoch: false
-          }, MARKER_TIMEOUT_MS, client.principal)
-          return { ...place, errorCode: refused?.code ?? 0 }
-        })
-        return { producerId: producer.producerId, topics: byTopic(results, ({ errorCode, partition }) => (
-          { partitionIndex: partition, errorCode })).map(([name, partitions]) => ({ name, partitions })) }
+        const named = await mapPartitions(topics, ({ partitionIndexes }) => partitionIndexes,
+          (partition, { name }) => ({ topic: name, partition }), mapPaced)
+        const faults = await mapPaced(named, ({ partition, topic }) => writeMarker(needs, {
+          topic, partition, ...producer, coordinatorEpoch, isCommitted: transactionResult, raisesEpoch: false
+        }, MARKER_TIMEOUT_MS, client.principal))
+        const results = await groupByTopic(named, ({ partition }, index) => (
+          { partitionIndex: partition, errorCode: faults[index]?.code ?? 0 }), mapPaced)
+        return {
+          producerId: producer.producerId,
+          topics: await mapPaced(results, ([name, partitions]) => ({ name, partitions }))
+        }
       })
     })),
     pacedHandler(describeTransactions, async ({ transactionalIds }, { client }, mapPaced) => ({
@@ -48,14 +49,17 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
           topics: [...partitions].map(([topic, ids]) => ({ topic, partitions: [...ids] })) }
       })
     })),
-    handler(listTransactions, ({ durationFilter, producerIdFilters, stateFilters }, { client }) => {
-      const unknownStateFilters = stateFilters.filter((state) => !KAFKA_STATES.has(state))
+    pacedHandler(listTransactions, async (request, { client }, mapPaced) => {
+      const { durationFilter, producerIdFilters, stateFilters } = request
+      const [states, producerIds] = [new Set<string>(), new Set<number>()]
+      const unknownStateFilters: string[] = []
+      await mapPaced(stateFilters, (one) => (KAFKA_STATES.has(one) ? states.add(one) : unknownStateFilters.push(one)))
+      await mapPaced(producerIdFilters, (id) => producerIds.add(id))
       const found = transactions.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, unknownStateFilters, transactionStates: [] }
-      const [states, producerIds] = [new Set(stateFilters), new Set(producerIdFilters)]
       const nowMs = needs.clock.wallMs()
       return { errorCode: 0, unknownStateFilters, transactionStates: found.value
-        .filter(({ state }) => (states.size === 0 || states.has(state.status))
+        .filter(({ state }) => (stateFilters.length === 0 || states.has(state.status))
           && (producerIds.size === 0 || producerIds.has(state.producerId))
           && (durationFilter < 0 || nowMs - state.startMs > durationFilter))
         .map(({ state: { producerId, status }, transactionalId }) => (

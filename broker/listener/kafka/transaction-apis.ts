@@ -11,9 +11,11 @@ import type { InternalTopics } from '../../cluster/internal-topics.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
-import { byTopic } from './admin-requests.ts'
 import { commitErrors, partitionError } from './commit-errors.ts'
 import { handler, type Handler } from './dispatch.ts'
+import { groupByTopic, mapPartitions } from './paced-lists.ts'
+import { pacedHandler } from './pacer.ts'
+import { reducePartitions } from './reduced-partitions.ts'
 
 export interface TransactionApiNeeds {
   readonly access: Access
@@ -29,16 +31,17 @@ const RAISING_FROM = 5
 export function transactionHandlers(needs: TransactionApiNeeds): readonly Handler[] {
   const { transactions } = needs
   return [
-    handler(addPartitionsToTxn, async (request, { client }) => {
-      const places = request.v3AndBelowTopics.flatMap(({ name, partitions }) => (
-        partitions.map((partition) => ({ topic: name, partition }))))
+    pacedHandler(addPartitionsToTxn, async (request, { client: { principal: who } }, mapPaced) => {
+      const named = await mapPartitions(request.v3AndBelowTopics, ({ partitions }) => partitions,
+        (partition, { name }) => ({ topic: name, partition }), mapPaced)
+      const reduced = await reducePartitions(named, (one) => partitionError(needs, who, one, 'produce'), mapPaced)
       const faults = await transactions.addPartitions(request.v3AndBelowTransactionalId, {
         producerId: request.v3AndBelowProducerId, producerEpoch: request.v3AndBelowProducerEpoch
-      }, places, client.principal)
-      const results = places.map((place, index) => ({ ...place, errorCode: faults[index]?.code ?? 0 }))
-      return { resultsByTopicV3AndBelow: byTopic(results, ({ errorCode, partition }) => (
-        { partitionIndex: partition, partitionErrorCode: errorCode }))
-        .map(([name, resultsByPartition]) => ({ name, resultsByPartition })) }
+      }, reduced.partitions, who)
+      const results = await groupByTopic(named, ({ partition }, index) => (
+        { partitionIndex: partition, partitionErrorCode: faults[reduced.indexOf(index)]?.code ?? 0 }), mapPaced)
+      return { resultsByTopicV3AndBelow: await mapPaced(results, ([name, resultsByPartition]) => (
+        { name, resultsByPartition })) }
     }),
     handler(addOffsetsToTxn, async ({ groupId, transactionalId, ...producer }, { client: { principal: who } }) => {
       await needs.internalTopics.ensure(OFFSETS_TOPIC)
@@ -54,14 +57,14 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
       }, client.principal)
       return ended.ok ? { errorCode: 0, ...ended.value } : { errorCode: ended.fault.code }
     }),
-    handler(txnOffsetCommit, async (request, { client, version }) => {
+    pacedHandler(txnOffsetCommit, async (request, { client, version }, mapPaced) => {
       const { producerEpoch, producerId, topics, transactionalId } = request
       const { principal: who } = client
-      const commit = {
-        ...request, retentionTimeMs: -1, isTxnOffsetCommit: true,
-        offsets: topics.flatMap(({ name, partitions }) => partitions.map((one) => ({
-          topic: name, partition: one.partitionIndex, offset: one.committedOffset,
-          leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }))) }
+      const offsets = await mapPartitions(topics, ({ partitions }) => partitions, (one, { name }) => ({
+        topic: name, partition: one.partitionIndex, offset: one.committedOffset,
+        leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }), mapPaced)
+      const reduced = await reducePartitions(offsets, (one) => partitionError(needs, who, one), mapPaced)
+      const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
       const denied = needs.access.fault(who, 'commitInTransaction', transactionalId)
         ?? needs.access.fault(who, 'commitOffsets', request.groupId)
       // Without a valid partition the request must not begin a transaction.
@@ -74,8 +77,8 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
           : commitErrors(needs, who, commit.offsets, request.groupId === ''
             ? refuse('INVALID_GROUP_ID', 'the group id is empty') : await needs.groups.commit(commit, who, transaction))
       let next = 0
-      const codeOfNext = () => denied?.code ?? codes[next++]!
-      return { topics: topics.map(({ name, partitions }) => ({
+      const codeOfNext = () => denied?.code ?? codes[reduced.indexOf(next++)]!
+      return { topics: await mapPaced(topics, ({ name, partitions }) => ({
         name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: codeOfNext() })) })) }
     })
   ]

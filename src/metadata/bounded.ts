@@ -1,6 +1,6 @@
-// Limits how many items a request may have.
+// Limits how many items an administrative request may have.
 
-import { weirError } from '../../src/base/error-code.ts'
+import { weirError } from '../base/error-code.ts'
 
 const ITEMS_MAX = 1_000
 

@@ -1,0 +1,93 @@
+// Rejects a request whose lists are too long for it to succeed, before any work is done for their items.
+//
+// The limits leave room above those of the controller and the coordinators, which reject the smaller of such requests
+// themselves, after authorization and with an audit line. A request that is decoded in one turn is below all of them.
+
+import { fault, type ErrorName, type Fault } from '../../../src/base/error-code.ts'
+import type { Api } from '../../../src/kafka/api.ts'
+import { SLICE_ELEMENTS } from '../../../src/kafka/message-codec.ts'
+import { alterClientQuotas, createAcls, deleteAcls } from '../../../src/kafka/messages/access-messages.ts'
+import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
+import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
+import { joinGroup, leaveGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
+import {
+  alterPartitionReassignments, createPartitions, createTopics, deleteTopics, electLeaders
+} from '../../../src/kafka/messages/topic-messages.ts'
+import type { Received, Shape } from '../../../src/kafka/schema.ts'
+
+/** The controller accepts 1,000 topics, resources, ACLs or quotas in a request, and a topic has fewer settings. */
+const ITEMS_MAX = SLICE_ELEMENTS
+/** Every setting of 1,000 topics. */
+const SETTINGS_MAX = 50_000
+/** The controller creates or reassigns 10,000 partitions in a request. */
+const PARTITIONS_MAX = 15_000
+const REPLICAS_MAX = 100_000
+const ELECTIONS_MAX = 100_000
+/** A group may be larger than a group.max.size that was lowered. */
+const MEMBERS_MAX_FLOOR = 10_000
+
+type Limit = readonly [what: string, count: number, max: number, error?: ErrorName]
+type Lists = readonly ({ readonly length: number } | null)[]
+
+function row<Req extends Shape>({ key }: Api<Req>, limits: (request: Received<Req>) => Iterable<Limit>) {
+  return [key, limits as (request: unknown) => Iterable<Limit>] as const
+}
+
+const total = (lists: Lists) => lists.reduce((sum, list) => sum + (list?.length ?? 0), 0)
+const longest = (lists: Lists) => lists.reduce((max, list) => Math.max(max, list?.length ?? 0), 0)
+
+function* settingLimits(resources: readonly { readonly configs: readonly unknown[] }[]): Iterable<Limit> {
+  yield ['resources', resources.length, ITEMS_MAX]
+  const settings = resources.map(({ configs }) => configs)
+  yield ['settings of one resource', longest(settings), ITEMS_MAX]
+  yield ['settings', total(settings), SETTINGS_MAX]
+}
+
+function* assignmentLimits<P>(
+  topics: readonly (readonly P[] | null)[], replicasOf: (partition: P) => readonly number[] | null): Iterable<Limit> {
+  yield ['topics', topics.length, PARTITIONS_MAX]
+  yield ['partitions', total(topics), PARTITIONS_MAX]
+  const replicas = topics.flatMap((partitions) => partitions?.map(replicasOf) ?? [])
+  yield ['replicas of one partition', longest(replicas), ITEMS_MAX]
+  yield ['replicas', total(replicas), REPLICAS_MAX]
+}
+
+/** Returns why a request is too long, if it is. */
+export function requestLimits(groupMaxSize: number): (api: Api, request: unknown) => Fault | undefined {
+  const membersMax = Math.max(groupMaxSize, MEMBERS_MAX_FLOOR)
+  const limitsByKey = new Map([
+    row(createTopics, function* ({ topics }) {
+      yield* settingLimits(topics)
+      yield* assignmentLimits(topics.map(({ assignments }) => assignments), ({ brokerIds }) => brokerIds)
+    }),
+    row(createPartitions, function* ({ topics }) {
+      yield ['topics', topics.length, ITEMS_MAX]
+      yield* assignmentLimits(topics.map(({ assignments }) => assignments), ({ brokerIds }) => brokerIds)
+    }),
+    row(deleteTopics, ({ topicNames, topics }) => [['topics', total([topicNames, topics]), ITEMS_MAX]]),
+    row(alterPartitionReassignments, ({ topics }) => (
+      assignmentLimits(topics.map(({ partitions }) => partitions), ({ replicas }) => replicas))),
+    row(electLeaders, ({ topicPartitions }) => [
+      ['partitions', total(topicPartitions?.map(({ partitions }) => partitions) ?? []), ELECTIONS_MAX]]),
+    row(describeConfigs, ({ resources }) => [['resources', resources.length, ITEMS_MAX]]),
+    row(alterConfigs, ({ resources }) => settingLimits(resources)),
+    row(incrementalAlterConfigs, ({ resources }) => settingLimits(resources)),
+    row(createAcls, ({ creations }) => [['ACLs', creations.length, ITEMS_MAX]]),
+    row(deleteAcls, ({ filters }) => [['filters', filters.length, ITEMS_MAX]]),
+    row(alterClientQuotas, ({ entries }) => [
+      ['entities', entries.length, ITEMS_MAX],
+      ['parts of entities', total(entries.map(({ entity }) => entity)), ITEMS_MAX],
+      ['limits', total(entries.map(({ ops }) => ops)), ITEMS_MAX]]),
+    row(describeQuorum, ({ topics }) => [
+      ['topics and partitions', topics.length + total(topics.map(({ partitions }) => partitions)), ITEMS_MAX]]),
+    row(joinGroup, ({ protocols }) => [['protocols', protocols.length, ITEMS_MAX, 'INCONSISTENT_GROUP_PROTOCOL']]),
+    row(syncGroup, ({ assignments }) => [['members (group.max.size)', assignments.length, membersMax]]),
+    row(leaveGroup, ({ members }) => [['members (group.max.size)', members.length, membersMax]])
+  ])
+  return ({ key }, request) => {
+    for (const [what, count, max, error = 'INVALID_REQUEST'] of limitsByKey.get(key)?.(request) ?? []) {
+      if (count > max) return fault(error, `${count} ${what} in one request: at most ${max}`, 'split it')
+    }
+    return undefined
+  }
+}
