@@ -74,7 +74,7 @@ const COMMAND_BYTES_MAX = 7 * 1024 * 1024
  */
 const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
   'registerBroker', 'fenceBroker', 'unfenceBroker', 'drainBroker', 'resumeBroker', 'leaveFullBrokers',
-  'avoidDisconnections'])
+  'avoidDisconnections', 'removeFencedPeers', 'unregisterBroker'])
 
 /**
  * NOT_CONTROLLER for a command that was proposed here and not committed yet: it may still take effect. Any other

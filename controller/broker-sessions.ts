@@ -26,6 +26,8 @@ export interface SessionsNeeds {
   readonly graceMs: number
   /** Called when a broker counts as failed, and again at each check, also while it is fenced. */
   expire(brokerId: number, brokerEpoch: number, reason: string): void
+  /** Called for each heartbeat. See `responsive`. */
+  onHeartbeat(brokerId: number, isResponsive: boolean): void
 }
 
 /** State of a broker's data directory, as it reports it. */
@@ -47,6 +49,8 @@ interface Session {
   readonly brokerId: number
   readonly brokerEpoch: number
   lastContactMs: number
+  /** Its last heartbeat said that it receives our responses, and no stream was opened or lost since. */
+  receivesResponses: boolean
   /** Metadata offset that the broker has applied, as it last said; -1 = not known yet. */
   metadataOffset: number
   /** As of its last heartbeat. */
@@ -114,7 +118,8 @@ export class BrokerSessions {
     if (!this.#running || this.#sessions.get(brokerId)?.brokerEpoch === brokerEpoch) return
     this.#sessions.set(brokerId, {
       brokerId, brokerEpoch, lastContactMs: this.#nowMs(), metadataOffset: -1, streams: 0, reports: new Map(),
-      storage: UNKNOWN_STORAGE, fullSinceMs: undefined, lastFullMs: -Infinity, disconnectedPeers: [] })
+      storage: UNKNOWN_STORAGE, fullSinceMs: undefined, lastFullMs: -Infinity, disconnectedPeers: [],
+      receivesResponses: false })
   }
 
   /** The broker was unregistered, or registers anew. */
@@ -133,6 +138,7 @@ export class BrokerSessions {
     const session = this.#current(brokerId, brokerEpoch)
     if (session === undefined) return
     session.streams++
+    session.receivesResponses = false
     session.lastContactMs = this.#nowMs()
     session.reports.clear()
   }
@@ -142,15 +148,18 @@ export class BrokerSessions {
     const session = this.#current(brokerId, brokerEpoch)
     if (session === undefined) return
     session.streams--
+    session.receivesResponses = false
     if (session.streams === 0) this.#scheduleCheck(session, 'connection lost')
   }
 
-  heartbeat(brokerId: number, brokerEpoch: number, metadataOffset: number): void {
+  heartbeat(brokerId: number, brokerEpoch: number, metadataOffset: number, missesResponses = false): void {
     const session = this.#current(brokerId, brokerEpoch)
     if (session === undefined) return
     session.lastContactMs = this.#nowMs()
     session.metadataOffset = Math.max(session.metadataOffset, metadataOffset)
+    session.receivesResponses = !missesResponses
     this.#checkWaiters()
+    this.#needs.onHeartbeat(brokerId, session.receivesResponses)
   }
 
   /** Comes with each heartbeat. */
@@ -211,6 +220,11 @@ export class BrokerSessions {
     return session !== undefined && this.#nowMs() - session.lastContactMs < this.#needs.sessionTimeoutMs
   }
   isConnected(brokerId: number): boolean { return (this.#sessions.get(brokerId)?.streams ?? 0) > 0 }
+  /** Brokers that exchange messages with this controller in both directions at present. They may be fenced. */
+  responsive(): readonly number[] {
+    return [...this.#sessions.values()].filter((session) => session.receivesResponses && !this.#isSilent(session))
+      .map(({ brokerId }) => brokerId)
+  }
 
   /**
    * Resolves when each of `brokers` has applied `offset`, is fenced or has no session any more, or after `timeoutMs`.
@@ -291,8 +305,7 @@ export class BrokerSessions {
 
   #checkSession(session: Session, nowMs: number): void {
     const { sessionTimeoutMs } = this.#needs
-    const silentMs = nowMs - session.lastContactMs
-    if (silentMs >= sessionTimeoutMs) {
+    if (nowMs - session.lastContactMs >= sessionTimeoutMs) {
       this.#expire(session, 'session timeout')
       return
     }
@@ -301,10 +314,14 @@ export class BrokerSessions {
     }
     // A broker that still sends heartbeats here is not fenced because of reports: it would be unfenced at once, and so
     // on.
-    const silent = silentMs >= sessionTimeoutMs / 3
+    const silent = this.#isSilent(session)
     if (this.#needs.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
       this.#expire(session, 'unreachable for two brokers')
     }
+  }
+
+  #isSilent({ lastContactMs }: Session): boolean {
+    return this.#nowMs() - lastContactMs >= this.#needs.sessionTimeoutMs / 3
   }
 
   #expire(session: Session, reason: string): void {

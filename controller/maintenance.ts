@@ -8,6 +8,7 @@ import type { Clock, Logger, Metrics } from '../src/ports.ts'
 import type { ActiveController } from './active-controller.ts'
 import { BrokerSessions } from './broker-sessions.ts'
 import { DisconnectionMonitor } from './disconnection-monitor.ts'
+import { IsrCleanup } from './isr-cleanup.ts'
 import type { Command } from './state/commands.ts'
 import { PreferredLeaderRebalancer } from './preferred-leader-rebalancer.ts'
 
@@ -30,6 +31,7 @@ export class Maintenance {
   readonly #boundary: ErrorBoundary
   readonly #rebalancer: PreferredLeaderRebalancer
   readonly #disconnections: DisconnectionMonitor
+  readonly #isrCleanup: IsrCleanup
   /** Brokers for which a fence command is under way. */
   readonly #fencing = new Set<number>()
 
@@ -40,7 +42,11 @@ export class Maintenance {
     this.#boundary = timers
     this.sessions = new BrokerSessions({
       clock, timers, logger, sessionTimeoutMs, hints: fenceOnHints, graceMs,
-      expire: (brokerId, brokerEpoch, reason) => { this.#fence(brokerId, brokerEpoch, reason) } })
+      expire: (brokerId, brokerEpoch, reason) => { this.#fence(brokerId, brokerEpoch, reason) },
+      onHeartbeat: (brokerId, isResponsive) => { this.#isrCleanup.heartbeat(brokerId, isResponsive) } })
+    this.#isrCleanup = new IsrCleanup({
+      boundary: timers, clock, sessionTimeoutMs, image: () => needs.controller().image,
+      removeFencedPeers: (brokerId) => this.#submit({ kind: 'removeFencedPeers', brokerId }) })
     const submit = (command: Command) => { timers.spawn(this.#submit(command)) }
     this.#disconnections = new DisconnectionMonitor({
       boundary: timers, logger, image: () => needs.controller().image,
@@ -65,11 +71,12 @@ export class Maintenance {
     this.sessions.begin()
     this.#rebalancer.begin()
     this.#disconnections.begin()
+    this.#isrCleanup.scheduleExcept([])
     for (const { id, epoch, fenced } of image.brokers.values()) {
       this.sessions.started(id, epoch)
       if (!fenced) continue
       // The previous controller may have committed only some of the entries that fence or unfence this broker.
-      this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch }))
+      this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch, responsive: [] }))
     }
     if (image.clusterId !== '') return
     this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId: this.#needs.clusterId }))
@@ -89,6 +96,7 @@ export class Maintenance {
       const broker = this.#needs.controller().image.brokers.get(id)
       if (broker === undefined) {
         this.sessions.ended(id)
+        this.#isrCleanup.forget(id)
         continue
       }
       this.sessions.started(id, broker.epoch)
@@ -102,8 +110,11 @@ export class Maintenance {
     this.#needs.logger.warn('broker is fenced', { broker: brokerId, brokerEpoch, reason })
     this.#needs.metrics.count('weir_broker_fences_total')
     this.#fencing.add(brokerId)
-    this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId, brokerEpoch })
-      .finally(() => { this.#fencing.delete(brokerId) }))
+    const responsive = this.sessions.responsive()
+    this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId, brokerEpoch, responsive }).finally(() => {
+      this.#fencing.delete(brokerId)
+      this.#isrCleanup.scheduleExcept(responsive)
+    }))
   }
 
   /** Resolves with false when the command is refused. It is submitted again by the next check. */

@@ -247,6 +247,7 @@ export class BrokerLifecycle {
     const { receivedOffset, publishedOffset } = this.#needs.metadata
     const metadataOffset = position === 'received' ? receivedOffset : publishedOffset
     const { brokerId, incarnationId } = this.#needs.registration()
+    const nowMs = this.#needs.clock.monotonicMs()
     const sent = this.#stream?.send({
       brokerId,
       incarnationId,
@@ -255,13 +256,14 @@ export class BrokerLifecycle {
       wantShutdown: this.#wantShutdown,
       wantFence: this.#wantFence,
       acceptsParts: true,
+      missesResponses: nowMs - this.#lastResponseMs > 2 * this.#needs.heartbeatMs,
       unreachable,
       disconnected: [...this.#needs.disconnectedPeers()],
       ...this.#needs.storage()
     })
     if (sent === undefined) return
     this.#sentOffset = metadataOffset
-    this.#sentMs = this.#needs.clock.monotonicMs()
+    this.#sentMs = nowMs
     for (const id of unreachable) this.#reported.add(id)
     this.#unreachable.clear()
   }

@@ -157,7 +157,7 @@ export class BrokerStream {
     if (!controller.isActive) return this.redirect()
     const broker = controller.image.brokers.get(id)
     if (broker?.epoch !== epoch) return this.#refuseStale(id, epoch)
-    sessions.heartbeat(id, epoch, message.metadataOffset)
+    sessions.heartbeat(id, epoch, message.metadataOffset, message.missesResponses)
     sessions.storage(id, epoch, message)
     this.#recordReports(message)
     const own = { brokerId: id, brokerEpoch: epoch }

@@ -1,5 +1,5 @@
 // Commands that register, fence, drain and unregister brokers. When a broker is taken out, its state, its leaderships
-// and its ISR memberships change together in one Raft entry (invariant M8), unless they are too many for one.
+// and the ISRs that it leaves change together in one Raft entry (invariant M8), unless they are too many for one.
 //
 // The order of the records matters for that case: a broker is fenced first and unfenced last. After a failover between
 // two entries it is therefore fenced, the new controller completes its removal, and its next heartbeat unfences it.
@@ -107,14 +107,16 @@ export interface FenceBroker {
   readonly kind: 'fenceBroker'
   readonly brokerId: number
   readonly brokerEpoch: number
+  /** See `Removal`. Not set when the broker itself asks to be fenced, since its data directory has failed. */
+  readonly responsive?: readonly number[]
 }
 
 export function fenceBroker(
   image: MetadataImage, command: FenceBroker, keepAlive: KeepAlive): CommandResult<undefined> {
-  const { brokerId, brokerEpoch } = command
+  const { brokerId, brokerEpoch, responsive } = command
   return withBroker(image, command, (broker) => [
     ...(broker.fenced ? [] : [{ kind: 'brokerChange', brokerId, brokerEpoch, fenced: true } as const]),
-    ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive)
+    ...removeFromPartitions(image, brokerId, { diskLost: false, responsive }, keepAlive)
   ])
 }
 
@@ -176,13 +178,16 @@ export function resumeBroker(
 export interface UnregisterBroker { readonly kind: 'unregisterBroker'; readonly brokerId: number }
 
 export function unregisterBroker(
-  image: MetadataImage, { brokerId }: UnregisterBroker): CommandResult<undefined> {
+  image: MetadataImage, { brokerId }: UnregisterBroker, keepAlive: KeepAlive): CommandResult<undefined> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
   if (!broker.fenced) {
     return refuse('INVALID_REQUEST', `broker ${brokerId} is active`, 'drain and stop it first')
   }
-  return accept(undefined, [{ kind: 'unregisterBroker', brokerId, brokerEpoch: broker.epoch }])
+  return accept(undefined, [
+    ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),
+    { kind: 'unregisterBroker', brokerId, brokerEpoch: broker.epoch }
+  ])
 }
 
 // ---- producer ids ---------------------------------------------------------------------------------------

@@ -13,7 +13,7 @@ import { decommissionBroker } from './decommission.ts'
 import { avoidDisconnections } from './disconnected-brokers.ts'
 import { failReplicas } from './failed-replicas.ts'
 import { leaveDamagedReplicas } from './damaged-replicas.ts'
-import { electLeaders, rebalanceLeaders, leaveFullBrokers } from './leadership.ts'
+import { electLeaders, rebalanceLeaders, leaveFullBrokers, removeFencedPeers } from './leadership.ts'
 import { movePartitions } from './reassignment.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
@@ -41,7 +41,7 @@ const HANDLERS = {
   formCluster, createTopics, deleteTopics, addPartitions, alterConfigs, registerBroker, unregisterBroker,
   fenceBroker, unfenceBroker, drainBroker, resumeBroker, alterPartition, electLeaders, rebalanceLeaders,
   movePartitions, decommissionBroker, allocateProducerIds, failReplicas, leaveFullBrokers, alterUsers,
-  createAcls, deleteAcls, alterQuotas, electNewestLogs, leaveDamagedReplicas, avoidDisconnections
+  createAcls, deleteAcls, alterQuotas, electNewestLogs, leaveDamagedReplicas, avoidDisconnections, removeFencedPeers
 }
 
 export type CommandKind = keyof typeof HANDLERS

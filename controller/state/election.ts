@@ -30,6 +30,11 @@ export function activeIn(image: MetadataImage): CanLead {
   return (brokerId) => isActive(image.brokers.get(brokerId))
 }
 
+/** Accepts the brokers that are registered and unfenced in `image`. They may be draining. */
+export function unfencedIn(image: MetadataImage): (brokerId: number) => boolean {
+  return (brokerId) => image.brokers.get(brokerId)?.fenced === false
+}
+
 export function uncleanElectionEnabled(image: MetadataImage, topicId: string): boolean {
   return topicSetting(image.configs.topics.get(topicId) ?? NO_CONFIGS, 'unclean.leader.election.enable')
 }

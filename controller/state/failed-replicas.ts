@@ -5,7 +5,7 @@ import { refuseWith } from '../../src/base/error-code.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
-import { activeIn, electLeader, uncleanElectionEnabled } from './election.ts'
+import { activeIn, electLeader, uncleanElectionEnabled, unfencedIn } from './election.ts'
 import { electedChange, partitionChange, type Change } from './leadership.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
@@ -45,7 +45,8 @@ export function failReplicas(image: MetadataImage, command: FailReplicas): Comma
 
 /**
  * The last member of an ISR stays in it and remains leader, since no other replica has all acknowledged records. Once
- * its files are deleted no replica has them: the partition has no leader until an unclean election.
+ * its files are deleted no replica has them: the partition has no leader until an unclean election. A leader
+ * also gives way to fenced members, since its log may come back shorter than theirs.
  */
 function without(
   image: MetadataImage, topic: TopicImage, old: PartitionImage,
@@ -56,5 +57,6 @@ function without(
   const active = activeIn(image)
   const elected = electLeader({ replicas: old.replicas, isr: others }, (id) => id !== brokerId && active(id),
     others.length === 0 && uncleanElectionEnabled(image, topic.id))
-  return elected.leader === -1 && !lost ? { leader: brokerId } : electedChange(elected, isr)
+  const staysLeader = elected.leader === -1 && !lost && others.every(unfencedIn(image))
+  return staysLeader ? { leader: brokerId } : electedChange(elected, isr)
 }

@@ -5,7 +5,7 @@ import { fault, ok, refuse, type Fault, type Result } from '../../src/base/error
 import { topicByName, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
-import { activeIn, electLeader, uncleanElectionEnabled, type CanLead, type Elected } from './election.ts'
+import { activeIn, electLeader, uncleanElectionEnabled, unfencedIn, type CanLead, type Elected } from './election.ts'
 import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
 
 /** Changes to one partition. A missing field leaves its value as it is. */
@@ -23,28 +23,53 @@ export function electedChange(elected: Elected, isr: readonly number[] | undefin
   return isr === undefined ? { leader: elected.leader } : { leader: elected.leader, isr }
 }
 
+export interface Removal {
+  /** The broker leaves an ISR even as its last member. Only an unclean election gives that partition a leader again. */
+  readonly diskLost: boolean
+  /**
+   * If set, the broker leaves only the ISRs that keep one of these brokers, unfenced. The members of another ISR may
+   * all be failing, or cut off from this controller, and it is unknown which of them will return.
+   */
+  readonly responsive?: readonly number[] | undefined
+}
+
 /**
- * Removes `brokerId` from all ISRs and leaderships. The last member of an ISR stays in it, since it alone has all
- * acknowledged records: the partition has no leader until that broker is back. With `diskLost` the last member goes
- * too, since its records are lost, and only an unclean election gives the partition a leader again.
+ * Removes `brokerId` from all leaderships, and from the ISRs that have other members. The last member of an ISR stays
+ * in it, since it alone has all acknowledged records: the partition has no leader until that broker is back.
  */
 export function removeFromPartitions(
-  image: MetadataImage, brokerId: number, options: { readonly diskLost: boolean }, keepAlive: KeepAlive
+  image: MetadataImage, brokerId: number, { diskLost, responsive }: Removal, keepAlive: KeepAlive
 ): PartitionChangeRecord[] {
   const active = activeIn(image)
   const canLead: CanLead = (id) => id !== brokerId && active(id)
+  const remaining = responsive && new Set(responsive.filter(unfencedIn(image)))
   return changePartitions(image, (topic, old) => {
     keepAlive()
     const inIsr = old.isr.includes(brokerId)
     const leads = old.leader === brokerId
     if (!inIsr && !leads) return undefined
     const others = old.isr.filter((id) => id !== brokerId)
-    const isr = others.length > 0 || options.diskLost ? others : old.isr
+    const isr = diskLost || others.some((id) => remaining?.has(id) ?? true) ? others : old.isr
     const shrunk = isr.length < old.isr.length ? isr : undefined
     if (!leads) return shrunk === undefined ? undefined : { isr: shrunk }
     const elected = electLeader({ replicas: old.replicas, isr }, canLead, uncleanElectionEnabled(image, topic.id))
     return electedChange(elected, shrunk)
   })
+}
+
+/** Removes the fenced brokers from the ISRs of `brokerId`, which is responsive. See `Removal`. */
+export interface RemoveFencedPeers { readonly kind: 'removeFencedPeers'; readonly brokerId: number }
+
+export function removeFencedPeers(
+  image: MetadataImage, { brokerId }: RemoveFencedPeers, keepAlive: KeepAlive): CommandResult<undefined> {
+  const isUnfenced = unfencedIn(image)
+  return accept(undefined, !isUnfenced(brokerId) ? [] : changePartitions(image, (_topic, old) => {
+    keepAlive()
+    if (!old.isr.includes(brokerId)) return undefined
+    // The leader is fenced only between the entries of a divided command.
+    const isr = old.isr.filter((id) => id === old.leader || isUnfenced(id))
+    return isr.length < old.isr.length ? { isr } : undefined
+  }))
 }
 
 /** Makes `brokerId`, which may lead from now on, leader of the leaderless partitions in whose ISR it is. */

@@ -6,7 +6,7 @@ import { ok, refuse, type Fault, type Result } from '../../src/base/error-code.t
 import { topicByName, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { isReassigning, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
-import { activeIn, electLeader } from './election.ts'
+import { activeIn, electLeader, unfencedIn } from './election.ts'
 import { partitionChange, type Change } from './leadership.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
@@ -58,7 +58,10 @@ export function beginReassignment(
 function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<Change> {
   if (!isReassigning(old)) return refuse('NO_REASSIGNMENT_IN_PROGRESS', 'the partition does not move')
   const replicas = originalReplicas(old)
-  if (replicas.some((id) => old.isr.includes(id))) return ok(withReplicas(image, old, replicas))
+  const inSync = replicas.filter((id) => old.isr.includes(id))
+  // A fenced member may never return, so no other member is given up for it.
+  const isSafe = inSync.some(unfencedIn(image)) || (inSync.length > 0 && inSync.length === old.isr.length)
+  if (isSafe) return ok(withReplicas(image, old, replicas))
   return refuse('INVALID_REPLICA_ASSIGNMENT',
     `none of the replicas ${replicas.join(', ')} from before the move is in sync: acknowledged records would be lost`,
     'let the move end, or start one of these brokers')

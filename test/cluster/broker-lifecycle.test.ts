@@ -122,6 +122,22 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
+  it('says in its heartbeats when responses have been missing for more than two intervals', async () => {
+    const { first, lifecycle, time } = await bench()
+    await time.advance(HEARTBEAT_MS * 1.5)
+    const missesResponses = () => first.heartbeats.at(-1)!.missesResponses
+    first.answer = undefined
+    await time.advance(HEARTBEAT_MS)
+    expect(missesResponses()).to.equal(false)
+    await time.advance(HEARTBEAT_MS)
+    first.answer = { fenced: false }
+    await time.advance(HEARTBEAT_MS)
+    expect(missesResponses()).to.equal(true)
+    await time.advance(HEARTBEAT_MS)
+    expect(missesResponses()).to.equal(false)
+    lifecycle.close()
+  })
+
   it('logs each controller address that it cannot reach at once, and again every 30 s', async () => {
     const { lifecycle, logger, time } = await bench((id) => `mistyped${id}`)
     const logged = () => logger.lines.filter(({ text }) => text.startsWith('cannot reach controller'))

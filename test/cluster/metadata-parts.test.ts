@@ -32,7 +32,7 @@ describe('metadata in parts', () => {
       message: (response) => { responses.push(response) }, end: () => { stream.end() }, close: () => {} })
     stream.send({
       brokerId: 1, brokerEpoch, metadataOffset: -1, wantShutdown: false, wantFence: false, unreachable: [], full: false,
-      replicasMax: 0, failedReplicas: 0, damaged: [], disconnected: [], acceptsParts: true })
+      replicasMax: 0, failedReplicas: 0, damaged: [], disconnected: [], acceptsParts: true, missesResponses: false })
     return responses
   }
 

@@ -20,7 +20,7 @@ describe('broker sessions', () => {
     expired = []
     sessions = new BrokerSessions({
       clock: time, timers: time, logger: new FakeLogger(), sessionTimeoutMs: TIMEOUT_MS, hints: true,
-      graceMs: GRACE_MS,
+      graceMs: GRACE_MS, onHeartbeat: () => {},
       expire: (id, epoch, reason) => {
         const text = `${id}/${epoch} ${reason}`
         if (!expired.includes(text)) expired.push(text)
@@ -45,6 +45,19 @@ describe('broker sessions', () => {
     sessions.started(1, 10)
     sessions.storage(1, 10, { full: false, replicasMax: 0, failedReplicas: 0, damaged })
     expect(sessions.damaged(1)).to.deep.equal(damaged.slice(0, 100))
+  })
+
+  it('counts a broker as responsive while heartbeats and responses pass on one stream', async () => {
+    const ids = [1, 2, 3, 4, 5]
+    for (const id of [...ids, 6]) sessions.started(id, 10)
+    for (const id of ids) sessions.connected(id, 10)
+    await beat(ids, 100)
+    expect(sessions.responsive()).to.deep.equal(ids)
+    await beat([1, 2, 3, 4], TIMEOUT_MS / 3)
+    sessions.heartbeat(2, 10, 10, true)
+    sessions.disconnected(3, 10)
+    sessions.connected(4, 10)
+    expect(sessions.responsive()).to.deep.equal([1])
   })
 
   describe('session timeout', () => {

@@ -178,7 +178,7 @@ export class FakeBroker {
     this.#stream!.send({
       brokerId: this.id, brokerEpoch: this.epoch, metadataOffset: this.image.offset, wantShutdown: false,
       wantFence: false, unreachable: [], full: false, replicasMax: 0, failedReplicas: 0, damaged: [],
-      disconnected: [], acceptsParts: false, ...this.heartbeatFields })
+      disconnected: [], acceptsParts: false, missesResponses: false, ...this.heartbeatFields })
     this.#timer = this.#bench.time.after(100, () => { this.beat() })
   }
 

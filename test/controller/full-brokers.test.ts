@@ -13,7 +13,7 @@ function bench() {
   const moves: string[] = []
   const sessions = new BrokerSessions({
     clock: time, timers: time, logger: new FakeLogger(), sessionTimeoutMs: 700, hints: false, graceMs: 20,
-    expire: () => { /* nobody is silent here */ } })
+    onHeartbeat: () => {}, expire: () => { /* nobody is silent here */ } })
   const rebalancer = new PreferredLeaderRebalancer({
     clock: time, timers: time, delayMs: 0, image: () => EMPTY_IMAGE, rebalance: () => { /* never asked */ },
     fullFor: (ms) => sessions.fullFor(ms), fullWithin: (ms) => sessions.fullWithin(ms),

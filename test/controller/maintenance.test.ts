@@ -131,6 +131,7 @@ class Bench {
   }
 
   get leader(): number { return topicByName(this.controller.image, 't')!.partitions[0]!.leader }
+  get isr(): readonly number[] { return topicByName(this.controller.image, 't')!.partitions[0]!.isr }
   isFenced(id: number): boolean { return this.controller.image.brokers.get(id)!.fenced }
 
   /** Puts a broker that was fenced back into the ISR, as the leader of `t` would ask. */
@@ -209,7 +210,71 @@ describe('controller maintenance', () => {
     }
   })
 
+  describe('brokers that fall silent together', () => {
+    async function allSilent() {
+      const bench = await new Bench().cluster()
+      const storage = bench.beating.get(1)!
+      for (const id of [1, 2, 3]) {
+        await bench.pass(HEARTBEAT_MS)
+        bench.beating.delete(id)
+      }
+      await bench.pass(2 * SESSION_MS)
+      const comeBack = async (brokerId: number) => {
+        const { controller, time } = bench
+        bench.beating.set(brokerId, storage)
+        await bench.pass(HEARTBEAT_MS)
+        const brokerEpoch = controller.image.brokers.get(brokerId)!.epoch
+        await time.result(controller.submit({ kind: 'unfenceBroker', brokerId, brokerEpoch }))
+      }
+      return { bench, comeBack }
+    }
+
+    it('stay in the ISR until a session timeout after the first has returned', async () => {
+      const { bench, comeBack } = await allSilent()
+      expect([bench.leader, bench.isr]).to.deep.equal([-1, [1, 2, 3]])
+      await comeBack(2)
+      await bench.pass(SESSION_MS - 3 * HEARTBEAT_MS)
+      await comeBack(1)
+      expect([bench.leader, bench.isr]).to.deep.equal([2, [1, 2, 3]])
+      await bench.pass(3 * HEARTBEAT_MS)
+      expect([bench.leader, bench.isr]).to.deep.equal([2, [1, 2]])
+    })
+
+    it('are removed from the ISR by the next active controller', async () => {
+      const { bench, comeBack } = await allSilent()
+      await comeBack(2)
+      await bench.pass(SESSION_MS / 2)
+      await bench.depose()
+      await bench.elect()
+      expect(bench.isr).to.deep.equal([1, 2, 3])
+      await bench.pass(SESSION_MS)
+      expect(bench.isr).to.deep.equal([2])
+    })
+
+    it('leave the ISR with the next heartbeat of a member that was only late', async () => {
+      const bench = await new Bench().cluster()
+      const storage = bench.beating.get(1)!
+      await bench.pass(2 * SESSION_MS)
+      bench.beating.delete(1)
+      await bench.pass(SESSION_MS / 2)
+      bench.beating.clear()
+      await bench.pass(SESSION_MS / 3)
+      expect([bench.isFenced(1), bench.isr]).to.deep.equal([true, [1, 2, 3]])
+      bench.beating.set(2, storage)
+      await bench.pass(HEARTBEAT_MS / 2)
+      expect([bench.leader, bench.isr.includes(1)]).to.deep.equal([2, false])
+    })
+  })
+
   describe('fencing', () => {
+    it('shrinks the ISR in the same command while another member is responsive', async () => {
+      const bench = await new Bench().cluster()
+      await bench.pass(HEARTBEAT_MS)
+      bench.beating.delete(1)
+      await bench.pass(2 * SESSION_MS)
+      expect([bench.submitted, bench.isr]).to.deep.equal([['fenceBroker'], [2, 3]])
+    })
+
     it('fences a silent broker after the session timeout, and moves its leaderships', async () => {
       const bench = await new Bench().cluster()
       await bench.pass(1_000)

@@ -26,6 +26,24 @@ describe('an active controller that brokers cannot reach', () => {
     }))
   }
 
+  for (const [way, minIsr] of [['both', 2], ['in', 1], ['out', 2]] as const) {
+    it(`leaves the ISR to the surviving brokers when one loses power (cut: ${way})`, () => (
+      scenario(78, minIsr, async ({ cluster, weir, world }) => {
+        const producer = weir.producer({ deliveryTimeoutMs: RECOVERY_MS })
+        await producer.send({ topic: 't', value: 'before' })
+        const cut = (names: readonly string[]) => cluster.split([cluster.activeController!.name], names, way)
+        // The session of b3 expires last.
+        cut(['b1', 'b2'])
+        await world.sleep(160)
+        cut(['b3'])
+        cluster.node('b3').losePower()
+        await world.sleep(1_000)
+        await producer.send({ topic: 't', value: 'after' })
+        const [topic] = cluster.image!.topics.values()
+        expect(topic!.partitions[0]!.isr).to.have.members([1, 2])
+      }, 10_000)))
+  }
+
   it('is replaced for the sake of a single broker', () => scenario(73, 2, async ({ cluster, world }) => {
     cluster.split([cluster.activeController!.name], ['b1'])
     await world.sleep(RECOVERY_MS)

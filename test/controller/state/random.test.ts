@@ -7,6 +7,7 @@ import { EMPTY_IMAGE, imageHash, recordsOf, type MetadataImage } from '../../../
 import { decodeRecord, encodeRecord } from '../../../src/metadata/codec.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../../src/metadata/snapshot.ts'
 import type { Command, IsrProposal } from '../../../controller/state/commands.ts'
+import { unfencedIn } from '../../../controller/state/election.ts'
 import { seeded } from '../../support/numbers.ts'
 import { creation, newTopic, registration, StateCluster } from './cluster.ts'
 
@@ -26,7 +27,8 @@ function randomCommand(cluster: StateCluster, random: () => number, step: number
     () => ({ ...registration(brokerId), incarnationId: `i${step - below(2)}`, rack: `r${brokerId % 2}`,
       directoryId: random() < 0.9 ? `d${brokerId}` : `d${step}` }),
     ...Array.from({ length: 4 }, () => () => ({ kind: 'unfenceBroker', brokerId, brokerEpoch } as const)),
-    () => ({ kind: 'fenceBroker', brokerId, brokerEpoch }),
+    () => ({ kind: 'fenceBroker', brokerId, brokerEpoch, responsive: [0, 1, 2, 3, 4].filter(() => random() < 0.5) }),
+    () => ({ kind: 'removeFencedPeers', brokerId }),
     () => ({ kind: random() < 0.3 ? 'drainBroker' : random() < 0.9 ? 'resumeBroker' : 'unregisterBroker', brokerId }),
     () => creation([{
       ...newTopic(name), topicId: `id${step}`, partitions: below(4), replicationFactor: below(4),
@@ -80,12 +82,9 @@ function checkState(image: MetadataImage): void {
       // The first ISR proposal of an uncleanly elected leader ends its recovery.
       const isThere = !leaderRecovering && replicas.every((id) => isr.includes(id) || removing.includes(id))
       expect(isThere && adding.length + removing.length > 0, `${what}: a move that is over ended`).to.equal(false)
-      // M8: a fenced broker leads nothing, and is in no ISR except as the last member.
-      for (const id of isr) {
-        const fenced = image.brokers.get(id)?.fenced ?? true
-        expect(fenced && isr.length > 1, `${what}: ${id} is fenced`).to.equal(false)
-        expect(fenced && leader === id, `${what}: ${id} is fenced`).to.equal(false)
-      }
+      // M8: a fenced broker leads nothing.
+      expect(leader === -1 || unfencedIn(image)(leader), `${what}: the leader is fenced`).to.equal(true)
+      expect(isr.length === 1 || isr.every((id) => image.brokers.has(id)), `${what}: unregistered`).to.equal(true)
     }
   }
 }
@@ -97,6 +96,7 @@ function checkStep(before: MetadataImage, after: MetadataImage): void {
       if (old === undefined || old === next) continue
       const what = `${topic.name}-${index}: ${JSON.stringify(old)} → ${JSON.stringify(next)}`
       expect(next.partitionEpoch, what).to.equal(old.partitionEpoch + 1)
+      expect(next.isr.filter((member) => !old.isr.includes(member)).every(unfencedIn(after)), what).to.equal(true)
       if (!old.replicas.every((replica) => next.replicas.includes(replica))) {
         expect(next.leaderEpoch, `${what}: who goes is fenced`).to.equal(old.leaderEpoch + 1)
       }
@@ -108,6 +108,15 @@ function checkStep(before: MetadataImage, after: MetadataImage): void {
     expect(broker.epoch).to.be.at.least(before.brokers.get(id)?.epoch ?? 0)
   }
   expect(after.nextProducerId).to.be.at.least(before.nextProducerId)
+}
+
+/** A broker that is fenced leaves every ISR with a responsive, unfenced member. */
+function checkRemoval(command: Command, image: MetadataImage): void {
+  if (command.kind !== 'fenceBroker') return
+  const responsive = new Set(command.responsive!.filter(unfencedIn(image)))
+  for (const { isr } of [...image.topics.values()].flatMap(({ partitions }) => partitions)) {
+    expect(isr.includes(command.brokerId) && isr.some((id) => responsive.has(id)), isr.join()).to.equal(false)
+  }
 }
 
 describe('random commands', () => {
@@ -122,7 +131,8 @@ describe('random commands', () => {
       let effective = 0
       for (let step = 1; step <= STEPS; step++) {
         const before = cluster.image
-        cluster.try(randomCommand(cluster, random, step))
+        const command = randomCommand(cluster, random, step)
+        if (cluster.try(command).ok) checkRemoval(command, cluster.image)
         if (cluster.records.length > 0) effective++
         checkState(cluster.image)
         checkStep(before, cluster.image)

@@ -21,7 +21,7 @@ export class MetadataSanity {
     this.#image = next
     if (next.nextProducerId < (previous?.nextProducerId ?? 0)) this.#fail('producer ids are assigned again')
     if (next.brokers !== previous?.brokers) this.#checkBrokers(previous, next)
-    if (next.brokers !== previous?.brokers || next.topics !== previous.topics) this.#checkMembers(next)
+    if (next.brokers !== previous?.brokers || next.topics !== previous.topics) this.#checkMembers(previous, next)
     if (next.topics === previous?.topics) return
     for (const [id, topic] of next.topics) {
       const before = previous?.topics.get(id)
@@ -52,12 +52,14 @@ export class MetadataSanity {
     }
   }
 
-  /** M8: fencing a broker removes it from the ISRs and moves its leaderships in the same change. */
-  #checkMembers({ brokers, topics }: MetadataImage): void {
+  /** M8: fencing a broker moves its leaderships in the same change. It may stay in an ISR, but cannot join one. */
+  #checkMembers(previous: MetadataImage | undefined, { brokers, offset, topics }: MetadataImage): void {
+    const before = previous?.offset === offset - 1 ? previous.topics : topics
     for (const [id, { fenced }] of brokers) {
       if (!fenced) continue
-      for (const { name, partitions } of topics.values()) {
-        const held = partitions.findIndex(({ isr, leader }) => leader === id || (isr.includes(id) && isr.length > 1))
+      for (const [topicId, { name, partitions }] of topics) {
+        const held = partitions.findIndex(({ isr, leader }, index) => (
+          leader === id || (isr.includes(id) && before.get(topicId)?.partitions[index]?.isr.includes(id) !== true)))
         if (held < 0) continue
         this.#fail(`broker ${id} is fenced; ${name}-${held} has leader ${partitions[held]!.leader} and ISR `
           + partitions[held]!.isr.join())

@@ -196,6 +196,12 @@ const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
     /broker 1 started again and is in an ISR of t, in which there are others/],
   'a fenced broker that leads': [(scene) => { register(scene, brokerOf(1, { fenced: true })) },
     /broker 1 is fenced; t-0 has leader 1 and ISR 1,2,3/],
+  'a fenced broker that joins an ISR': [(scene) => {
+    scene.partition.elect(2, [2, 3])
+    scene.check()
+    scene.partition.commit({ isr: [1, 2, 3] })
+    scene.partition.image = { ...scene.partition.image, brokers: new Map([[1, brokerOf(1, { fenced: true })]]) }
+  }, /broker 1 is fenced; t-0 has leader 2 and ISR 1,2,3/],
   'producer ids that are assigned twice': [({ partition, check }) => {
     for (const nextProducerId of [1000, 0]) {
       partition.image = { ...partition.image, offset: partition.image.offset + 1, nextProducerId }

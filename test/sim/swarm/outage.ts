@@ -23,9 +23,7 @@ interface Fault {
 
 export async function runOutage(swarm: Swarm, prober: Prober, random: Random): Promise<void> {
   const { cluster, world } = swarm
-  let faults = Array.from({ length: pick(random, [1, 1, 2]) }, () => drawFault(swarm, random))
-  // Not tested, because it is known to fail: see "Known gap" in ../README.md.
-  if (faults.some(cutsOneControllerFromBrokers)) faults = faults.slice(0, 1)
+  const faults = Array.from({ length: pick(random, [1, 1, 2]) }, () => drawFault(swarm, random))
   const undo = faults.map((fault) => startFault(swarm, fault, random))
   const { links } = cluster.network
   prober.topology = {
@@ -60,10 +58,6 @@ function drawFault(swarm: Swarm, random: Random): Fault {
   const leader = brokers.find(({ id }) => id === leaderId)
   const node = pick(random, [leader, leader, leader, activeController, undefined]) ?? pick(random, running)
   return { kind: pick(random, KINDS), node, peer: pick(random, running) }
-}
-
-function cutsOneControllerFromBrokers({ kind, node, peer }: Fault): boolean {
-  return kind === 'cutPair' ? node.kind !== peer.kind : kind === 'cutFromBrokers' && node.kind === 'controller'
 }
 
 /** Returns a function that ends the fault. */

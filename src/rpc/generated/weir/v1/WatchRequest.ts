@@ -17,6 +17,7 @@ export interface WatchRequest {
   'acceptsParts'?: (boolean);
   'incarnationId'?: (string);
   'damaged'?: (_weir_v1_DamagedRange)[];
+  'missesResponses'?: (boolean);
   '_incarnationId'?: "incarnationId";
 }
 
@@ -34,5 +35,6 @@ export interface WatchRequest__Output {
   'acceptsParts': (boolean);
   'incarnationId'?: (string);
   'damaged': (_weir_v1_DamagedRange__Output)[];
+  'missesResponses': (boolean);
   '_incarnationId'?: "incarnationId";
 }

@@ -1,0 +1,55 @@
+// Completes the fencing of brokers that stayed in an ISR because none of its other members was responsive. They are
+// removed as soon as one is, since the high watermark waits for them. Its state exists only on the active controller.
+
+import type { ErrorBoundary } from '../src/error-boundary.ts'
+import type { MetadataImage } from '../src/metadata/image.ts'
+import type { Clock } from '../src/ports.ts'
+
+export interface IsrCleanupNeeds {
+  readonly boundary: ErrorBoundary
+  readonly clock: Clock
+  readonly sessionTimeoutMs: number
+  image(): MetadataImage
+  /** Submits `removeFencedPeers`. Resolves with false when it was not committed. */
+  removeFencedPeers(brokerId: number): Promise<boolean>
+}
+
+export class IsrCleanup {
+  readonly #needs: IsrCleanupNeeds
+  /** Brokers that may share an ISR with fenced brokers → the earliest time to remove those, monotonic ms. */
+  readonly #dueMs = new Map<number, number>()
+
+  constructor(needs: IsrCleanupNeeds) {
+    this.#needs = needs
+  }
+
+  /** Schedules a cleanup for every broker but `responsive`, whose ISRs have no fenced members. */
+  scheduleExcept(responsive: readonly number[]): void {
+    for (const id of this.#needs.image().brokers.keys()) if (!responsive.includes(id)) this.#schedule(id)
+  }
+
+  /** Called when a broker is unregistered. */
+  forget(brokerId: number): void { this.#dueMs.delete(brokerId) }
+
+  /** Called for each heartbeat. */
+  heartbeat(brokerId: number, isResponsive: boolean): void {
+    const { boundary, clock, sessionTimeoutMs } = this.#needs
+    const { brokers } = this.#needs.image()
+    const nowMs = clock.monotonicMs()
+    if (brokers.get(brokerId)?.fenced !== false) {
+      // The first broker to return may be the faulty one, so the others get a session timeout to return too.
+      this.#dueMs.set(brokerId, nowMs + sessionTimeoutMs)
+      return
+    }
+    if (!isResponsive || nowMs < (this.#dueMs.get(brokerId) ?? Infinity)) return
+    this.#dueMs.delete(brokerId)
+    if (![...brokers.values()].some(({ fenced }) => fenced)) return
+    boundary.spawn(this.#needs.removeFencedPeers(brokerId).then((isCommitted) => {
+      if (!isCommitted) this.#schedule(brokerId)
+    }))
+  }
+
+  #schedule(brokerId: number): void {
+    if (!this.#dueMs.has(brokerId)) this.#dueMs.set(brokerId, -Infinity)
+  }
+}

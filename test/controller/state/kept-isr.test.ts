@@ -1,0 +1,88 @@
+// Fenced brokers stay in an ISR that has no responsive member, and leave it when their logs may have changed.
+
+import { expect } from 'chai'
+
+import { nameOf, StateCluster } from './cluster.ts'
+
+function fence(cluster: StateCluster, brokerId: number, responsive: readonly number[]): void {
+  cluster.run({ kind: 'fenceBroker', brokerId, brokerEpoch: cluster.epoch(brokerId), responsive })
+}
+
+function allFenced(): StateCluster {
+  const cluster = new StateCluster().brokers(1, 2, 3, 4).topic([1, 2, 3])
+  for (const id of [1, 2, 3]) fence(cluster, id, [4])
+  return cluster
+}
+
+describe('an ISR without a responsive member', () => {
+  it('keeps its members, and the first to return leads', () => {
+    const cluster = allFenced()
+    expect(cluster.partition()).to.deep.include({ leader: -1, isr: [1, 2, 3] })
+    cluster.unfence(2)
+    expect(cluster.partition()).to.deep.include({ leader: 2, isr: [1, 2, 3], leaderRecovering: false })
+  })
+
+  it('does not stop the other ISRs of a fenced broker from shrinking', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2])
+    cluster.create('other', { assignment: [[1, 3]] })
+    fence(cluster, 1, [3])
+    expect(cluster.partition().isr).to.deep.equal([1, 2])
+    expect(cluster.partition('other')).to.deep.include({ leader: 3, isr: [3] })
+  })
+
+  it('is not left to a member that is responsive but fenced', () => {
+    const cluster = new StateCluster().brokers(1, 2).topic([1, 2])
+    fence(cluster, 1, [])
+    fence(cluster, 2, [1])
+    cluster.run({ kind: 'removeFencedPeers', brokerId: 1 })
+    expect(cluster.partition().isr).to.deep.equal([1, 2])
+  })
+
+  it('loses its fenced members to removeFencedPeers of an unfenced member only', () => {
+    const cluster = allFenced()
+    cluster.unfence(2)
+    cluster.unfence(3)
+    cluster.run({ kind: 'removeFencedPeers', brokerId: 4 })
+    expect(cluster.records).to.deep.equal([])
+    cluster.run({ kind: 'removeFencedPeers', brokerId: 3 })
+    expect(cluster.partition()).to.deep.include({ leader: 2, isr: [2, 3] })
+  })
+
+  for (const [what, act] of Object.entries<(cluster: StateCluster) => void>({
+    restarts: () => {},
+    'has lost its disk': (cluster) => { cluster.register(1, { directoryId: 'new' }) },
+    'was unregistered': (cluster) => { cluster.run({ kind: 'unregisterBroker', brokerId: 1 }) }
+  })) {
+    it(`does not elect a member that ${what}`, () => {
+      const cluster = allFenced()
+      act(cluster)
+      cluster.brokers(1)
+      expect(cluster.partition()).to.deep.include({ leader: -1, isr: [2, 3] })
+    })
+  }
+
+  it('elects the last member to restart', () => {
+    expect(allFenced().brokers(3, 1, 2).partition()).to.deep.include({ leader: 2, isr: [2] })
+  })
+
+  it('waits for a fenced member when the log of the leader fails', () => {
+    const cluster = allFenced()
+    cluster.unfence(1)
+    cluster.run({
+      kind: 'failReplicas', brokerId: 1, brokerEpoch: cluster.epoch(1),
+      replicas: [{ topicId: cluster.topicId(), partition: 0 }] })
+    expect(cluster.partition()).to.deep.include({ leader: -1, isr: [2, 3] })
+  })
+
+  it('is not reduced to its fenced members by cancelling a reassignment', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3).topic([1])
+    const move = (replicas: readonly number[]) => (
+      nameOf(cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })[0]))
+    move([2, 3])
+    cluster.setIsr([1, 2])
+    fence(cluster, 1, [])
+    expect(move([])).to.equal('INVALID_REPLICA_ASSIGNMENT')
+    cluster.unfence(1)
+    expect(move([])).to.equal('')
+  })
+})
