@@ -8,7 +8,7 @@ import { topicSetting } from '../../src/config/keys.ts'
 import { NO_CONFIGS, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
-import { activeIn } from './election.ts'
+import { activeIn, unfencedIn } from './election.ts'
 import { changePartitions, type Change } from './leadership.ts'
 
 /** Broker id → the brokers that it is disconnected from. Symmetric, and without empty entries. */
@@ -36,11 +36,11 @@ function decide(
   image: MetadataImage, disconnections: Disconnections, old: PartitionImage, minIsr: number): Change | undefined {
   const lostBy = (id: number) => disconnections.get(id) ?? []
   const reachedBy = (id: number, among: readonly number[]) => among.filter((other) => !lostBy(id).includes(other))
-  const unfenced = old.replicas.filter((id) => image.brokers.get(id)?.fenced === false)
+  const unfenced = old.replicas.filter(unfencedIn(image))
   const reach = (id: number) => reachedBy(id, unfenced).length
   // With equal reach, as with two replicas, the broker that has lost more peers in the whole cluster is the faulty one.
   const betterFirst = (a: number, b: number) => reach(b) - reach(a) || lostBy(a).length - lostBy(b).length
-  const remaining = reachedBy(old.leader, old.isr)
+  const remaining = reachedBy(old.leader, old.isr).filter(unfencedIn(image))
   const canCommit = remaining.length >= minIsr
   // While the leader can commit, a member that it reaches does not take over. The former leader would stay in the ISR,
   // and could be elected again because of a full disk or a corrupt replica.

@@ -74,6 +74,14 @@ describe('an ISR without a responsive member', () => {
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [2, 3] })
   })
 
+  it('does not give up a disconnected member for a fenced one', () => {
+    const cluster = new StateCluster().brokers(1, 2, 3)
+    cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
+    fence(cluster, 3, [])
+    cluster.run({ kind: 'avoidDisconnections', disconnections: new Map([[1, [2]], [2, [1]]]) })
+    expect(cluster.partition().isr).to.deep.equal([1, 2, 3])
+  })
+
   it('is not reduced to its fenced members by cancelling a reassignment', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1])
     const move = (replicas: readonly number[]) => (
