@@ -15,7 +15,7 @@ export const findRealKafka = (): Promise<Found> => findJars('test/bench/peers/ka
 
 export async function startRealKafka(
   classpath: string, dir: string, settings: Readonly<Record<string, string>> = {}): Promise<KafkaCluster> {
-  const kafka = new KafkaCluster(classpath, dir, await freePort(), { nodes: 1, settings })
+  const kafka = new KafkaCluster(classpath, dir, await freePort(), { nodes: 1, settings, isMeasured: false })
   await kafka.start().catch(async (error: unknown) => {
     await kafka.close()
     throw error

@@ -25,8 +25,9 @@ try {
       continue
     }
     const startMs = performance.now()
-    rows.push(...await comparison.rowsOf(client, found.start, script, console.error))
-    console.error(`${client.name}: ${Math.round((performance.now() - startMs) / 1000)} s`)
+    const added = await comparison.rowsOf(client, found.start, script, console.error)
+    rows.push(...added)
+    console.error(`${tableOf(added)}${client.name}: ${Math.round((performance.now() - startMs) / 1000)} s`)
   }
 } finally {
   await comparison[Symbol.asyncDispose]()
