@@ -11,6 +11,8 @@ const { END, START, groupRecord, login, record, recordsOf, serve, tls } = requir
 
 const OFFSET_OUT_OF_RANGE = 1
 const ILLEGAL_GENERATION = 22
+const UNSTABLE_OFFSET_COMMIT = 88
+const STABLE_OFFSETS_MS = 30_000
 
 const common = {
   clientId: 'interop', bootstrapBrokers: process.argv[2].split(','), retries: 5, retryDelay: 100,
@@ -155,22 +157,41 @@ class Member {
   }
 }
 
+/** The committed offsets by partition, once no transaction has pending ones. The consumer itself does not wait. */
+async function stableOffsets(groupId, name, partitionIndexes) {
+  for (const deadlineMs = Date.now() + STABLE_OFFSETS_MS; ;) {
+    try {
+      const [{ topics }] = await admin.listConsumerGroupOffsets({
+        groups: [{ groupId, topics: [{ name, partitionIndexes }] }], requireStable: true })
+      return new Map(topics[0].partitions.map((one) => [one.partitionIndex, Math.max(0, Number(one.committedOffset))]))
+    } catch (error) {
+      if (codeOf(error) !== UNSTABLE_OFFSET_COMMIT || Date.now() > deadlineMs) throw error
+    }
+  }
+}
+
 /**
- * The messages that follow the committed offsets of the assigned partitions, as messages of the current generation.
- * Around a rebalance the stream keeps what it had fetched, and starts again without waiting for pending offsets.
+ * A member's partitions in one generation, and its position in each. Around a rebalance the stream keeps what it had
+ * fetched, and the consumer has the new generation before it has the new assignment.
  */
-async function uncommitted(reader, topic, messages) {
-  const { groupId, memberId, generationId, coordinatorId } = reader
-  const partitions = reader.assignments?.[0]?.partitions ?? []
-  if (partitions.length === 0) return []
-  const next = (await reader.listCommittedOffsets({ topics: [{ topic, partitions }] })).get(topic)
-    .map((committed) => Math.max(0, Number(committed)))
-  return messages.filter(({ partition, offset: at }) => {
-    if (!partitions.includes(partition) || at < next[partition]) return false
-    if (at > next[partition]) throw new Error(`the stream skipped from offset ${next[partition]} to ${at}`)
-    next[partition]++
-    return true
-  }).map((message) => ({ ...message, metadata: { consumer: { groupId, memberId, generationId, coordinatorId } } }))
+class Generation {
+  constructor({ groupId, memberId, generationId, coordinatorId, assignments }) {
+    this.consumer = { groupId, memberId, generationId, coordinatorId }
+    this.assignment = assignments[0]
+  }
+
+  /** Returns the messages that come next in its partitions, as messages of this generation. */
+  async accept(messages) {
+    const { consumer, assignment } = this
+    if (!assignment?.partitions.length) return []
+    const next = this.positions ??= await stableOffsets(consumer.groupId, assignment.topic, assignment.partitions)
+    return messages.filter(({ partition, offset: at }) => {
+      if (!next.has(partition) || at < next.get(partition)) return false
+      if (at > next.get(partition)) throw new Error(`the stream skipped from offset ${next.get(partition)} to ${at}`)
+      next.set(partition, Number(at) + 1)
+      return true
+    }).map((message) => ({ ...message, metadata: { consumer } }))
+  }
 }
 
 async function copy({ group, topic, to, transactionalId, protocol, sessionMs }) {
@@ -179,6 +200,8 @@ async function copy({ group, topic, to, transactionalId, protocol, sessionMs }) 
     ...isTransactional ? { idempotent: true, transactionalId, producerId: -1n, producerEpoch: -1 } : {} })
   const reader = new Consumer({ ...common, groupId: group,
     ...protocol === 'consumer' ? { groupProtocol: protocol } : { sessionTimeout: sessionMs } })
+  let generation
+  if (isTransactional) reader.on('consumer:group:join', () => { generation = new Generation(reader) })
   try {
     // Fences the previous instance before the offsets are read.
     if (isTransactional) await producer.initIdempotentProducer({})
@@ -188,7 +211,7 @@ async function copy({ group, topic, to, transactionalId, protocol, sessionMs }) 
     for await (const message of stream) {
       batch.push(message)
       if (stream.readableLength > 0) continue
-      const current = isTransactional ? await uncommitted(reader, topic, batch.splice(0)) : batch.splice(0)
+      const current = isTransactional ? await generation.accept(batch.splice(0)) : batch.splice(0)
       if (current.length === 0) continue
       const messages = current.map(({ value }) => ({ topic: to, value }))
       const lastOfEachPartition = new Map(current.map((one) => [one.partition, one])).values()
