@@ -26,10 +26,12 @@ describe('interop: clients on a bad network', function () {
     })
 
     it('does not let a later run excuse a broken guarantee that Kafka kept', () => {
-      for (const count of ['lost', 'duplicates']) {
-        expect(worseCounts(runs(count, 1, 0), runs(count, 0, 0), true)).to.deep.equal([count])
-        expect(worseCounts(runs(count, 1, 0), runs(count, 0, 1), true)).to.deep.equal([])
-      }
+      expect(worseCounts(runs('duplicates', 1, 0), runs('duplicates', 0, 0), true)).to.deep.equal(['duplicates'])
+      expect(worseCounts(runs('duplicates', 1, 0), runs('duplicates', 0, 1), true)).to.deep.equal([])
+    })
+
+    it('does not pass a client that is stuck with both brokers', () => {
+      expect(worseCounts(runs('lost', 180), runs('lost', 180), false)).to.deep.equal(['lost'])
     })
   })
 

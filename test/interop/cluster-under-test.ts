@@ -15,6 +15,8 @@ import { until } from '../support/ledger.ts'
 
 const REPLICAS = 3
 const CREATE_MS = 10_000
+/** Longer than the clients' default transaction timeout. */
+const OPEN_TRANSACTION_MS = 90_000
 /** Checks that kill a member of the new group protocol wait for its session, whose length only the broker sets. */
 const BROKER_CONFIG = { 'group.consumer.session.timeout.ms': '20000' }
 /** The lower byte of a batch's attributes, and what it has of the codec. */
@@ -103,6 +105,7 @@ export class ClusterUnderTest implements AsyncDisposable {
   async committedRecords(topic: string): Promise<readonly { readonly value: string }[]> {
     const client = (await this.#connectToLeader(topic, 0))!
     const found: { readonly value: string }[] = []
+    const deadlineMs = performance.now() + OPEN_TRANSACTION_MS
     try {
       for (let offset = 0; ;) {
         const { responses } = await client.send(fetch, 4, { maxWaitMs: 100, minBytes: 1, isolationLevel: 1, topics: [
@@ -123,6 +126,9 @@ export class ClusterUnderTest implements AsyncDisposable {
           offset = lastOffset(bytes, at) + 1
         }
         if (bytes.length === 0 && lastStableOffset === highWatermark) return found
+        if (performance.now() > deadlineMs) {
+          throw new Error(`${topic} has an open transaction at offset ${lastStableOffset} after ${OPEN_TRANSACTION_MS} ms`)
+        }
       }
     } finally {
       client.close()

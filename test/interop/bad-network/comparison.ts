@@ -78,7 +78,7 @@ export class Comparison implements AsyncDisposable {
         row.weir.push(weir)
         row.kafka.push(kafka)
         row.worse = worseCounts(row.weir, row.kafka, workload.isTransactional)
-      } while (row.worse.length > 0 && row.weir.length < MAX_RUNS)
+      } while (row.worse.length > 0 && !row.worse.includes('lost') && row.weir.length < MAX_RUNS)
       return row
     }))
   }

@@ -37,6 +37,7 @@ export class FaultyNetwork {
     const fault = this.pending
     if (fault?.before !== direction || !this.#matches(fault, header, frame)) return
     this.pending = undefined
+    this.group.forgetMembers()
     if (fault.kind === 'reset') this.#proxy.resetConnections()
     else this.#proxy.stall(STALL_MS)
   }

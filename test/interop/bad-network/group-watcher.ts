@@ -20,6 +20,9 @@ export class GroupWatcher {
     return [...this.#members.values()].filter((generation) => generation === latest).length >= members
   }
 
+  /** After a fault, the group is not stable until each member has sent another heartbeat. */
+  forgetMembers(): void { this.#members.clear() }
+
   observe({ apiKey }: RequestHeader, frame: Buffer): void {
     if (apiKey === joinGroup.key) this.#note(decodeRequest(joinGroup, frame).memberId, JOINING)
     // A member has not settled before its next heartbeat: a cooperative one may rejoin at once.

@@ -128,10 +128,11 @@ class ScriptRun {
   }
 
   async #closeIdleConnections(): Promise<void> {
-    const { proxy } = this.#parts
+    const { network, proxy } = this.#parts
     proxy.closeIdleAfter(IDLE_MS)
     await sleep(IDLE_PERIOD_MS)
     proxy.closeIdleAfter(0)
+    network.group.forgetMembers()
     if (proxy.idleCloses === 0) throw new Error(`no connection was idle for ${IDLE_MS} ms`)
   }
 
