@@ -1,7 +1,7 @@
 // The cluster that the clients connect to: one of ours, started here, or the one in BOOTSTRAP=host:port, such as a real
 // Kafka.
 
-import { Kafka, logLevel, Partitioners, type Admin, type Message, type Producer } from 'kafkajs'
+import { Kafka, logLevel, Partitioners, type Admin, type Message, type PartitionOffset, type Producer } from 'kafkajs'
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
@@ -12,9 +12,11 @@ import { isControl, isTransactional, lastOffset, producerId } from '../../src/re
 import { batchesIn, recordsOf } from '../../src/records/record.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
+import { within } from './within.ts'
 
 const REPLICAS = 3
 const CREATE_MS = 10_000
+const COORDINATOR_MS = 60_000
 /** Longer than the clients' default transaction timeout. */
 const OPEN_TRANSACTION_MS = 90_000
 /** Checks that kill a member of the new group protocol wait for its session, whose length only the broker sets. */
@@ -97,8 +99,13 @@ export class ClusterUnderTest implements AsyncDisposable {
 
   /** The same for all partitions, by their number. */
   async committedOffsets(groupId: string, topic: string): Promise<Readonly<Record<number, number>>> {
-    const [offsets] = await this.#groups.fetchOffsets({ groupId, topics: [topic] })
-    return Object.fromEntries(offsets?.partitions.map(({ partition, offset }) => [partition, Number(offset)]) ?? [])
+    let partitions: readonly PartitionOffset[] = []
+    // kafkajs does not retry while the coordinator moves or loads.
+    await within(COORDINATOR_MS, () => this.#groups.fetchOffsets({ groupId, topics: [topic] }).then(([offsets]) => {
+      partitions = offsets?.partitions ?? []
+      return undefined
+    }, String))
+    return Object.fromEntries(partitions.map(({ partition, offset }) => [partition, Number(offset)]))
   }
 
   /** What a reader of committed records gets from partition 0, once no transaction is open there. Values are base64. */

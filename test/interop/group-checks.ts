@@ -229,9 +229,7 @@ async function transactionalLoop({ cluster, name, start }: GroupCheckContext, pr
     return unmet && `${unmet}; errors: ${copiers.flatMap(({ errors }) => errors).join('; ')}`
   })
   const hasCommitted = async (records: number) => {
-    // kafkajs does not retry while the coordinator moves.
-    const offsets = await cluster.committedOffsets(name, name).then(Object.values<number>, String)
-    if (typeof offsets === 'string') return offsets
+    const offsets = Object.values(await cluster.committedOffsets(name, name))
     return Math.min(...offsets) >= records / PARTITIONS ? undefined : `the group has committed ${offsets.join()}`
   }
   const progresses = () => {
