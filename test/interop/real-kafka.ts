@@ -1,5 +1,6 @@
 // One node of a real Kafka on free ports, for tests that compare Weir with it or copy from it.
 
+import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 
@@ -23,8 +24,12 @@ export async function startRealKafka(
   return kafka
 }
 
+/** Kafka binds its ports many seconds later, so two runs that searched from the same port would choose the same one. */
 async function freePort(): Promise<number> {
-  for (let port = FIRST_PORT; port <= LAST_PORT; port++) {
+  const count = LAST_PORT - FIRST_PORT + 1
+  const start = randomInt(count)
+  for (let tried = 0; tried < count; tried++) {
+    const port = FIRST_PORT + (start + tried) % count
     if (await isFree(port) && await isFree(port + CONTROLLER_DISTANCE)) return port
   }
   throw new Error(`no free port for Kafka from ${FIRST_PORT} to ${LAST_PORT}`)
