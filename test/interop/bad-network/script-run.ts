@@ -111,8 +111,9 @@ class ScriptRun {
     network.awaitedValue = values[0]
     if (step.event === 'idle') await this.#closeIdleConnections()
     if (step.event === 'join') this.#addMember()
-    // Records that meet a rebalance by chance would make the counts vary from run to run.
-    let isAlive = step.event !== 'join' || await this.#finishes(step)
+    // Records that meet a rebalance or the fault at a heartbeat by chance would make the counts vary from run to run.
+    const isBeforeRecords = step.event === 'join' || step.fault?.trigger === 'heartbeat'
+    let isAlive = !isBeforeRecords || await this.#finishes(step)
     for (let at = 0; isAlive && at < values.length; at += RECORDS_PER_BATCH) {
       await cluster.writeTo(this.#name, step.partition, values.slice(at, at + RECORDS_PER_BATCH))
       this.#ends[step.partition]! += RECORDS_PER_BATCH
