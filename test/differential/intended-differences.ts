@@ -108,6 +108,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'the topic is copied once to each new replica'
   },
   {
+    here: 'A transaction is aborted as soon as its timeout has passed',
+    kafka: 'at the next check for expired transactions, up to 10 s later',
+    why: '`read_committed` consumers wait no longer than the timeout',
+    cost: 'a producer that exceeds its timeout is always fenced, while Kafka often lets it commit. '
+      + '@platformatic/kafka uses its `timeout` option, only 5 s by default: raise it'
+  },
+  {
     here: 'A rebalance waits 0.5 s for a new member that was given an id and has not joined with it',
     kafka: 'until that member\'s session timeout',
     why: 'a consumer that crashes in a loop does not stall the group',
