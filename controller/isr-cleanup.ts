@@ -5,6 +5,12 @@ import type { ErrorBoundary } from '../src/error-boundary.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock } from '../src/ports.ts'
 
+/**
+ * The first broker to return may be the faulty one, so the others get this many session timeouts to return too. Each
+ * may still spend five heartbeat intervals on a controller that does not respond.
+ */
+const RETURN_WAIT_SESSIONS = 3
+
 export interface IsrCleanupNeeds {
   readonly boundary: ErrorBoundary
   readonly clock: Clock
@@ -37,8 +43,7 @@ export class IsrCleanup {
     const { brokers } = this.#needs.image()
     const nowMs = clock.monotonicMs()
     if (brokers.get(brokerId)?.fenced !== false) {
-      // The first broker to return may be the faulty one, so the others get a session timeout to return too.
-      this.#dueMs.set(brokerId, nowMs + sessionTimeoutMs)
+      this.#dueMs.set(brokerId, nowMs + RETURN_WAIT_SESSIONS * sessionTimeoutMs)
       return
     }
     if (!isResponsive || nowMs < (this.#dueMs.get(brokerId) ?? Infinity)) return

@@ -229,11 +229,11 @@ describe('controller maintenance', () => {
       return { bench, comeBack }
     }
 
-    it('stay in the ISR until a session timeout after the first has returned', async () => {
+    it('stay in the ISR until three session timeouts after the first has returned', async () => {
       const { bench, comeBack } = await allSilent()
       expect([bench.leader, bench.isr]).to.deep.equal([-1, [1, 2, 3]])
       await comeBack(2)
-      await bench.pass(SESSION_MS - 3 * HEARTBEAT_MS)
+      await bench.pass(3 * SESSION_MS - 3 * HEARTBEAT_MS)
       await comeBack(1)
       expect([bench.leader, bench.isr]).to.deep.equal([2, [1, 2, 3]])
       await bench.pass(3 * HEARTBEAT_MS)
@@ -247,7 +247,7 @@ describe('controller maintenance', () => {
       await bench.depose()
       await bench.elect()
       expect(bench.isr).to.deep.equal([1, 2, 3])
-      await bench.pass(SESSION_MS)
+      await bench.pass(3 * SESSION_MS)
       expect(bench.isr).to.deep.equal([2])
     })
 
