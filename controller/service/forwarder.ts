@@ -13,6 +13,7 @@ import {
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import { AdminAudit, type Handle } from './admin-audit.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
+import { checkNestedItems } from './nested-items.ts'
 
 const RETRY_MS = 20
 const REQUEST_ID = /^[A-Za-z0-9_-]{1,64}$/
@@ -58,7 +59,11 @@ export class Forwarder {
    * carry them out once.
    */
   idempotent<Req extends WithRequestId, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>): Handler {
-    return this.#handler(method, handle, ({ requestId }) => isRequestId(requestId))
+    const checked: Handle<Req, Res> = async (request, caller) => {
+      checkNestedItems(request)
+      return handle(request, caller)
+    }
+    return this.#handler(method, checked, ({ requestId }) => isRequestId(requestId))
   }
 
   #handler<Req, Res>(

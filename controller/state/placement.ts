@@ -6,6 +6,9 @@ import { assert } from '../../src/base/assert.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import { countsOf, countsOfCluster, type ReplicaCounts } from './replica-counts.ts'
 
+/** Longest list of replicas that an error message repeats. */
+const SHOWN_REPLICAS_MAX = 20
+
 interface BrokerLoad {
   readonly id: number
   readonly rack: string
@@ -147,6 +150,9 @@ export class Placement {
 /** Says why a partition cannot have these replicas; undefined when it can. */
 export function replicasFault(image: MetadataImage, replicas: readonly number[]): string | undefined {
   if (replicas.length === 0) return 'has no replicas'
+  if (replicas.length > Math.max(image.brokers.size, SHOWN_REPLICAS_MAX)) {
+    return `has ${replicas.length} replicas, but only ${image.brokers.size} brokers are registered`
+  }
   if (new Set(replicas).size !== replicas.length) return `names a broker twice in [${replicas.join(', ')}]`
   const unknown = replicas.find((id) => !image.brokers.has(id))
   return unknown === undefined ? undefined : `names broker ${unknown}, which is not registered`

@@ -107,6 +107,16 @@ describe('admin service', () => {
       expect((await bench.call(admin.listTopics, {})).topics.map(({ name }) => name)).to.deep.equal(['b'])
     })
 
+    it('are refused when the items of a request have more than 65,000 settings in all', async () => {
+      await alone()
+      const alter = (count: number) => bench.call(admin.alterConfigs, {
+        requestId: '', validateOnly: true,
+        resources: [{ resource: resource(TOPIC, 'a'), set: [], unset: new Array<string>(count).fill('') }] })
+      expect((await alter(65_000)).resources).to.have.length(1)
+      expect(await failureOf(alter(65_001))).to.include({
+        name: 'INVALID_REQUEST', message: '65001 settings, assignments or credentials in one request: at most 65000' })
+    })
+
     it('are refused when a request has more than 1,000 items', async () => {
       await alone()
       const names = Array.from({ length: 1_001 }, (_unset, at) => `t${at}`)

@@ -12,8 +12,7 @@ import { builtPath, makeTempDir } from '../support/paths.ts'
 import type { PlantedFault } from './faulty-node/main.ts'
 import { WatchedNode } from './watched-node.ts'
 
-describe('the properties of the fuzzer', function () {
-  this.timeout(120_000)
+describe('the properties of the fuzzer', () => {
   let directory: ReturnType<typeof makeTempDir>
   let child: ChildProcess
   let exited: Promise<number>

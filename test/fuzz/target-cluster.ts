@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { pathToFileURL } from 'node:url'
-import { inspect } from 'node:util'
 
 import { parseAddress } from '../../src/base/address.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
@@ -29,7 +28,6 @@ const PARTITIONS_MAX = 300
 const CALL_TIMEOUT_MS = 20_000
 /** Long turns are measured directly. On a busy machine the default would fence the broker for no fault of its own. */
 const CONTROLLER_CONFIG = { 'broker.session.timeout.ms': '30000' }
-const START_ATTEMPTS_MAX = 5
 const TOKEN_KEYS = generateKeyPairSync('ed25519')
 
 export class TargetCluster {
@@ -50,9 +48,9 @@ export class TargetCluster {
   static async start(secure: boolean): Promise<TargetCluster> {
     const directory = makeTempDir('fuzz')
     const login = secure ? loginSettings(directory.path) : {}
-    const cluster = await onFreePorts(() => withMonitor(() => LocalCluster.start({
+    const cluster = await withMonitor(() => LocalCluster.start({
       controllers: 1, brokers: 1, port: 'free', logLevel: 'info', secure, temporaryRoot: directory.path,
-      brokerConfig: login, controllerConfig: { ...login, ...CONTROLLER_CONFIG } })))
+      brokerConfig: login, controllerConfig: { ...login, ...CONTROLLER_CONFIG } }))
     const target = new TargetCluster(cluster, directory)
     try {
       await target.#prepare()
@@ -177,17 +175,6 @@ function loginSettings(directory: string): Record<string, string> {
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
     'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(file).href, 'sasl.oauthbearer.expected.issuer': ISSUER,
     'sasl.oauthbearer.expected.audience': AUDIENCE }
-}
-
-/** Another run may take a port between its choice and the start of the node. */
-async function onFreePorts(start: () => Promise<LocalCluster>): Promise<LocalCluster> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await start()
-    } catch (error) {
-      if (attempt === START_ATTEMPTS_MAX || !inspect(error).includes('EADDRINUSE')) throw error
-    }
-  }
 }
 
 /** Nodes inherit the environment. They contain internal errors as in production, and the fuzzer reads their logs. */

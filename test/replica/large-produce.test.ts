@@ -17,9 +17,7 @@ const SMALL: Shape = { partitions: 1, records: 1, bytes: 1 }
 
 const copies = <T>(length: number, item: T) => Array.from({ length }, () => item)
 
-describe('a large gRPC Produce', function () {
-  this.timeout(60_000)
-
+describe('a large gRPC Produce', () => {
   for (const [name, shape, compression] of [
     ['many records', { ...SMALL, records: 25_000 }, ''], ['many partitions', { ...SMALL, partitions: 1_200 }, ''],
     ['much to compress', { ...SMALL, bytes: 2 * 1024 * 1024 }, 'gzip']] as const) {

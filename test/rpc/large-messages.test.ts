@@ -42,9 +42,7 @@ function outcomeOf(decode: () => unknown): unknown {
   }
 }
 
-describe('large gRPC messages', function () {
-  this.timeout(60_000)
-
+describe('large gRPC messages', () => {
   it('are decoded as protobufjs decodes them, for every type, also when they are truncated', () => {
     const random = seededRandom(1)
     const types = (protoRoot.lookup('weir.v1') as protobuf.Namespace).nestedArray
