@@ -1,9 +1,12 @@
 // Decodes stored batches into the structured records of one gRPC response. A few compressed kilobytes can hold hundreds
 // of megabytes, so its limits count decoded bytes, and a response may end in the middle of a batch.
 
+import { isUtf8 } from 'node:buffer'
+
 import { fault, WeirError, type Fault } from '../../src/base/error-code.ts'
 import { baseOffset, codecOf, isControl } from '../../src/records/batch.ts'
 import { batchesIn, RecordWalker } from '../../src/records/record.ts'
+import { HeaderEncoder, type WithEncodedHeaders } from '../../src/rpc/encoded-headers.ts'
 import type { WireRecord } from '../../src/rpc/messages.ts'
 
 /**
@@ -11,8 +14,8 @@ import type { WireRecord } from '../../src/rpc/messages.ts'
  * decompress it again. It is well below the 4 MiB that gRPC libraries accept by default.
  */
 export const FIRST_BATCH_BYTES = 2 * 1024 * 1024
-/** Most records and headers in a response: each takes a few hundred bytes of memory, however small it is. */
-const OBJECTS_MAX = 100_000
+/** Most records and headers in a response, which is decoded and encoded in one turn: each takes 1 to 3 µs. */
+const OBJECTS_MAX = 10_000
 /** Most headers of one record. A batch of 1 MiB cannot have more unless it is compressed. */
 const HEADERS_MAX = 2 ** 19
 
@@ -82,8 +85,9 @@ export class RecordDecoder {
       if (walker.headerCount > HEADERS_MAX) throw new WeirError(tooManyHeaders(walker))
       const objects = this.#objects + 1 + walker.headerCount
       if (this.#objects > 0 && objects > OBJECTS_MAX) return false
-      const record = toWire(walker)
-      const bytes = payloadBytes(record)
+      const many = walker.headerCount > OBJECTS_MAX ? withEncodedHeaders(walker) : undefined
+      const record = many?.record ?? toWire(walker, walker.headers)
+      const bytes = payloadBytes(record) + (many?.headerBytes ?? 0)
       if (this.#objects > 0 && this.#bytes + bytes > responseBytesMax) return false
       if (decoded.records.length > 0 && decoded.bytes + bytes > partitionBytesMax) return false
       decoded.records.push(record)
@@ -96,7 +100,27 @@ export class RecordDecoder {
   }
 }
 
-function toWire({ headers, key, offset, timestamp, value }: RecordWalker): WireRecord {
+/** Undefined if a key is not valid UTF-8, which only `RecordWalker.headers` repairs. */
+function withEncodedHeaders(walker: RecordWalker):
+  { readonly record: WireRecord & WithEncodedHeaders; readonly headerBytes: number } | undefined {
+  const cursor = walker.headerCursor()
+  const { bytes } = cursor
+  const encoder = new HeaderEncoder(bytes, walker.headerCount, walker.sizeBytes)
+  let headerBytes = 0
+  for (let left = walker.headerCount; left > 0; left--) {
+    const keyLength = cursor.skipBytes('a header key', false)
+    const keyEnd = cursor.at
+    let at = keyEnd - keyLength
+    while (at < keyEnd && bytes[at]! < 0x80) at++
+    if (at < keyEnd && !isUtf8(bytes.subarray(at, keyEnd))) return undefined
+    const valueLength = cursor.skipBytes('a header value', true)
+    encoder.add(keyEnd, keyLength, cursor.at, valueLength)
+    headerBytes += keyLength + Math.max(valueLength, 0)
+  }
+  return { record: { ...toWire(walker, []), encodedHeaders: encoder.finish() }, headerBytes }
+}
+
+function toWire({ key, offset, timestamp, value }: RecordWalker, headers: RecordWalker['headers']): WireRecord {
   return {
     ...(key === null ? {} : { key }),
     ...(value === null ? {} : { value }),

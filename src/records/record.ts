@@ -110,9 +110,12 @@ export class RecordWalker {
   /** Decoded on first use: two bytes of a record can become a header of two objects. */
   get headers(): readonly RecordHeader[] {
     if (this.headerCount === 0) return NO_HEADERS
-    this.#headers ??= readHeaders(new RecordCursor(this.bytes, this.#headersStart, this.#cursor.at), this.headerCount)
+    this.#headers ??= readHeaders(this.headerCursor(), this.headerCount)
     return this.#headers
   }
+
+  /** A new cursor before the first header. */
+  headerCursor(): RecordCursor { return new RecordCursor(this.bytes, this.#headersStart, this.#cursor.at) }
 
   /** Goes to the next record; returns false behind the last one. */
   next(): boolean {

@@ -84,9 +84,9 @@ describe('Fetch of highly compressed records', () => {
   }
 
   it('counts empty records, too', async () => {
-    await using bench = await brokerWith([zeros(150_000, 0)])
+    await using bench = await brokerWith([zeros(15_000, 0)])
     const [result] = await bench.fetch(0)
-    expect([result!.records.length, result!.nextOffset]).to.deep.equal([100_000, 100_000])
+    expect([result!.records.length, result!.nextOffset]).to.deep.equal([10_000, 10_000])
   })
 
   it('shares max_bytes among the partitions, and leaves the others at their offsets', async () => {
@@ -99,6 +99,18 @@ describe('Fetch of highly compressed records', () => {
   it('returns the first record even when it exceeds every limit', async () => {
     await using bench = await brokerWith([zeros(2, 9 * MIB)])
     expect(offsetsOf(await bench.fetch(0))).to.deep.equal([0])
+  })
+
+  it('returns a record with very many headers without an object for each', async () => {
+    const kinds = [
+      { key: '' }, { key: 'é', value: new Uint8Array(0) }, { key: 'k', value: new Uint8Array(200).fill(1) }]
+    const headers = Array.from({ length: 10_002 }, (_, index) => ({ value: null, ...kinds[index % kinds.length]! }))
+    await using bench = await brokerWith([buildBatch([{ key: null, value: null, headers, timestamp: 1 }])])
+    const partitions = await bench.fetch(0)
+    expect(partitions[0]!.records[0]!.headers).to.deep.equal([])
+    const { fetch } = methods.data
+    const sent = fetch.decodeResponse(fetch.encodeResponse({ partitions })).partitions[0]!.records[0]!.headers
+    expect([sent.length, sent.slice(-kinds.length)]).to.deep.equal([headers.length, kinds])
   })
 
   it('reports a record with too many headers to decode', async () => {

@@ -1,0 +1,65 @@
+// Lets a record of a response carry its headers already encoded. A record may have half a million headers, and an
+// object for each would hold the event loop for half a second.
+
+import { protoRoot } from './proto-root.ts'
+
+const HEADERS_TAG = 3 << 3 | 2
+const KEY_TAG = 1 << 3 | 2
+const VALUE_TAG = 2 << 3 | 2
+/** Three tags and three lengths. */
+const HEADER_OVERHEAD_BYTES = 3 * 6
+/** Up to this length a loop copies faster than `set`. */
+const SHORT_BYTES = 64
+
+/** The encoder of `Record` writes these bytes after the other fields. */
+export interface WithEncodedHeaders { readonly encodedHeaders?: Uint8Array }
+
+const recordType = protoRoot.lookupType('weir.v1.Record').setup()
+const encodeFields = recordType.encode.bind(recordType)
+recordType.encode = (message, ...rest) => {
+  const writer = encodeFields(message, ...rest)
+  const { encodedHeaders } = message as WithEncodedHeaders
+  return encodedHeaders === undefined ? writer : writer.raw(encodedHeaders)
+}
+
+/** Encodes headers whose keys and values are ranges of `source`. */
+export class HeaderEncoder {
+  readonly #source: Uint8Array
+  readonly #bytes: Buffer
+  #at = 0
+
+  /** There will be `count` headers, with at most `dataBytes` in their keys and values. */
+  constructor(source: Uint8Array, count: number, dataBytes: number) {
+    this.#source = source
+    this.#bytes = Buffer.allocUnsafe(count * HEADER_OVERHEAD_BYTES + dataBytes)
+  }
+
+  /** The key must be valid UTF-8. `valueLength` is -1 for null. */
+  add(keyEnd: number, keyLength: number, valueEnd: number, valueLength: number): void {
+    this.#head(HEADERS_TAG, fieldBytes(keyLength) + (valueLength < 0 ? 0 : fieldBytes(valueLength)))
+    this.#field(KEY_TAG, keyEnd, keyLength)
+    if (valueLength >= 0) this.#field(VALUE_TAG, valueEnd, valueLength)
+  }
+
+  finish(): Uint8Array { return this.#bytes.subarray(0, this.#at) }
+
+  #head(tag: number, length: number): void {
+    this.#bytes[this.#at++] = tag
+    let rest = length
+    for (; rest >= 0x80; rest >>>= 7) this.#bytes[this.#at++] = (rest & 0x7f) | 0x80
+    this.#bytes[this.#at++] = rest
+  }
+
+  #field(tag: number, end: number, length: number): void {
+    this.#head(tag, length)
+    const from = end - length
+    if (length > SHORT_BYTES) this.#bytes.set(this.#source.subarray(from, end), this.#at)
+    else for (let index = 0; index < length; index++) this.#bytes[this.#at + index] = this.#source[from + index]!
+    this.#at += length
+  }
+}
+
+/** With its tag and its length. */
+function fieldBytes(length: number): number {
+  return 1 + Math.max(Math.ceil((32 - Math.clz32(length)) / 7), 1) + length
+}
