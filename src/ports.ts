@@ -160,7 +160,7 @@ export interface Method<Req, Res> {
   /** The same in steps, for servers. Each returns undefined for a message so small that it needs none. */
   readonly inSteps?: {
     decodeRequest(bytes: Uint8Array): Steps<Req> | undefined
-    encodeResponse(response: Res): Steps<Uint8Array> | undefined
+    encodeResponse(response: Res, hasLargeItems: boolean): Steps<Uint8Array> | undefined
     decodeResponse(bytes: Uint8Array): Steps<Res> | undefined
   }
 }

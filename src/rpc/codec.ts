@@ -3,13 +3,19 @@
 import protobuf from 'protobufjs'
 
 import type { Steps } from '../ports.ts'
-import { CONVERSION, decodeStepwise } from './stepwise-decoder.ts'
-import { WireReader } from './wire-reader.ts'
+import { CONVERSION, decodeStepwise, type DecodeLimits } from './stepwise-decoder.ts'
+import { BoundedReader, WireReader } from './wire-reader.ts'
 
 /** A message up to this size is decoded in one step. It cannot have more elements than bytes. */
 export const STEP_BYTES = 16 * 1024
-/** Items of a list that are encoded in one step. */
+/** A larger message is decoded by the generated code, which is faster, if it has at most these bytes and fields. */
+const GENERATED_BYTES_MAX = 4 * 1024 * 1024
+const GENERATED_FIELDS_MAX = 48_000
+/** Most items of a list that are encoded in one step, and the size that a step aims at. */
 const STEP_ITEMS = 1_000
+const STEP_ENCODED_BYTES = 128 * 1024
+/** The items of a forwarded message may have long lists of their own, so it is encoded in steps from fewer items on. */
+const FORWARDED_ITEMS_AT_ONCE = 32
 
 /**
  * The writer that all encoders share, since `finish` copies the message out of its buffer. Undefined while in use, and
@@ -26,10 +32,10 @@ export interface Codec {
    * codec clamps, and on an unknown value of an enum. Unknown fields are skipped.
    */
   readonly decode: (bytes: Uint8Array) => unknown
-  /** `encode` in steps; undefined unless one of the message's own lists is long. */
-  readonly encodeInSteps: (message: unknown) => Steps<Uint8Array> | undefined
-  /** `decode` in steps, with a limit on elements; undefined for a small message. */
-  readonly decodeInSteps: (bytes: Uint8Array, elementsMax: number) => Steps<unknown> | undefined
+  /** `encode` in steps; undefined unless one of the message's own lists is long, or its items may be large. */
+  readonly encodeInSteps: (message: unknown, hasLargeItems: boolean) => Steps<Uint8Array> | undefined
+  /** `decode` in steps, within `limits`; undefined for a small message. */
+  readonly decodeInSteps: (bytes: Uint8Array, limits: DecodeLimits) => Steps<unknown> | undefined
 }
 
 export interface CodecOptions {
@@ -51,9 +57,10 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
     if (bytes.length <= SCRATCH_BYTES_MAX) scratch = writer
     return bytes
   }
-  function* decodeInSteps(bytes: Uint8Array, elementsMax: number): Steps<unknown> {
+  function* decodeInSteps(bytes: Uint8Array, limits: DecodeLimits): Steps<unknown> {
     try {
-      const message = (yield* decodeStepwise(type, new WireReader(bytes, clamps), elementsMax)) as Fields
+      const message = decodeOrdinary(type, bytes, clamps)
+        ?? (yield* decodeStepwise(type, new WireReader(bytes, clamps), limits)) as Fields
       checkEnums?.(message)
       if (isForwarded) received.set(message, bytes)
       return message
@@ -72,11 +79,24 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
         throw malformed(type, error)
       }
     },
-    encodeInSteps: (message) => {
-      const list = lists.find((name) => (((message as Fields)[name] as List | undefined)?.length ?? 0) > STEP_ITEMS)
+    encodeInSteps: (message, hasLargeItems) => {
+      if (isForwarded && received.has(message as object)) return undefined
+      const atOnce = hasLargeItems ? 1 : isForwarded ? FORWARDED_ITEMS_AT_ONCE : STEP_ITEMS
+      const list = lists.find((name) => (((message as Fields)[name] as List | undefined)?.length ?? 0) > atOnce)
       return list === undefined ? undefined : encodeInSlices(encode, message as Fields, list)
     },
-    decodeInSteps: (bytes, elementsMax) => (bytes.length <= STEP_BYTES ? undefined : decodeInSteps(bytes, elementsMax))
+    decodeInSteps: (bytes, limits) => (bytes.length <= STEP_BYTES ? undefined : decodeInSteps(bytes, limits))
+  }
+}
+
+/** Undefined for a message that needs steps, or is malformed. Any other is within the limits of a request. */
+function decodeOrdinary(type: protobuf.Type, bytes: Uint8Array, clamps: boolean): Fields | undefined {
+  if (bytes.length > GENERATED_BYTES_MAX) return undefined
+  try {
+    return type.toObject(type.decode(new BoundedReader(bytes, clamps, GENERATED_FIELDS_MAX)), CONVERSION)
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    return undefined
   }
 }
 
@@ -89,9 +109,11 @@ function malformed(type: protobuf.Type, error: unknown): RangeError {
 function* encodeInSlices(encode: Codec['encode'], message: Fields, list: string): Steps<Uint8Array> {
   const items = message[list] as List
   const parts = [encode({ ...message, [list]: [] })]
-  for (let from = 0; from < items.length; from += STEP_ITEMS) {
+  for (let from = 0, count = 1; from < items.length;) {
     yield
-    parts.push(encode({ [list]: items.slice(from, from + STEP_ITEMS) }))
+    const part = encode({ [list]: items.slice(from, from += count) })
+    parts.push(part)
+    count = Math.min(Math.ceil(count * STEP_ENCODED_BYTES / part.length), STEP_ITEMS)
   }
   const joined = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0))
   let at = 0

@@ -28,6 +28,8 @@ import { nodeOf, type ServerTls } from './node-certificate.ts'
 const KEEPALIVE_MS = 10_000
 /** Most bytes of a stream in flight: enough to fill packets, and little memory when the client is slow. */
 const INFLIGHT_BYTES_MAX = 256 * 1024
+/** The response to a larger request may repeat long names. */
+const LARGE_REQUEST_BYTES = 4 * 1024 * 1024
 
 export interface ListenerOptions {
   /** Largest message sent. */
@@ -205,8 +207,9 @@ function runUnary(
     onReceiveHalfClose: () => {
       if (request === undefined) return rejectMessageCount()
       if (!open || caller === undefined) return
+      const isLarge = request.length > LARGE_REQUEST_BYTES
       withdraw = decodeQueue.decode(caller.peer, method, request, {
-        decoded: (message) => { boundary.spawn(answer(handler, message, caller!, errors).then(reply)) },
+        decoded: (message) => { boundary.spawn(answer(handler, message, isLarge, caller!, errors).then(reply)) },
         failed: boundary.guard((error) => { reply({ refused: errors.ofDecoding(error, path) }) }) })
     },
     onCancel: () => {
@@ -220,13 +223,13 @@ function runUnary(
 interface Answer { readonly response?: Buffer; readonly refused: StatusObject | null }
 
 async function answer(
-  handler: Handler & { readonly kind: 'unary' }, request: unknown, caller: IncomingCall, errors: ErrorResponses
-): Promise<Answer> {
+  handler: Handler & { readonly kind: 'unary' }, request: unknown, isLarge: boolean, caller: IncomingCall,
+  errors: ErrorResponses): Promise<Answer> {
   const method = handler.method as unknown as Method<unknown, unknown>
   const run = handler.run as unknown as (request: unknown, caller: IncomingCall) => Promise<unknown>
   try {
     const response = await run(request, caller)
-    const steps = method.inSteps?.encodeResponse(response)
+    const steps = method.inSteps?.encodeResponse(response, isLarge)
     const bytes = steps === undefined ? method.encodeResponse(response) : await finishInTurns(steps)
     return { response: asBuffer(bytes), refused: null }
   } catch (error) {

@@ -19,7 +19,7 @@ import type { Message } from './message.ts'
 import type { FetchStreamResponse, ReplicaResponse } from './messages.ts'
 import { protoRoot as root } from './proto-root.ts'
 import { finishAtOnce } from './steps.ts'
-import { ELEMENTS_MAX } from './stepwise-decoder.ts'
+import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
 
 const PACKAGE = 'weir.v1'
 
@@ -40,7 +40,7 @@ const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Groups', 'Transactions
 
 const codecs = new Map<protobuf.Type, Codec>()
 
-function codec(type: protobuf.Type | null, isForwarded = false): Codec {
+function codec(type: protobuf.Type | null, isForwarded: boolean): Codec {
   assert(type !== null, 'a message type is not resolved')
   const known = codecs.get(type)
   if (known !== undefined) return known
@@ -66,8 +66,9 @@ function methodsOf<Definition>(name: string): MethodsOf<Definition> {
 }
 
 function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
-  const request = codec(rpc.resolvedRequestType, FORWARDED.has(rpc.parent!.name))
-  const response = codec(rpc.resolvedResponseType)
+  const isForwarded = FORWARDED.has(rpc.parent!.name)
+  const request = codec(rpc.resolvedRequestType, isForwarded)
+  const response = codec(rpc.resolvedResponseType, isForwarded)
   const streams = rpc.requestStream === true
   assert(streams === (rpc.responseStream === true), `${rpc.fullName} must stream both ways or not at all`)
   return Object.freeze({
@@ -75,15 +76,15 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
     kind: streams ? 'stream' : 'unary',
     encodeRequest: request.encode,
     decodeRequest: (bytes: Uint8Array) => {
-      const steps = request.decodeInSteps(bytes, ELEMENTS_MAX)
+      const steps = request.decodeInSteps(bytes, REQUEST_LIMITS)
       return steps === undefined ? request.decode(bytes) : finishAtOnce(steps)
     },
     encodeResponse: response.encode,
     decodeResponse: response.decode,
     inSteps: {
-      decodeRequest: (bytes: Uint8Array) => request.decodeInSteps(bytes, ELEMENTS_MAX),
+      decodeRequest: (bytes: Uint8Array) => request.decodeInSteps(bytes, REQUEST_LIMITS),
       encodeResponse: response.encodeInSteps,
-      decodeResponse: (bytes: Uint8Array) => response.decodeInSteps(bytes, Infinity) }
+      decodeResponse: (bytes: Uint8Array) => response.decodeInSteps(bytes, NO_LIMITS) }
   })
 }
 

@@ -8,10 +8,16 @@ import type { WireReader } from './wire-reader.ts'
 
 /** Most elements of a request: items of repeated fields, unknown fields, and further occurrences of singular fields. */
 export const ELEMENTS_MAX = 500_000
+
+export interface DecodeLimits { readonly elements: number; readonly stringBytes: number }
+/** A string is decoded, and perhaps repeated in the response, in one piece. No valid name is nearly as long. */
+export const REQUEST_LIMITS: DecodeLimits = { elements: ELEMENTS_MAX, stringBytes: 4 * 1024 * 1024 }
+export const NO_LIMITS: DecodeLimits = { elements: Infinity, stringBytes: Infinity }
+
 /** A few milliseconds of work. */
 const FIELDS_PER_STEP = 16_384
-/** A string counts as one more field for each so many characters. */
-const FIELD_CHARACTERS = 64
+/** A string counts as one more field for each so many bytes. */
+const FIELD_BYTES = 64
 const LENGTH_DELIMITED = 2
 const START_GROUP = 3
 
@@ -69,15 +75,16 @@ function planOf(type: protobuf.Type): MessagePlan {
 
 const NO_FIELDS = {} as protobuf.Message
 
-/** Throws on malformed bytes, and on more than `elementsMax` elements, those of nested messages included. */
+/** Throws on malformed bytes, and beyond `limits`. The elements of nested messages count too. */
 export function* decodeStepwise(
-  type: protobuf.Type, reader: WireReader, elementsMax: number): Generator<void, unknown> {
+  type: protobuf.Type, reader: WireReader, limits: DecodeLimits): Generator<void, unknown> {
   const message = type.toObject(NO_FIELDS, CONVERSION)
-  const decoder = new Decoder(reader, { plan: planOf(type), message, end: reader.len, packed: undefined, seen: 0 })
+  const root = { plan: planOf(type), message, end: reader.len, packed: undefined, seen: 0 }
+  const decoder = new Decoder(reader, root, limits.stringBytes)
   for (;;) {
     const isDone = decoder.step()
-    if (decoder.elements > elementsMax) {
-      throw new RangeError(`more than ${elementsMax} elements in one request: send less at a time`)
+    if (decoder.elements > limits.elements) {
+      throw new RangeError(`more than ${limits.elements} elements in one request: send less at a time`)
     }
     if (isDone) return message
     yield
@@ -89,9 +96,11 @@ class Decoder {
   readonly #reader: WireReader
   /** The innermost is last. The reader ends where that one does. */
   readonly #open: Open[]
+  readonly #stringBytesMax: number
   #fieldsLeft = 0
 
-  constructor(reader: WireReader, root: Open) {
+  constructor(reader: WireReader, root: Open, stringBytesMax: number) {
+    this.#stringBytesMax = stringBytesMax
     this.#reader = reader
     this.#open = [root]
   }
@@ -150,9 +159,16 @@ class Decoder {
   }
 
   #readScalar(method: ScalarMethod): unknown {
-    const value: unknown = this.#reader[method]()
-    if (typeof value === 'string') this.#fieldsLeft -= Math.floor(value.length / FIELD_CHARACTERS)
-    return value
+    const reader = this.#reader
+    if (method !== 'stringVerify') return reader[method]()
+    const start = reader.pos
+    const bytes = reader.size()
+    if (bytes > this.#stringBytesMax) {
+      throw new RangeError(`a string of ${bytes} bytes, the limit is ${this.#stringBytesMax}`)
+    }
+    this.#fieldsLeft -= Math.floor(bytes / FIELD_BYTES)
+    reader.pos = start
+    return reader.stringVerify()
   }
 
   #enter(plan: MessagePlan, message: Fields, packed: FieldPlan | undefined): void {

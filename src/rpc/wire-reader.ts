@@ -44,6 +44,30 @@ export class WireReader extends protobuf.Reader {
   }
 }
 
+/** Throws RangeError when a message has more than a given number of fields, those of nested messages included. */
+export class BoundedReader extends WireReader {
+  #fieldsLeft: number
+
+  constructor(bytes: Uint8Array, clamps: boolean, fieldsMax: number) {
+    super(bytes, clamps)
+    this.#fieldsLeft = fieldsMax
+  }
+
+  override tag(): number {
+    if (--this.#fieldsLeft < 0) throw new RangeError('too many fields')
+    return super.tag()
+  }
+
+  /** Each byte of a packed list counts as a field. */
+  override int32s(array?: number[]): number[] {
+    const start = this.pos
+    this.#fieldsLeft -= this.size()
+    if (this.#fieldsLeft < 0) throw new RangeError('too many fields')
+    this.pos = start
+    return super.int32s(array)
+  }
+}
+
 /** Rounding cannot hide an overflow: no sum beyond the safe integers is rounded to a safe one. */
 function safe(value: number): number {
   if (Number.isSafeInteger(value)) return value

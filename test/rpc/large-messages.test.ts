@@ -12,7 +12,7 @@ import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { protoRoot } from '../../src/rpc/proto-root.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { finishAtOnce } from '../../src/rpc/steps.ts'
-import { decodeStepwise } from '../../src/rpc/stepwise-decoder.ts'
+import { decodeStepwise, NO_LIMITS } from '../../src/rpc/stepwise-decoder.ts'
 import { WireReader } from '../../src/rpc/wire-reader.ts'
 
 const { getMetadata } = methods.data
@@ -53,7 +53,7 @@ describe('large gRPC messages', () => {
       for (let round = 0; round < 6; round++) {
         const whole = randomMessage(type, random)
         const bytes = round < 4 ? whole : whole.subarray(0, random.below(whole.length + 1))
-        expect(outcomeOf(() => finishAtOnce(decodeStepwise(type, new WireReader(bytes), Infinity))), type.name)
+        expect(outcomeOf(() => finishAtOnce(decodeStepwise(type, new WireReader(bytes), NO_LIMITS))), type.name)
           .to.deep.equal(round < 4 ? decode(bytes) : outcomeOf(() => decode(bytes)))
       }
     }
@@ -62,9 +62,16 @@ describe('large gRPC messages', () => {
   it('are encoded in steps', () => {
     const { deleteGroups } = methods.groups
     const response = { groups: Array.from({ length: 2_500 }, (_, index) => ({ group: `g${index}`, status: null })) }
-    const steps = deleteGroups.inSteps!.encodeResponse(response)!
+    const steps = deleteGroups.inSteps!.encodeResponse(response, false)!
     expect(steps.next().done).to.equal(false)
     expect(deleteGroups.decodeResponse(finishAtOnce(steps))).to.deep.equal(response)
+  })
+
+  it('may not have a string of more than 4 MiB in a request', () => {
+    const decode = (bytes: number) => (
+      getMetadata.decodeRequest(getMetadata.encodeRequest({ topics: ['t'.repeat(bytes)] })))
+    expect(decode(2 ** 22).topics).to.have.length(1)
+    expect(() => decode(2 ** 22 + 1)).to.throw(RangeError, 'a string of 4194305 bytes, the limit is 4194304')
   })
 
   it('are forwarded without being encoded again', () => {
@@ -104,12 +111,12 @@ describe('large gRPC messages', () => {
       try {
         const outgoing = peer.open(method)
         outgoing.handle({ message: () => {}, close: () => {} })
-        for (const size of [50_000, 1, 40_000]) {
+        for (const size of [60_000, 1, 50_000]) {
           outgoing.send({ open: null, subscribe: [], acks: [], unsubscribe: new Array<number>(size).fill(1) })
         }
         outgoing.end()
         await ended.promise
-        expect(sizes).to.deep.equal([50_000, 1, 40_000])
+        expect(sizes).to.deep.equal([60_000, 1, 50_000])
       } finally {
         peer.close()
         await listener.close(0)
@@ -124,7 +131,7 @@ describe('large gRPC messages', () => {
       Promise.resolve({ groups: groups.map((group) => ({ group, status: null })) })))])
     const peer = network.dial(listener.address)
     try {
-      const groups = Array.from({ length: 20_000 }, (_, index) => String(index))
+      const groups = Array.from({ length: 50_000 }, (_, index) => String(index))
       const forwarded = { principal: { type: 'User', name: 'a' }, brokerId: 1, brokerEpoch: 1 }
       const response = await peer.call(deleteGroups, { groups }, 50_000, forwarded)
       expect(response.groups.map(({ group }) => group).join()).to.equal(groups.join())
