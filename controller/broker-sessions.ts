@@ -175,7 +175,7 @@ export class BrokerSessions {
   /** Comes with each heartbeat. Only brokers with a session are kept, which bounds the list. */
   setDisconnectedPeers(brokerId: number, brokerEpoch: number, peers: readonly number[]): void {
     const session = this.#current(brokerId, brokerEpoch)
-    if (session !== undefined) session.disconnectedPeers = [...new Set(peers)].filter((id) => this.#sessions.has(id))
+    if (session !== undefined) session.disconnectedPeers = [...new Set(peers.filter((id) => this.#sessions.has(id)))]
   }
 
   /** Broker `reporterId` says that it cannot reach `brokerId`. */

@@ -23,6 +23,7 @@ import { resolveTopics } from './resolve-topics.ts'
 
 const POLL_MS = 10
 const ELECT_PARTITIONS_MAX = 100_000
+const ELECT_RESULTS_AT_ONCE = 10_000
 
 /** The part of the Raft driver that this service uses. */
 export interface Quorum {
@@ -70,10 +71,13 @@ export function clusterService(needs: ClusterServiceNeeds): readonly Handler[] {
           `${partitions.length} partitions in one request, at most ${ELECT_PARTITIONS_MAX} are taken`, 'split it')
       }
       const results = await controller.submit({ kind: 'electLeaders', partitions, unclean }, requestId)
-      return {
-        partitions: results.map(({ topic, partition, fault: refused }) => ({
-          topic, partition, status: statusOf(refused) }))
-      }
+      // Deciding, building the response and auditing it each get a turn of the event loop.
+      const isLong = results.length > ELECT_RESULTS_AT_ONCE
+      if (isLong) await needs.delays.for(1)
+      const elected = results.map(({ topic, partition, fault: refused }) => (
+        { topic, partition, status: statusOf(refused) }))
+      if (isLong) await needs.delays.for(1)
+      return { partitions: elected }
     }),
     forwarder.idempotent(methods.admin.drainBroker, ({ id, requestId }) =>
       controller.submit({ kind: 'drainBroker', brokerId: id }, requestId)),

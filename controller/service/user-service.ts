@@ -9,6 +9,8 @@ import type { Forwarder } from './forwarder.ts'
 
 /** Most users in one request. */
 const USERS_MAX = 1_000
+/** There are two mechanisms, so a longer list is rejected for one of its first three credentials. */
+const CREDENTIALS_READ = 3
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 
@@ -21,7 +23,8 @@ export function userService(
         throw weirError('INVALID_REQUEST', `${users.length} users in one request, at most ${USERS_MAX}`, 'split it')
       }
       const results = await controller.submit({ kind: 'alterUsers', users: users.map(({ remove, set, user }) => ({
-        user, remove, set: set.map(({ iterations, mechanism, salt, serverKey, storedKey }) => ({
+        user, remove,
+        set: set.slice(0, CREDENTIALS_READ).map(({ iterations, mechanism, salt, serverKey, storedKey }) => ({
           mechanism, iterations, salt: base64(salt), serverKey: base64(serverKey), storedKey: base64(storedKey) }))
       })) }, requestId)
       return { users: results.map(({ fault, user }) => ({ user, status: statusOf(fault) })) }

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { sortedNames } from '../../broker/listener/kafka/paced-lists.ts'
 import { pacer } from '../../broker/listener/kafka/pacer.ts'
+import { sortedNames } from '../../src/base/pacer.ts'
 import { sleep } from '../../src/base/async.ts'
 import { FakeTime } from '../support/fake-time.ts'
 

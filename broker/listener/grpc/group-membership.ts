@@ -6,6 +6,7 @@ import { deferred, nextTurn, sleep } from '../../../src/base/async.ts'
 import {
   ErrorCode, fault, isRetriable, ok, refuse, refuseWith, type Fault, type Result
 } from '../../../src/base/error-code.ts'
+import { pacer, sortedNames } from '../../../src/base/pacer.ts'
 import { hostOf, type Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Clock, MessageStream, Timers } from '../../../src/ports.ts'
@@ -27,6 +28,9 @@ const RETRY_MS = 10
 /** A transaction that commits offsets ends within a few ms, or when its time is up. */
 const UNSTABLE_RETRY_MS = 50
 const PARTITIONS_PER_STEP = 10_000
+const SORTED_TOPICS_MIN = 1_000
+/** More distinct names do not fit into the record of a member. */
+const TOPICS_MAX = 200_000
 const LOST = fault('STALE_MEMBER_EPOCH', 'this client was no member for a while, and has not given up its partitions',
   'another one may read them')
 
@@ -75,6 +79,7 @@ export class GroupMembership {
   #heartbeat: Promise<unknown> | undefined
   /** Commits with a lower sequence have been superseded. */
   #commitSequence: number
+  #topics: readonly string[]
   #writeBlocked = false
   #state: 'joined' | 'leaving' | 'over' = 'joined'
   /** Resolved when there is something to do before the next regular heartbeat. */
@@ -85,6 +90,7 @@ export class GroupMembership {
     this.#routing = routing
     this.#options = options
     const { caller, join } = options
+    this.#topics = join.topics
     this.#commitSequence = join.nextCommitSequence ?? 0
     this.#client = {
       principal: caller.principal, clientId: join.clientId, host: hostOf(caller.peer), signal: caller.signal,
@@ -214,7 +220,13 @@ export class GroupMembership {
    * again: if it lost this stream too, nobody could tell that its positions are out of date.
    */
   async #join(): Promise<Fault | undefined> {
-    const held = this.#options.join.partitions
+    const { partitions: held, topics } = this.#options.join
+    // The coordinator sorts the names in one turn, which is fast if they are in order.
+    if (topics.length > SORTED_TOPICS_MIN) this.#topics = await sortedNames(topics, pacer(this.#needs.timers))
+    if (this.#topics.length > TOPICS_MAX) {
+      return fault('INVALID_REQUEST', `${this.#topics.length} topics in a subscription: at most ${TOPICS_MAX}`,
+        'use topic_regex')
+    }
     if (held.length > PARTITIONS_PER_STEP && held.length > partitionCount(this.#needs.image())) {
       // More than exist, so they are out of date. Revoking them all at once would hold the event loop.
       for (let at = 0; at < held.length && this.#state === 'joined'; at += PARTITIONS_PER_STEP) {
@@ -264,7 +276,7 @@ export class GroupMembership {
       if (this.#handover.hasLost) return Promise.resolve(refuseWith(LOST))
       return this.#needs.groups.consumerHeartbeat({
         ...this.#regularHeartbeat(), rackId: orNull(join.rack), rebalanceTimeoutMs: this.#rebalanceTimeoutMs,
-        subscribedTopicNames: join.topics, subscribedTopicRegex: orNull(join.topicRegex) }, this.#client)
+        subscribedTopicNames: this.#topics, subscribedTopicRegex: orNull(join.topicRegex) }, this.#client)
     })
   }
 

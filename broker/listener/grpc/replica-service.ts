@@ -15,6 +15,8 @@ import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 /** Most partitions to which a follower may subscribe on one stream. */
 const SUBSCRIPTIONS_MAX = 100_000
 
+/** Most subscriptions beyond one for each partition. A follower has a second one only until it ends the first. */
+const REPEATED_SUBSCRIPTIONS_MAX = 10_000
 /** Followers of earlier releases send all their subscriptions in one message. */
 const SUBSCRIPTIONS_PER_TURN = 2_000
 
@@ -40,15 +42,28 @@ export function replicaService(needs: ReplicaServiceNeeds): readonly Handler[] {
   ]
 }
 
+/** Counts distinct partitions without keeping deleted ones alive. */
+class PartitionCount {
+  count = 0
+  readonly #seen = new WeakSet<Partition>()
+
+  add(partition: Partition | undefined): void {
+    if (partition === undefined || this.#seen.has(partition)) return
+    this.#seen.add(partition)
+    this.count++
+  }
+}
+
 function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
   const boundary = streamBoundary(needs, methods.replica.fetchStream.path, incoming)
   let follower: FollowerStream | undefined
   let isClosed = false
+  const partitions = new PartitionCount()
   /** Reads no further message until all of `wanted` is subscribed. */
   const subscribeFrom = (start: number, wanted: readonly ReplicaSubscribe[]) => {
     if (isClosed) return
     const end = start + SUBSCRIPTIONS_PER_TURN
-    if (!subscribeAll(wanted.slice(start, end), follower!, incoming, needs)) return
+    if (!subscribeAll(wanted.slice(start, end), follower!, partitions, incoming, needs)) return
     if (end < wanted.length) {
       incoming.pause()
       boundary.soon(() => { subscribeFrom(end, wanted) })
@@ -88,12 +103,14 @@ function open(request: ReplicaRequest, incoming: Incoming, boundary: ErrorBounda
 }
 
 /** Returns false when it has ended the stream. */
-function subscribeAll(
-  all: readonly ReplicaSubscribe[], follower: FollowerStream, incoming: Incoming, needs: ReplicaServiceNeeds): boolean {
+function subscribeAll(all: readonly ReplicaSubscribe[], follower: FollowerStream, partitions: PartitionCount,
+  incoming: Incoming, needs: ReplicaServiceNeeds): boolean {
   const refusals: ReplicaPush[] = []
   for (const wanted of all) {
-    if (follower.size >= SUBSCRIPTIONS_MAX) {
-      incoming.destroy(`more than ${SUBSCRIPTIONS_MAX} subscriptions on one stream`)
+    partitions.add(needs.partition(wanted.topicId, wanted.partition))
+    const max = Math.min(SUBSCRIPTIONS_MAX, partitions.count + REPEATED_SUBSCRIPTIONS_MAX)
+    if (follower.size >= max) {
+      incoming.destroy(`more than ${max} subscriptions to ${partitions.count} partitions on one stream`)
       return false
     }
     const refused = subscribe(wanted, follower, needs)

@@ -1,5 +1,6 @@
 // Metadata, DescribeCluster and DescribeTopicPartitions, answered from this broker's metadata image; and SaslHandshake.
 
+import { sortedNames } from '../../../src/base/pacer.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
 import { findTopic, visibleTopics } from '../../../src/access/visible-topics.ts'
 import { ErrorCode, fault, weirError, type Fault } from '../../../src/base/error-code.ts'
@@ -14,7 +15,6 @@ import type { AutoCreation } from './auto-creation.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { brokerEndpoints } from './endpoints.ts'
 import { faultResponse } from './error-responses.ts'
-import { sortedNames } from './paced-lists.ts'
 import { pacedHandler, type MapPaced } from './pacer.ts'
 
 type MetadataRequest = Received<typeof metadata.request>

@@ -1,6 +1,7 @@
 // The APIs of consumer groups with the new protocol (KIP-848). Offsets and the other APIs of groups are the same for
 // both protocols: group-apis.ts.
 
+import { sortedNames } from '../../../src/base/pacer.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
 import { fault, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import { consumerGroupDescribe, consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
@@ -11,7 +12,7 @@ import type { VisibleDescription } from '../../group/visible-description.ts'
 import { errorFields } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
 import { groupClient, NOT_ASKED } from './group-apis.ts'
-import { distinctNames, sortedNames } from './paced-lists.ts'
+import { distinctNames } from './paced-lists.ts'
 import { pacedHandler } from './pacer.ts'
 
 export interface ConsumerGroupNeeds {

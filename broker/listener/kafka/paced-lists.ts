@@ -1,11 +1,8 @@
 // Operations on the lists of a request that may take several turns of the event loop.
 
-import { noop } from '../../../src/base/async.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { MapPaced } from './pacer.ts'
-
-const SORTED_AT_ONCE = 2_000
 
 /** One result for each partition of each topic, in order. */
 export function mapPartitions<T, P, Out>(
@@ -28,25 +25,4 @@ export async function distinctNames(names: readonly string[], mapPaced: MapPaced
   const distinct = new StringMap<true>()
   await mapPaced(names, (name) => distinct.set(name, true))
   return distinct.keys()
-}
-
-/** In ascending order, without repetitions. */
-export async function sortedNames(names: readonly string[], mapPaced: MapPaced): Promise<string[]> {
-  if (names.length <= SORTED_AT_ONCE) {
-    await mapPaced(names, noop)
-    return names.toSorted().filter((name, index, sorted) => name !== sorted[index - 1])
-  }
-  const middle = names.length >>> 1
-  const left = await sortedNames(names.slice(0, middle), mapPaced)
-  return mapPaced(merged(left, await sortedNames(names.slice(middle), mapPaced)), (name) => name)
-}
-
-function* merged(left: readonly string[], right: readonly string[]): Iterable<string> {
-  for (let inLeft = 0, inRight = 0; inLeft < left.length || inRight < right.length;) {
-    const [one, other] = [left[inLeft], right[inRight]]
-    const next = other === undefined || (one !== undefined && one < other) ? one! : other
-    if (next === one) inLeft++
-    if (next === other) inRight++
-    yield next
-  }
 }

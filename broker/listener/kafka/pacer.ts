@@ -1,52 +1,11 @@
-// Spreads the items of a large request over several turns of the event loop. Started at once, 200,000 of them would
-// hold it for seconds, and the broker would miss its heartbeats.
+// Handlers that spread the items of a large request over several turns of the event loop.
 
-import { nextTurn, noop } from '../../../src/base/async.ts'
+import { pacer, type MapPaced } from '../../../src/base/pacer.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
-import type { Timers } from '../../../src/ports.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
 
-const ITEMS_PER_TURN = 1_000
-/** Most items of one list that wait at the same time. They may all resume in one turn, and each holds memory. */
-const WAITING_MAX = 2_000
-/** A long name counts as one item for each so many characters. */
-const ITEM_CHARACTERS = 256
-
-/**
- * Like `Promise.all(items.map(work))`, but only the first items of a request start at once. They start in order. Each
- * counts as `weight` items.
- */
-export type MapPaced = <T, Out>(
-  items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight?: number) => Promise<Out[]>
-
-/** One for each request. Calls that are nested or concurrent share its turns. */
-export function pacer(timers: Timers): MapPaced {
-  let startedInTurn = 0
-  let turn: Promise<void> | undefined
-  const waitForTurn = () => turn ??= nextTurn(timers).then(() => {
-    startedInTurn = 0
-    turn = undefined
-  })
-  const isTurnFull = () => startedInTurn >= ITEMS_PER_TURN
-  return async <T, Out>(items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight = 1) => {
-    const results: (Out | Promise<Out>)[] = []
-    for (const item of items) {
-      const oldest = results.length - WAITING_MAX
-      if (oldest >= 0 && results[oldest] instanceof Promise) results[oldest] = await results[oldest]
-      while (isTurnFull()) await waitForTurn()
-      startedInTurn += typeof item === 'string' ? Math.ceil((item.length + 1) / ITEM_CHARACTERS) : weight
-      const result = work(item)
-      // A rejection is rethrown later, possibly after many turns.
-      if (result instanceof Promise) result.catch(noop)
-      results.push(result)
-    }
-    for (let index = Math.max(results.length - WAITING_MAX, 0); index < results.length; index++) {
-      if (results[index] instanceof Promise) results[index] = await results[index]!
-    }
-    return results as Out[]
-  }
-}
+export { pacer, type MapPaced }
 
 export function pacedHandler<Req extends Shape, Res extends Shape>(
   api: Api<Req, Res>, run: (request: Received<Req>, call: Call, mapPaced: MapPaced) => Promise<Sent<Res>>
