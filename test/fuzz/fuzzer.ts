@@ -9,6 +9,7 @@ import type { Listener } from './listeners.ts'
 import type { Reply } from './protocol.ts'
 import { outgoing } from './protocols/connection.ts'
 import { buildRequest } from './request-builder.ts'
+import type { Step } from './step.ts'
 import { TargetCluster } from './target-cluster.ts'
 import { IssuedValues } from './vocabulary.ts'
 import type { Violation } from './watched-node.ts'
@@ -17,7 +18,7 @@ const POLL_MS = 10
 /** Nodes that use less CPU than this between two polls are idle, ms. */
 const IDLE_CPU_MS = 4
 /** Idle polls after which the fuzzer stops waiting for a response. Later steps depend on those of the opening. */
-const IDLE_POLLS = { sending: 50, opening: 12, step: 4 }
+const IDLE_POLLS = { sending: 50, large: 50, opening: 12, step: 4 }
 /** CPU time after which a request counts as never ending, ms. */
 const REQUEST_CPU_MS_MAX = 60_000
 /** Conversations after which a cluster is restored and its retained memory is checked. */
@@ -136,7 +137,8 @@ export class Fuzzer {
     for (const [index, step] of [...opening.map(validStep), ...steps].entries()) {
       const fields = protocol.messages.find(({ name }) => name === step.message)!.versions.at(-1 - step.age)!
       const sent = session.send(step, buildRequest(step, fields, context))
-      const result = await awaitReply(cluster, sent, IDLE_POLLS[index < opening.length ? 'opening' : 'step'], report)
+      const kind = index < opening.length ? 'opening' : isLarge(step) ? 'large' : 'step'
+      const result = await awaitReply(cluster, sent, IDLE_POLLS[kind], report)
       report.requests++
       report.outcomes[step.message]![result.reply?.outcome ?? 'unanswered']++
       context.issued.learn(result.reply?.response)
@@ -201,6 +203,12 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
     if (isAnswered && idlePolls === 0) await sleep(POLL_MS)
   }
   return { reply: state.reply, violations }
+}
+
+/** On a busy machine, nodes that pass such a request or its response between them look idle for a while. */
+function isLarge({ edits }: Step): boolean {
+  return edits.some(({ change }) => (
+    ('count' in change && change.count >= 1_000) || ('bytes' in change && change.bytes >= 500_000)))
 }
 
 function emptyReport(messages: readonly string[]): ListenerReport {

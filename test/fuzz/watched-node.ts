@@ -31,7 +31,7 @@ export interface Violation {
 }
 
 export class WatchedNode {
-  /** As last measured. */
+  /** As last measured; of all threads. */
   cpuMs = 0
   longestTurnMs = 0
   peakRssMib = 0
@@ -71,7 +71,7 @@ export class WatchedNode {
     if (measured === undefined) return [await this.#silence()]
     const violations = this.#newLogLines().filter((line) => line.includes('"internal error"'))
       .map((line): Violation => ({ property: 'internal error', cause: causeIn(line), detail: `${name}: ${line}` }))
-    const { cpuMs, idleMs, longestTurnMs, peakRssBytes, usedBytes } = measured
+    const { processCpuMs: cpuMs, idleMs, longestTurnMs, peakRssBytes, usedBytes } = measured
     const [peakRssMib, retainedMib] = [peakRssBytes / MIB, (usedBytes - this.#baselineBytes) / MIB]
     if (longestTurnMs > TURN_MS_MAX) {
       violations.push({

@@ -14,6 +14,8 @@ const SAMPLE_MS = 5
 export interface Measurement {
   /** CPU time of the main thread since the start. */
   readonly cpuMs: number
+  /** The same for all threads. */
+  readonly processCpuMs: number
   /** The most CPU time that one turn took since the previous measurement. */
   readonly longestTurnMs: number
   /** Time for which the event loop has had nothing to do since the start. */
@@ -23,9 +25,14 @@ export interface Measurement {
   readonly usedBytes: number
 }
 
+function processCpuMs(): number {
+  const { system, user } = process.cpuUsage()
+  return (user + system) / 1e3
+}
+
 /** Other systems than Linux report only the CPU time of all threads together. */
 function cpuClock(): () => number {
-  if (process.platform !== 'linux') return () => (process.cpuUsage().user + process.cpuUsage().system) / 1e3
+  if (process.platform !== 'linux') return processCpuMs
   const [file, buffer] = [openSync('/proc/thread-self/schedstat', 'r'), Buffer.alloc(64)]
   return () => Number.parseInt(buffer.toString('latin1', 0, readSync(file, buffer, 0, buffer.length, 0)), 10) / 1e6
 }
@@ -48,7 +55,7 @@ function monitor(directory: string): void {
       const { external, heapUsed } = process.memoryUsage()
       socket.write(JSON.stringify({
         cpuMs, longestTurnMs, peakRssBytes: process.resourceUsage().maxRSS * 1024, usedBytes: heapUsed + external,
-        idleMs: performance.eventLoopUtilization().idle
+        idleMs: performance.eventLoopUtilization().idle, processCpuMs: processCpuMs()
       } satisfies Measurement))
       longestTurnMs = 0
     })
