@@ -23,8 +23,8 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
     'client id': [clientId], 'member id': [memberId], 'instance id': [instanceId], 'rack': [rackId],
     'topic name': subscribedTopicNames ?? [], 'regular expression': [request.subscribedTopicRegex] }
   for (const [what, texts] of Object.entries(stored)) {
-    const bytes = texts.map((text) => Buffer.byteLength(text ?? '')).find((length) => length > STRING_BYTES_MAX)
-    if (bytes !== undefined) return invalid(`the ${what} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
+    const bytes = Buffer.byteLength(texts.find(isTooLong) ?? '')
+    if (bytes > 0) return invalid(`the ${what} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
   }
   if (instanceId?.trim() === '') return invalid('an empty instanceId: leave it out')
   if (rackId?.trim() === '') return invalid('an empty rackId: leave it out')
@@ -38,6 +38,11 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
       `there is no assignor ${serverAssignor.slice(0, 100)}: there are ${[...ASSIGNORS.keys()].join(', ')}`)
   }
   return memberEpoch === JOIN_EPOCH ? checkJoin(request, invalid) : undefined
+}
+
+/** A UTF-16 code unit takes at most three bytes. */
+function isTooLong(text: string | null): boolean {
+  return text !== null && text.length * 3 > STRING_BYTES_MAX && Buffer.byteLength(text) > STRING_BYTES_MAX
 }
 
 function checkJoin(

@@ -22,7 +22,7 @@ export function metadataAfter(
     instanceId: request.instanceId ?? before.instanceId, rackId: request.rackId ?? before.rackId,
     clientId: client.clientId, clientHost: client.host,
     subscribedTopicNames: subscribedTopicNames === null ? before.subscribedTopicNames
-      : [...new Set(subscribedTopicNames)].sort(),
+      : sortedDistinct(subscribedTopicNames),
     subscribedTopicRegex: regex, ...regex === null || subscriber === undefined ? {} : { regexSubscriber: subscriber },
     rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
     serverAssignor: request.serverAssignor ?? before.serverAssignor, classicMemberMetadata: null
@@ -31,6 +31,11 @@ export function metadataAfter(
     && after.clientId === before.clientId && after.clientHost === before.clientHost
     && after.rebalanceTimeoutMs === before.rebalanceTimeoutMs && before.classicMemberMetadata === null
   return isSame ? before : after
+}
+
+/** Builds no set, which takes far longer than sorting a list that is in order already. */
+function sortedDistinct(names: readonly string[]): string[] {
+  return names.toSorted().filter((name, index, sorted) => name !== sorted[index - 1])
 }
 
 /** Whether both lead to the same assignment. */

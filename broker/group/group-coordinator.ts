@@ -24,6 +24,7 @@ const GROUP_ID_BYTES_MAX = 32_767
 /** The reason that Kafka's admin client gives by default when it removes members. */
 const ADMIN_REASON = 'member was removed by an admin'
 const AUDIT_LINES_PER_TURN = 1_000
+const TOPICS_PER_TURN = 5_000
 const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
 
 type FoundShard = Result<ShardHandle<GroupShard>>
@@ -117,12 +118,15 @@ export class GroupCoordinator {
 
   // ---- new protocol -----------------------------------------------------------------------------------------
 
-  consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
-    const { groupId, subscribedTopicNames } = request
-    const forbidden = this.#access.fault(client.principal, 'joinGroup', groupId)
-      ?? subscribedTopicNames?.map((name) => this.#access.fault(client.principal, 'describeTopic', name))
-        .find((refused) => refused !== undefined)
-    if (forbidden !== undefined) return Promise.resolve(refuseWith(forbidden))
+  async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
+    const { groupId } = request
+    const names = request.subscribedTopicNames ?? []
+    let forbidden = this.#access.fault(client.principal, 'joinGroup', groupId)
+    for (let index = 0; index < names.length && forbidden === undefined; index++) {
+      if (index > 0 && index % TOPICS_PER_TURN === 0) await nextTurn(this.#timers)
+      forbidden = this.#access.fault(client.principal, 'describeTopic', names[index])
+    }
+    if (forbidden !== undefined) return refuseWith(forbidden)
     return this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) => (
       callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), refuseWith)))
   }

@@ -14,7 +14,8 @@ export function assignPartitions(
   state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): ReadonlyMap<string, Partitions> {
   const topicIdsBySubscription = new StringMap<readonly string[]>()
   const members = [...state.members.values()].map(({ id, metadata, target }) => {
-    const { instanceId, subscribedTopicNames: names, subscribedTopicRegex: expression } = metadata
+    const { instanceId, subscribedTopicNames, subscribedTopicRegex: expression } = metadata
+    const names = subscribedTopicNames.filter((name) => image.topicIdByName.has(name))
     const subscription = JSON.stringify([expression, names, subscriberKey(metadata)])
     const topicIds = getOrCreate(topicIdsBySubscription, subscription, () => (
       [...new Set([...names, ...permissions.topicsOf(state, metadata)].map((name) => image.topicIdByName.get(name)))]

@@ -10,12 +10,16 @@ const WAITING_MAX = 2_000
 const ITEM_CHARACTERS = 256
 const SORTED_AT_ONCE = 2_000
 
-/**
- * Like `Promise.all(items.map(work))`, but only the first items of a request start at once. They start in order. Each
- * counts as `weight` items.
- */
+/** How many ordinary items one item counts as. */
+type Weight<T> = number | ((item: T) => number)
+
+export function weightOf(item: unknown): number {
+  return typeof item === 'string' ? Math.ceil((item.length + 1) / ITEM_CHARACTERS) : 1
+}
+
+/** Like `Promise.all(items.map(work))`, but only the first items of a request start at once. They start in order. */
 export type MapPaced = <T, Out>(
-  items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight?: number) => Promise<Out[]>
+  items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight?: Weight<T>) => Promise<Out[]>
 
 /** One for each request. Calls that are nested or concurrent share its turns. */
 export function pacer(timers: { soon(run: () => void): void }): MapPaced {
@@ -26,13 +30,13 @@ export function pacer(timers: { soon(run: () => void): void }): MapPaced {
     turn = undefined
   })
   const isTurnFull = () => startedInTurn >= ITEMS_PER_TURN
-  return async <T, Out>(items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight = 1) => {
+  return async <T, Out>(items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight: Weight<T> = weightOf) => {
     const results: (Out | Promise<Out>)[] = []
     for (const item of items) {
       const oldest = results.length - WAITING_MAX
       if (oldest >= 0 && results[oldest] instanceof Promise) results[oldest] = await results[oldest]
       while (isTurnFull()) await waitForTurn()
-      startedInTurn += typeof item === 'string' ? Math.ceil((item.length + 1) / ITEM_CHARACTERS) : weight
+      startedInTurn += typeof weight === 'number' ? weight : weight(item)
       const result = work(item)
       // A rejection is rethrown later, possibly after many turns.
       if (result instanceof Promise) result.catch(noop)

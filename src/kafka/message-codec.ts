@@ -19,6 +19,7 @@ const NAME_FIELD = /^(name|topic|(topic|subscribedTopic|resource|entity)Names?|e
 const NAME_LENGTH_MAX = 255
 /** A longer name counts as one element for each so many characters. */
 const NAME_LENGTH_PER_ELEMENT = 8
+const SHORT_TEXT_LENGTH = 16
 const UUID_BYTES = 16
 const encoder = new TextEncoder()
 /** Reused for every string, because allocating a buffer takes longer than encoding. */
@@ -284,6 +285,12 @@ function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
     },
     write: (to, value) => {
       if (value === null) return length.write(to, -1)
+      if (isShortAscii(value as string)) {
+        const text = value as string
+        length.write(to, text.length)
+        for (let at = 0; at < text.length; at++) to.small.int8(text.charCodeAt(at))
+        return
+      }
       const { read, written } = encoder.encodeInto(value as string, encodedString)
       if (read < (value as string).length) {
         const bytes = encoder.encode(value as string).length
@@ -293,6 +300,13 @@ function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
       to.small.bytes(encodedString.subarray(0, written))
     }
   }
+}
+
+/** Such a text is copied faster than the encoder is called. */
+function isShortAscii(text: string): boolean {
+  if (text.length > SHORT_TEXT_LENGTH) return false
+  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 0x7f) return false
+  return true
 }
 
 function bytesCodec(length: LengthCodec): Codec {

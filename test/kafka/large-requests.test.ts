@@ -77,6 +77,13 @@ describe('large Kafka requests', () => {
     const [first, ...others] = fetched.responses[0]!.partitions
     expect([first!.records?.length, others.length]).to.deep.equal([4 * records.length, 3_999])
     expect(others.every(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)).to.equal(true)
+    const partitions = Array.from({ length: 6_000 }, (_, partition) => (
+      { partition, fetchOffset: 0, partitionMaxBytes: 1 }))
+    const { sessionId } = await client.send(
+      fetch, 12, { maxWaitMs: 0, minBytes: 0, sessionEpoch: 0, topics: [{ topic: 'one', partitions }] })
+    const rest = await client.send(fetch, 12, { maxWaitMs: 0, minBytes: 0, sessionId, sessionEpoch: 1, topics: [],
+      forgottenTopicsData: [{ topic: 'one', partitions: partitions.map(({ partition }) => partition).slice(0, -1) }] })
+    expect(rest.responses[0]!.partitions.map(({ partitionIndex }) => partitionIndex)).to.deep.equal([5_999])
     client.close()
   })
 })

@@ -51,8 +51,8 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     const wanted = wantedPartitions(request, byId)
     const sessionRequest = sessionPart(
       request, byId, wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(timers, wanted))
-    if (isLarge) await nextTurn(timers)
-    const opened = needs.sessions.open(sessionRequest)
+    const opened = isLarge ? await needs.sessions.openPaced(sessionRequest, pacer(timers))
+      : needs.sessions.open(sessionRequest)
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)

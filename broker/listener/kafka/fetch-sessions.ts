@@ -3,6 +3,7 @@
 
 import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
 import type { Clock, Random } from '../../../src/ports.ts'
+import type { MapPaced } from './pacer.ts'
 
 export interface SessionPartition {
   /** Name of the topic up to v12, id from v13 on. */
@@ -70,12 +71,7 @@ export class FetchSession {
   get size(): number { return this.#order.size }
   get partitions(): readonly SessionPartition[] { return [...this.#order] }
 
-  update({ wanted, forgotten }: SessionRequest): void {
-    for (const one of wanted) this.#want(one)
-    for (const { topic, partitions } of forgotten) for (const partition of partitions) this.#forget(topic, partition)
-  }
-
-  #want(wanted: WantedPartition): void {
+  want(wanted: WantedPartition): void {
     let byIndex = this.#byTopic.get(wanted.topic)
     if (byIndex === undefined) this.#byTopic.set(wanted.topic, byIndex = new Map<number, SessionPartition>())
     const known = byIndex.get(wanted.partition)
@@ -88,7 +84,7 @@ export class FetchSession {
     this.#order.add(added)
   }
 
-  #forget(topic: string, partition: number): void {
+  forget(topic: string, partition: number): void {
     const byIndex = this.#byTopic.get(topic)
     const known = byIndex?.get(partition)
     if (byIndex === undefined || known === undefined) return
@@ -122,6 +118,30 @@ export class FetchSessions {
 
   /** Undefined for a request outside of any session. */
   open(request: SessionRequest): Result<FetchSession | undefined> {
+    const begun = this.#begin(request)
+    if (!begun.ok || begun.value === undefined) return begun
+    const session = begun.value
+    const sizeBefore = session.size
+    for (const one of request.wanted) session.want(one)
+    for (const { topic, partitions } of forgottenBy(request)) {
+      for (const partition of partitions) session.forget(topic, partition)
+    }
+    return this.#finish(session, request, sizeBefore)
+  }
+
+  /** As `open`, over several turns of the event loop. */
+  async openPaced(request: SessionRequest, mapPaced: MapPaced): Promise<Result<FetchSession | undefined>> {
+    const begun = this.#begin(request)
+    if (!begun.ok || begun.value === undefined) return begun
+    const session = begun.value
+    const sizeBefore = session.size
+    await mapPaced(request.wanted, (one) => { session.want(one) })
+    await mapPaced(forgottenBy(request), ({ partitions, topic }) => (
+      mapPaced(partitions, (partition) => { session.forget(topic, partition) })))
+    return this.#finish(session, request, sizeBefore)
+  }
+
+  #begin(request: SessionRequest): Result<FetchSession | undefined> {
     const { sessionId, sessionEpoch, byId } = request
     if (isFullRequest(request)) {
       this.#sessions.delete(sessionId)
@@ -139,17 +159,22 @@ export class FetchSessions {
     session.usedMs = this.#clock.monotonicMs()
     this.#sessions.delete(sessionId)
     this.#sessions.set(sessionId, session)
-    const sizeBefore = session.size
-    session.update(request)
+    return ok(session)
+  }
+
+  #finish(session: FetchSession, request: SessionRequest, sizeBefore: number): Result<FetchSession | undefined> {
+    const { id: sessionId } = session
+    const isNew = isFullRequest(request)
     // As in Kafka, a session ends with its last partition.
-    if (session.size === 0) {
+    if (session.size === 0 && !isNew) {
       this.#sessions.delete(sessionId)
       return ok(undefined)
     }
-    const hasSamePartitions = session.size === sizeBefore && request.forgotten.length === 0
+    const hasSamePartitions = !isNew && session.size === sizeBefore && request.forgotten.length === 0
     if (hasSamePartitions || this.#fits(session, request)) return ok(session)
-    // Clients then send a full request, which needs no session.
     this.#sessions.delete(sessionId)
+    if (isNew) return ok(undefined)
+    // Clients then send a full request, which needs no session.
     return refuse('FETCH_SESSION_ID_NOT_FOUND', `fetch session ${sessionId} was closed at ${session.size} partitions: `
       + `at most ${PARTITIONS_MAX}, and ${ALL_PARTITIONS_MAX} in all sessions`)
   }
@@ -179,11 +204,12 @@ export class FetchSessions {
     let id = NONE
     while (id === NONE || this.#sessions.has(id)) id = this.#random.below(EPOCH_MAX)
     const session = new FetchSession(id, request.byId, nowMs)
-    // As in Kafka, a full request has nothing to forget.
-    session.update({ ...request, forgotten: [] })
     this.#sessions.set(id, session)
-    if (this.#fits(session, request)) return session
-    this.#sessions.delete(id)
-    return undefined
+    return session
   }
+}
+
+/** As in Kafka, a full request has nothing to forget. */
+function forgottenBy(request: SessionRequest): SessionRequest['forgotten'] {
+  return isFullRequest(request) ? [] : request.forgotten
 }

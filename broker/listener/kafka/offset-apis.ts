@@ -3,6 +3,7 @@
 import type { Access } from '../../../src/access/authorizer.ts'
 import { ErrorCode, fault } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
+import { weightOf } from '../../../src/base/pacer.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import { offsetCommit, offsetDelete, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
 import { NO_UUID, type Received } from '../../../src/kafka/schema.ts'
@@ -65,7 +66,7 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
     pacedHandler(offsetFetch, async (request, call, mapPaced) => {
       const fetchGroup = (group: RequestedGroup) => fetchOffsets(needs, call, group, request.requireStable, mapPaced)
       if (call.version >= MANY_GROUPS_FROM) {
-        return { groups: await mapPaced(await mergeGroups(request.groups, mapPaced), fetchGroup, GROUP_WEIGHT) }
+        return { groups: await mapPaced(await mergeGroups(request.groups, mapPaced), fetchGroup, groupWeight) }
       }
       const { groupId, topics } = request
       return fetchGroup({
@@ -101,11 +102,12 @@ function nameOf(image: MetadataImage, { name, topicId }: RequestedTopic, version
 
 type RequestedGroup = Received<typeof offsetFetch.request>['groups'][number]
 
+function groupWeight({ groupId }: RequestedGroup): number { return GROUP_WEIGHT + weightOf(groupId) }
+
 /** One entry for each group, with the topics of all its entries. Null stands for all committed offsets. */
 async function mergeGroups(entries: readonly RequestedGroup[], mapPaced: MapPaced): Promise<RequestedGroup[]> {
   const byId = new StringMap<RequestedGroup[]>()
-  let next = 0
-  await mapPaced(entries.map(({ groupId }) => groupId), (id) => getOrCreate(byId, id, () => []).push(entries[next++]!))
+  await mapPaced(entries, (entry) => getOrCreate(byId, entry.groupId, () => []).push(entry), groupWeight)
   return mapPaced(byId.values(), (same) => (same.length === 1 ? same[0]! : {
     ...same[0]!, topics: same.some(({ topics }) => topics === null) ? null : same.flatMap(({ topics }) => topics!) }))
 }
