@@ -14,6 +14,8 @@ import { describeStep, IDLE_MS, PARTITIONS, RECORDS_PER_BATCH, type Step } from 
 export const SESSION_MS = 15_000
 /** Longer than the session of a member that did not leave. After it the members are killed and restarted, once. */
 const STEP_MS = 35_000
+/** For the step without a fault, in which clients and coordinators start. Nothing in it is counted. */
+const FIRST_STEP_MS = 120_000
 const POLL_MS = 100
 /** How long the proxy closes idle connections. */
 const IDLE_PERIOD_MS = 2 * IDLE_MS + 500
@@ -139,10 +141,11 @@ class ScriptRun {
 
   async #finishes(step: Step): Promise<boolean> {
     const { copiers, network } = this.#parts
-    if (await this.#isDoneWithin(STEP_MS)) return true
+    const timeoutMs = step.fault === undefined && step.event === undefined ? FIRST_STEP_MS : STEP_MS
+    if (await this.#isDoneWithin(timeoutMs)) return true
     const awaited = network.pending !== undefined ? 'the fault'
       : network.group.isStable(this.#members) ? 'a commit' : 'a stable group'
-    this.#note(step, `waited ${STEP_MS} ms for ${awaited}`)
+    this.#note(step, `waited ${timeoutMs} ms for ${awaited}`)
     for (const copier of copiers.slice(0, this.#members)) copier.restart()
     return this.#isDoneWithin(STEP_MS)
   }
