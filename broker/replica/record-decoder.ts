@@ -54,6 +54,9 @@ export class RecordDecoder {
   /** Size of the keys, values and headers of all records so far. */
   get bytes(): number { return this.#bytes }
 
+  /** True after more than an ordinary response needs. */
+  get hasWorkedLong(): boolean { return this.#objects > OBJECTS_MAX || this.#decompressedBytes > FIRST_BATCH_BYTES }
+
   /** Decodes the whole batches in `parts`, all of one partition, as far as the limits allow. */
   decode(parts: readonly Uint8Array[], range: DecodeRange): DecodedRecords {
     const decoded: DecodedRecords = { records: [], bytes: 0, nextOffset: range.from, fault: undefined }

@@ -234,6 +234,8 @@ async function serveFetch(
   // `fetch` has charged the stored bytes.
   const expansion = (decoder?.bytes ?? 0) - storedBytes
   if (expansion > 0) needs.quotas.use(caller, quota, expansion)
+  // Decoding and encoding so much each get a turn of the event loop.
+  if (decoder?.hasWorkedLong === true) await nextTurn(needs.timers)
   return { partitions }
 }
 
