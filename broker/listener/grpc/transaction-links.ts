@@ -1,6 +1,7 @@
 // What brokers ask of each other for transactions: markers at the leaders of partitions, admission at coordinators.
 
-import { forEachYielding } from '../../../src/base/async.ts'
+import { forEachYielding, noop } from '../../../src/base/async.ts'
+import type { Fault } from '../../../src/base/error-code.ts'
 import { unary, type Handler } from '../../../src/ports.ts'
 import type { MarkerResult } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -10,17 +11,23 @@ import type { TransactionCoordinator } from '../../transaction/transaction-coord
 
 /** Subtracted from the caller's deadline, so that the answer arrives before it, ms. */
 const MARGIN_MS = 50
-const MARKERS_AT_ONCE = 2_000
 
 export interface TransactionLinkNeeds extends MarkerNeeds { readonly transactions: TransactionCoordinator }
 
 export function transactionLinks(needs: TransactionLinkNeeds): readonly Handler[] {
   return [
     unary(methods.replica.writeMarkers, async ({ partitions }, { timeoutMs }) => {
-      const results = new Array<MarkerResult>(partitions.length)
-      await forEachYielding(needs.timers, [...partitions.keys()], MARKERS_AT_ONCE, async (index) => {
-        const refused = await writeMarker(needs, partitions[index]!, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))
-        results[index] = { status: statusOf(refused) }
+      // No marker waits for the replication of another: a late one could end the producer's next transaction.
+      const writes: Promise<Fault | undefined>[] = []
+      await forEachYielding(needs.timers, partitions, 1, (wanted) => {
+        const write = writeMarker(needs, wanted, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))
+        // A rejection is rethrown below.
+        write.catch(noop)
+        writes.push(write)
+      })
+      const results: MarkerResult[] = []
+      await forEachYielding(needs.timers, writes, 1, async (write) => {
+        results.push({ status: statusOf(await write) })
       })
       return { partitions: results }
     }),
