@@ -24,7 +24,9 @@ export class CalledThread {
 
   /** `module`: import.meta.url of the module that calls `serveThread`. */
   constructor(module: string) {
-    this.#worker = new Worker(new URL(module), { workerData: { serves: module } })
+    // A thread inherits the options of `node`, but cannot load a file under this one, which goes with `--eval`.
+    const hasInputType = process.execArgv.some((option) => option.startsWith('--input-type'))
+    this.#worker = new Worker(new URL(module), { workerData: { serves: module }, ...hasInputType && { execArgv: [] } })
     this.#worker.on('message', (reply: Reply) => { this.#settle(reply) })
     this.#worker.on('error', (error) => { this.#fail(error) })
     this.#worker.on('exit', () => { this.#fail(new Error(`the thread of ${module} has ended`)) })

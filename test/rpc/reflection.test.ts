@@ -1,6 +1,8 @@
-// Back-pressure in the reflection service, whose responses are far larger than its requests.
+// The thread of the reflection service, and back-pressure: its responses are far larger than its requests.
 
+import { execFile } from 'node:child_process'
 import { Duplex } from 'node:stream'
+import { promisify } from 'node:util'
 
 import { expect } from 'chai'
 import protobuf from 'protobufjs'
@@ -30,5 +32,16 @@ describe('the reflection service', () => {
       expect([stream.readableLength, stream.writableLength]).to.deep.equal([100 - responses, 1])
       unsent.at(-1)!()
     }
+  })
+
+  it('responds in a program that runs with --input-type, and lets it exit', async () => {
+    const program = `
+      import { reflect } from '${new URL('../../src/rpc/reflection-thread.js', import.meta.url).href}'
+      const alive = setInterval(() => {}, 1_000)
+      console.log(Object.keys(await reflect({ services: ['${SERVICE}'], bytes: Uint8Array.of(0x3a, 0),
+        path: '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo' })).join())
+      clearInterval(alive)`
+    const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', program])
+    expect(stdout).to.equal('response\n')
   })
 })
