@@ -2,11 +2,15 @@
 
 import { expect } from 'chai'
 
+import { dataService } from '../../broker/listener/grpc/data-service.ts'
 import { ProduceIntake } from '../../broker/listener/grpc/produce-intake.ts'
 import type { ProduceOutcome } from '../../broker/replica/produce.ts'
+import { Quotas } from '../../src/access/quotas.ts'
 import { noop } from '../../src/base/async.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
-import type { Caller } from '../../src/ports.ts'
+import { quotaKey } from '../../src/metadata/quota.ts'
+import type { Caller, StreamHandlers } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { brokers, start, topic } from './replica-bench.ts'
@@ -16,6 +20,34 @@ interface Shape { readonly partitions: number; readonly records: number; readonl
 const SMALL: Shape = { partitions: 1, records: 1, bytes: 1 }
 
 const copies = <T>(length: number, item: T) => Array.from({ length }, () => item)
+
+/** One record whose 21,000 headers take several turns, and 63 KB in the log. */
+const MANY_HEADERS = {
+  acks: 1, timeoutMs: 0, transaction: null,
+  partitions: [{ topic: 'orders', partition: 0, records: {
+    compression: '', records: [{ headers: copies(21_000, { key: 'k' }), timestamp: 0, offset: 0 }] } }] }
+
+async function startDataService(bytesPerSecond?: number) {
+  const time = new FakeTime()
+  const broker = await start(time, fakeData(time))
+  await broker.apply(...brokers(1), ...topic('1'.repeat(32), 'orders', [1]))
+  await time.advance(100)
+  const limits = new Map(bytesPerSecond === undefined ? []
+    : [[quotaKey({ user: null }), new Map([['producer_byte_rate', String(bytesPerSecond)]])]])
+  const needs = {
+    ...broker.ports, quotas: new Quotas(time, () => limits), replicas: broker.replicas, image: broker.image,
+    joinTransaction: () => Promise.resolve(undefined), fetchBytesMax: 0, fetchWaitMsMax: 0, produceBytesMax: 2 ** 24,
+    controllerId: () => 1, brokerId: 1 }
+  const handlers = dataService(needs)
+  return {
+    time, [Symbol.asyncDispose]: broker.stop,
+    written: () => broker.replicas.partition('1'.repeat(32), 0)!.log.logEndOffset,
+    run: (method: unknown, peer: string, first: unknown) => {
+      const run = handlers.find((one) => one.method === method)!.run as (first: unknown, caller: unknown) => unknown
+      return run(first, { peer, principal: ANONYMOUS, signal: new AbortController().signal })
+    }
+  }
+}
 
 describe('a large gRPC Produce', () => {
   for (const [name, shape, compression] of [
@@ -46,4 +78,43 @@ describe('a large gRPC Produce', () => {
       await broker.stop()
     })
   }
+
+  it('pauses its stream, so that requests do not pile up behind it', async () => {
+    await using service = await startDataService()
+    let stream!: StreamHandlers<unknown>
+    let isPaused = false
+    let sent = 0
+    let waitingMax = 0
+    const sendMore = () => {
+      for (; sent < 6; sent++) {
+        if (isPaused) return
+        stream.message(MANY_HEADERS)
+        waitingMax = Math.max(waitingMax, sent + 1 - service.written())
+      }
+    }
+    const offsets: number[] = []
+    service.run(methods.data.produceStream, 'a', {
+      handle: (handlers: StreamHandlers<unknown>) => { stream = handlers },
+      pause: () => { isPaused = true },
+      resume: () => {
+        isPaused = false
+        queueMicrotask(sendMore)
+      },
+      send: ({ partitions }: { partitions: ProduceOutcome[] }) => offsets.push(partitions[0]!.baseOffset) > 0 })
+    sendMore()
+    await service.time.advance(100)
+    expect(offsets).to.deep.equal([0, 1, 2, 3, 4, 5])
+    expect(waitingMax).to.be.at.most(2)
+  })
+
+  it('counts against the quota while it is converted, and only once', async () => {
+    await using service = await startDataService(31_500)
+    const calls = ['a', 'a', 'b', 'c'].map((peer) => service.run(methods.data.produce, peer, MANY_HEADERS))
+    // One second's worth is free, and each request takes two.
+    await service.time.advance(500)
+    expect(service.written()).to.equal(1)
+    await service.time.advance(6_000)
+    expect(service.written()).to.equal(4)
+    await Promise.all(calls)
+  })
 })

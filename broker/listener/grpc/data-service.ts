@@ -26,8 +26,9 @@ import type { ProduceNeeds, ProduceOutcome } from '../../replica/produce.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import { RecordDecoder } from '../../replica/record-decoder.ts'
 import { serveFetchStream } from './fetch-stream.ts'
+import { HeldRequests } from './held-requests.ts'
 import { describeMetadata } from './metadata-view.ts'
-import { ProduceIntake, timeoutOf } from './produce-intake.ts'
+import { ProduceIntake, sizeOf, timeoutOf } from './produce-intake.ts'
 import { QuotaWaits, WAITING_BYTES_MAX } from './quota-waits.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
@@ -126,11 +127,7 @@ function serveProduceStream(
   let paused = false
   let ended = false
   let closed = false
-  /** Requests that have not started, because the client is above its quota. */
-  const held: (readonly [WireProduce, Slot])[] = []
-  /** When the first of them was first held back. */
-  let heldSinceMs: number | undefined
-  const pauseOrResume = () => {
+  const pauseOrResume = (): void => {
     const mustPause = held.length > 0 || writeBlocked || bytes > needs.produceBytesMax
       || slots.length > STREAM_REQUESTS_MAX / 2
     if (mustPause === paused) return
@@ -148,24 +145,7 @@ function serveProduceStream(
     pauseOrResume()
     if (ended && slots.length === 0) incoming.end()
   }
-  const startHeld = () => {
-    if (closed) return
-    while (held.length > 0) {
-      const pauseMs = needs.quotas.pauseMs(caller, 'producer_byte_rate', heldSinceMs)
-      if (pauseMs > 0) {
-        heldSinceMs ??= needs.clock.monotonicMs()
-        boundary.after(pauseMs, startHeld)
-        break
-      }
-      heldSinceMs = undefined
-      const [request, slot] = held.shift()!
-      intake.start(caller, request, boundary, boundary.guard((outcomes) => {
-        slot.response = responseTo(request, outcomes)
-        if (slots.peek() === slot) flush()
-      }))
-    }
-    pauseOrResume()
-  }
+  const held = new HeldRequests({ needs, intake, caller, boundary, onChange: pauseOrResume })
   incoming.handle({
     message: (request) => {
       const malformed = checkProduce(request)
@@ -173,7 +153,10 @@ function serveProduceStream(
       const slot: Slot = { response: undefined, bytes: sizeOf(request) }
       if (!slots.push(slot)) return incoming.destroy(`more than ${STREAM_REQUESTS_MAX} requests without an answer`)
       bytes += slot.bytes
-      if (held.push([request, slot]) === 1) startHeld()
+      held.add(request, (outcomes) => {
+        slot.response = responseTo(request, outcomes)
+        if (slots.peek() === slot) flush()
+      })
     },
     drain: () => {
       writeBlocked = false
@@ -183,17 +166,11 @@ function serveProduceStream(
       ended = true
       flush()
     },
-    close: () => { closed = true }
+    close: () => {
+      closed = true
+      held.close()
+    }
   })
-}
-
-function sizeOf(request: WireProduce): number {
-  let bytes = 64
-  for (const { batch, records } of request.partitions) {
-    bytes += 64 + (batch?.length ?? 0)
-    for (const record of records?.records ?? []) bytes += 64 + (record.key?.length ?? 0) + (record.value?.length ?? 0)
-  }
-  return bytes
 }
 
 // ---- fetch ------------------------------------------------------------------------------------------------

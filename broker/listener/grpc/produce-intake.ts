@@ -26,6 +26,16 @@ export function timeoutOf({ timeoutMs }: ProduceRequest): number {
   return timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs
 }
 
+/** An estimate, before compression. */
+export function sizeOf(request: ProduceRequest): number {
+  let bytes = 64
+  for (const { batch, records } of request.partitions) {
+    bytes += 64 + (batch?.length ?? 0)
+    for (const record of records?.records ?? []) bytes += 64 + 2 * record.headers.length + payloadBytes(record)
+  }
+  return bytes
+}
+
 export class ProduceIntake {
   readonly #needs: ProduceNeeds
   /** Resolves when the latest request of a connection has been appended. Absent when all have. */
@@ -35,8 +45,12 @@ export class ProduceIntake {
     this.#needs = needs
   }
 
-  /** Calls `report` as `produce` does. Work in later turns runs in `boundary`. */
-  start(caller: Caller, request: ProduceRequest, boundary: Pick<ErrorBoundary, 'spawn'>, report: Done): void {
+  /**
+   * Calls `report` as `produce` does. Returns true if the request is left to later turns: that work runs in `boundary`,
+   * and calls `whenAppended` at its end.
+   */
+  start(caller: Caller, request: ProduceRequest, boundary: Pick<ErrorBoundary, 'spawn'>, report: Done,
+    whenAppended = noop): boolean {
     const { peer } = caller
     const earlier = this.#lastByPeer.get(peer)
     const nowMs = this.#needs.clock.wallMs()
@@ -46,14 +60,21 @@ export class ProduceIntake {
         const content = contentOf(wire, request, nowMs)
         return withBatch(wire, isRecords(content) ? batchFromRecords(content) : content)
       }), report)
-      return
+      return false
     }
+    // `produce` charges the quota only at the append. Until then an estimate holds back the client's other requests.
+    const { quotas } = this.#needs
+    const reservedBytes = quotas.isEmpty ? 0 : sizeOf(request)
+    quotas.use(caller, 'producer_byte_rate', reservedBytes)
     const appended = (earlier ?? Promise.resolve()).then(() => this.#appendInTurns(caller, request, nowMs, isLarge))
     const last = appended.then(noop, noop).then(() => {
+      quotas.use(caller, 'producer_byte_rate', -reservedBytes)
       if (this.#lastByPeer.get(peer) === last) this.#lastByPeer.delete(peer)
     })
     this.#lastByPeer.set(peer, last)
     boundary.spawn(appended.then(async (parts) => (await Promise.all(parts)).flat()).then(report))
+    boundary.spawn(last.then(whenAppended))
+    return true
   }
 
   /** Resolves once all is appended, with the outcomes of each part, which may still wait for replicas. */
@@ -129,11 +150,14 @@ function partitionWork(wire: WirePartition): number {
   return PARTITION_WORK + (wantsCompression(wire) ? COMPRESSION_WORK : 0)
 }
 
-function recordWork({ headers, key, value }: WireRecord, isCompressed: boolean): number {
-  if (!isCompressed) return 1 + headers.length
+function recordWork(record: WireRecord, isCompressed: boolean): number {
+  return 1 + record.headers.length + (isCompressed ? payloadBytes(record) / COMPRESSED_BYTES_PER_WORK : 0)
+}
+
+function payloadBytes({ headers, key, value }: WireRecord): number {
   let bytes = (key?.length ?? 0) + (value?.length ?? 0)
   for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0)
-  return 1 + headers.length + bytes / COMPRESSED_BYTES_PER_WORK
+  return bytes
 }
 
 function withBatch({ leaderEpoch, partition, topic }: WirePartition, batch: Uint8Array | Fault): ProducePartition {

@@ -1,0 +1,63 @@
+// Starts the requests of a ProduceStream in order. A request is held back while its client is above its quota, or while
+// an earlier one is still being converted. The stream reads nothing meanwhile, which bounds the queue.
+
+import type { ErrorBoundary } from '../../../src/error-boundary.ts'
+import type { Caller } from '../../../src/ports.ts'
+import type { ProduceRequest } from '../../../src/rpc/messages.ts'
+import type { ProduceNeeds, ProduceOutcome } from '../../replica/produce.ts'
+import type { ProduceIntake } from './produce-intake.ts'
+
+type Report = (outcomes: ProduceOutcome[]) => void
+
+export interface HeldRequestsOptions {
+  readonly needs: Pick<ProduceNeeds, 'clock' | 'quotas'>
+  readonly intake: ProduceIntake
+  readonly caller: Caller
+  readonly boundary: ErrorBoundary
+  /** `length` may have changed. */
+  readonly onChange: () => void
+}
+
+export class HeldRequests {
+  readonly #options: HeldRequestsOptions
+  readonly #held: (readonly [ProduceRequest, Report])[] = []
+  /** When the quota first held back the first of them. */
+  #heldSinceMs: number | undefined
+  #isConverting = false
+  #isClosed = false
+
+  constructor(options: HeldRequestsOptions) {
+    this.#options = options
+  }
+
+  get length(): number { return this.#held.length }
+
+  add(request: ProduceRequest, report: Report): void {
+    if (this.#held.push([request, report]) === 1) this.#start()
+  }
+
+  /** Requests that are still held never start. */
+  close(): void { this.#isClosed = true }
+
+  #start(): void {
+    if (this.#isClosed) return
+    const { boundary, caller, intake, needs: { clock, quotas }, onChange } = this.#options
+    while (this.#held.length > 0 && !this.#isConverting) {
+      const pauseMs = quotas.pauseMs(caller, 'producer_byte_rate', this.#heldSinceMs)
+      if (pauseMs > 0) {
+        this.#heldSinceMs ??= clock.monotonicMs()
+        boundary.after(pauseMs, () => { this.#start() })
+        break
+      }
+      this.#heldSinceMs = undefined
+      const [request, report] = this.#held.shift()!
+      if (intake.start(caller, request, boundary, boundary.guard(report), this.#converted)) this.#isConverting = true
+    }
+    onChange()
+  }
+
+  readonly #converted = () => {
+    this.#isConverting = false
+    this.#start()
+  }
+}
