@@ -246,8 +246,9 @@ function increments(image: MetadataImage, resource: Increments): Alteration {
     } else {
       const items = itemsOf(value ?? '')
       const given = new Set(items)
-      const others = itemsOf(before.get(name) ?? defaultOf(name)).filter((item) => !given.has(item))
-      set.push({ key: name, value: [...others, ...configOperation === APPEND ? items : []].join(',') })
+      const old = itemsOf(before.get(name) ?? defaultOf(name))
+      const list = configOperation === APPEND ? new Set([...old, ...items]) : old.filter((item) => !given.has(item))
+      set.push({ key: name, value: [...list].join(',') })
     }
   }
   return { resource: toConfigResource(resource), set, unset }
