@@ -49,7 +49,7 @@ export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[]
         unset: removedKeys({ entity, ops }) }))
       const altered = await resultOf(calls.alterQuotas(
         { quotas, validateOnly, requestId: random.id() }, adminCaller(client, TIMEOUT_MS)))
-      if (!altered.ok) return { entries: entries.map(({ entity }) => ({ ...errorFields(altered.fault), entity })) }
+      if (!altered.ok) return { entries: given.map(({ entity }) => ({ ...errorFields(altered.fault), entity })) }
       return { entries: firsts.map(({ entity, isRepeated }, index) => (
         { ...errorFields(isRepeated ? REPEATED_ENTITY : altered.value.quotas[index]), entity })) }
     })
