@@ -65,11 +65,11 @@ function alterationFault(image: MetadataImage, { remove, set, user }: UserAltera
     if (index < remove.length && image.users.get(user)?.has(mechanism) !== true) {
       return fault('RESOURCE_NOT_FOUND', `user ${user} does not log in by ${mechanism}`)
     }
-  }
-  const bad = set.find(({ iterations }) => iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX)
-  if (bad !== undefined) {
-    return fault('UNACCEPTABLE_CREDENTIAL',
-      `${bad.iterations} iterations: ${ITERATIONS_MIN} to ${ITERATIONS_MAX} are accepted`)
+    const iterations = set[index - remove.length]?.iterations
+    if (iterations !== undefined && (iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX)) {
+      return fault('UNACCEPTABLE_CREDENTIAL',
+        `${iterations} iterations: ${ITERATIONS_MIN} to ${ITERATIONS_MAX} are accepted`)
+    }
   }
   const longest = Math.max(...set.flatMap(({ salt, serverKey, storedKey }) => [salt, serverKey, storedKey])
     .map((text) => Buffer.byteLength(text, 'base64')))
