@@ -132,7 +132,7 @@ export function heartbeatToConsumerGroup(
   const member = found.value
   group.heard(member, client)
   const { memberEpoch, state } = member.current
-  const mustJoin = memberEpoch < group.epoch || state === MemberState.unrevokedPartitions || group.hasNews(member.id)
+  const mustJoin = memberEpoch < group.epoch || state === MemberState.unrevokedPartitions || group.canComplete(member)
   return mustJoin ? rebalancing(group, member) : undefined
 }
 

@@ -216,6 +216,12 @@ export class ConsumerGroup implements Group {
   /** Calls `onChange` whenever that becomes so. */
   watch(memberId: string, onChange: () => void): () => void { return this.#live.watch(memberId, onChange) }
 
+  /** Whether the member waits for partitions, and all of them are free now. */
+  canComplete(member: ConsumerMember): boolean {
+    const next = this.#next(this.#state, member, null)
+    return next !== member.current && next.state === MemberState.stable
+  }
+
   isDisconnected({ id }: ConsumerMember): boolean { return this.#live.isDisconnected(id) }
   /** The member is alive. */
   heard(member: ConsumerMember, client: GroupClient): void { this.#live.heard(member, client) }
