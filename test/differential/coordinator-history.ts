@@ -140,6 +140,16 @@ export function followsRejectedEpoch({ history, request }: Difference): boolean 
       && Number(producerEpoch) > Number(now['producerEpoch'])))
 }
 
+/** Whether Kafka takes the batch for an earlier one, after which a transaction was aborted. */
+export function repeatsAbortedBatch({ history, kafkaParents: [partition, topic] }: Difference): boolean {
+  const calls = callsOf(history, 'Produce', 'EndTxn', 'WriteTxnMarkers')
+  const first = calls.findIndex(({ response }) => structsIn(response).some(({ name }) => name === topic!['name'])
+    && structsIn(response).some(({ index, baseOffset }) => (
+      index === partition!['index'] && baseOffset === partition!['baseOffset'])))
+  return first >= 0 && calls.slice(first).some(({ api, request, response }) => errorAt(structsIn(response)) === 'NONE'
+    && (api === 'WriteTxnMarkers' || request['committed'] === false))
+}
+
 export function followsFencedInit({ history }: Difference): boolean {
   return callsOf(history.slice(-1), 'InitProducerId').some(({ response }) => errorAt([response]) === 'PRODUCER_FENCED')
 }

@@ -1,8 +1,10 @@
 // Every intended difference from Kafka's broker. This list is the allow-list of `make differential`, and `make docs`
 // writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
 
+import { topicCollisionFault } from '../../src/metadata/topic-name.ts'
 import { APIS } from '../kafka/apis.ts'
 import { COORDINATOR_DIFFERENCES } from './coordinator-differences.ts'
+import { repeatsAbortedBatch } from './coordinator-history.ts'
 import { callsOf, errorAt, hasErrors, isOfRepeated, lastApiOf, nameOf, structsIn } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
 import { isStruct, toJson } from './script.ts'
@@ -67,7 +69,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'kafkajs reuses the numbers of a request that failed, even if its records were stored',
     cost: 'a copy of an aborted batch that the network delays until the producer\'s next transaction has added the '
       + 'partition counts with that transaction, where Kafka drops it as a duplicate. Producers with an epoch for each '
-      + 'transaction (KIP-890) are not affected'
+      + 'transaction (KIP-890) are not affected',
+    allows: (one) => one.api === 'Produce' && one.path.endsWith('baseOffset') && hasErrors(one, 'NONE', 'NONE')
+      && typeof one.request['transactionalId'] === 'string' && repeatsAbortedBatch(one),
+    changesState: true
   },
   ...COORDINATOR_DIFFERENCES,
   {
@@ -311,9 +316,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'none for Java, librdkafka and franz-go, which send -1 and detect truncation with OffsetForLeaderEpoch. '
       + 'kafka-python 3 sends an epoch, but also checks its position when it sees a new leader epoch. '
       + '`@platformatic/kafka` sends one and ignores the reported divergence',
-    allows: ({ api, version, request, kafkaParents, weirParents }) => api === 'Fetch' && version >= 12
+    allows: ({ api, version, request, kafka, kafkaParents, weirParents }) => api === 'Fetch' && version >= 12
       && ['NONE', 'OFFSET_OUT_OF_RANGE'].includes(errorAt(weirParents) ?? '')
-      && kafkaParents.some((one) => (isStruct(one['divergingEpoch']) || errorAt([one]) === 'OFFSET_OUT_OF_RANGE')
+      && [...structsIn(kafka), ...kafkaParents].some((one) => (
+        isStruct(one['divergingEpoch']) || errorAt([one]) === 'OFFSET_OUT_OF_RANGE')
         && structsIn(request).some(({ partition, lastFetchedEpoch }) => (
           partition === one['partitionIndex'] && Number(lastFetchedEpoch) >= 0))),
     changesState: true
@@ -414,6 +420,27 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       && structsIn(one.request).some(({ name, assignments, numPartitions, replicationFactor }) => (
         name === nameOf(one.kafkaParents[0]) && Array.isArray(assignments) && assignments.length > 0
         && (numPartitions === assignments.length || (numPartitions === -1 && replicationFactor !== -1)))),
+    changesState: true
+  },
+  {
+    here: 'Of two topics in one CreateTopics request whose names differ only in `.` and `_`, the second gets '
+      + '`INVALID_TOPIC_EXCEPTION`',
+    kafka: 'it creates both; it checks only against existing topics',
+    why: 'their metrics would have the same name',
+    cost: 'such a pair cannot be created; Kafka rejects it too when they come in separate requests',
+    allows: ({ api, request, weirParents }) => api === 'CreateTopics'
+      && errorAt(weirParents) === 'INVALID_TOPIC_EXCEPTION' && topicCollisionFault(
+      String(nameOf(weirParents[0])), structsIn(request).map(({ name }) => String(name))) !== undefined,
+    changesState: true
+  },
+  {
+    here: 'AlterConfigs that names a resource twice always gets `INVALID_REQUEST` for it',
+    kafka: 'some such requests get no response',
+    why: 'the client need not wait for its timeout',
+    cost: 'none',
+    allows: ({ api, kafka, weir }) => api === 'AlterConfigs' && kafka === 'no response'
+      && new Set(structsIn(weir).filter((one) => errorAt([one]) === 'INVALID_REQUEST')
+        .map(({ resourceName }) => resourceName)).size === 1 && structsIn(weir).length === 3,
     changesState: true
   },
   {

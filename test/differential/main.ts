@@ -13,7 +13,7 @@ import { inParallel } from './in-parallel.ts'
 import { PATIENT } from './player.ts'
 import { printDivergence, printExchanges } from './print.ts'
 import { rerecord, signatureOf, type Replay } from './replay.ts'
-import { runSeed, type SeedResult } from './run-seed.ts'
+import { mayBeOverload, runSeed, type SeedResult } from './run-seed.ts'
 import { shrink, type Addresses } from './shrink.ts'
 
 function setting(name: string, fallback: number): number {
@@ -45,10 +45,8 @@ async function runAll(addresses: Addresses) {
     write: (text) => { process.stderr.write(text) } })
   const endMs = performance.now() + limitMs
   const isKnown = ({ divergence }: Replay) => findings.has(signatureOf(divergence!))
-  await inParallel(Array.from({ length: runs }, (_, index) => firstSeed + index), concurrency, async (seed) => {
-    if (performance.now() > endMs) return
-    const result = await runSeed(addresses, seed, generators, isKnown)
-    const { divergence, recording } = result
+  const add = (result: SeedResult) => {
+    const { divergence, recording, recording: { seed } } = result
     results.push(result)
     if (divergence !== undefined) {
       const finding = findings.get(signatureOf(divergence)) ?? { seeds: [], example: divergence }
@@ -59,7 +57,15 @@ async function runAll(addresses: Addresses) {
       finding.seeds[isShorter ? 'unshift' : 'push'](`${seed} (${recording.generator})`)
     }
     progress.update(results.length, `${findings.size} kinds of difference`)
+  }
+  const postponed: number[] = []
+  await inParallel(Array.from({ length: runs }, (_, index) => firstSeed + index), concurrency, async (seed) => {
+    if (performance.now() > endMs) return
+    const result = await runSeed(addresses, seed, generators, isKnown)
+    if (mayBeOverload(result)) postponed.push(seed)
+    else add(result)
   })
+  for (const seed of postponed) add(await runSeed(addresses, seed, generators))
   progress.stop()
   await inParallel([...findings.values()], concurrency, async (finding) => {
     finding.example = await shrink(addresses, finding.example, shrinkMs)

@@ -2,6 +2,7 @@
 
 import { record, type Generator } from './conversation.ts'
 import { Dice } from './dice.ts'
+import { errorAt } from './difference-patterns.ts'
 import { GENERATORS } from './generators/all.ts'
 import { BRISK, PATIENT } from './player.ts'
 import { replay, rerecord, type Replay } from './replay.ts'
@@ -12,6 +13,14 @@ export interface SeedResult extends Replay {
   readonly recording: Recording
   /** A difference that did not appear again when both brokers had more time. */
   readonly unconfirmed: Replay['divergence']
+}
+
+/** Weir gives its internal calls about 2 s, which concurrent conversations can use up on a loaded machine. */
+const DEADLINE_ERRORS: ReadonlySet<unknown> = new Set([
+  'BROKER_NOT_AVAILABLE', 'COORDINATOR_NOT_AVAILABLE', 'NOT_ENOUGH_REPLICAS', 'REQUEST_TIMED_OUT'])
+
+export function mayBeOverload({ divergence }: Replay): boolean {
+  return divergence?.differences.some(({ weirParents }) => DEADLINE_ERRORS.has(errorAt(weirParents))) ?? false
 }
 
 /** `known` says whether a difference has been confirmed for another seed, which saves confirming it again. */

@@ -7,7 +7,7 @@ import {
 } from '../../../src/kafka/messages/group-messages.ts'
 import { createPartitions, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Connection, Conversation } from '../conversation.ts'
-import { createTopic, grant, UNKNOWN_TOPIC_ID, type Right, type Topic } from './setup.ts'
+import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type Right, type Topic } from './setup.ts'
 
 /** How a request names its sender. */
 export interface Identity {
@@ -23,8 +23,6 @@ export const NO_MEMBER: Identity = { memberId: '', groupInstanceId: null, genera
 export const FUTURE_EPOCH = 1_000_000
 /** Longer than any conversation, ms. */
 export const LONG_TIMEOUT_MS = 600_000
-/** Markers are years younger than the records. Kafka would roll a segment for them, and end each fetch there. */
-const ONE_SEGMENT = { 'segment.ms': '9000000000000' }
 
 export class GroupScene {
   readonly conversation: Conversation

@@ -7,7 +7,7 @@ import {
 import type { Conversation, Generator } from '../conversation.ts'
 import { defectiveBatch, someRecords, validBatch } from './random-batches.ts'
 import { Scene, TIMEOUT_MS } from './scene.ts'
-import { RECORD_TIME } from './setup.ts'
+import { ONE_SEGMENT, RECORD_TIME } from './setup.ts'
 
 const MIB = 1024 * 1024
 const SETTINGS = [
@@ -17,7 +17,8 @@ const SETTINGS = [
   ['message.timestamp.after.max.ms', '9223372036854775807']] as const
 
 function sceneOf(c: Conversation): Promise<Scene> {
-  return Scene.create(c, () => Object.fromEntries(c.dice.chance(0.4) ? c.dice.some(SETTINGS, 1, 2) : []))
+  return Scene.create(c, () => (
+    { ...ONE_SEGMENT, ...Object.fromEntries(c.dice.chance(0.4) ? c.dice.some(SETTINGS, 1, 2) : []) }))
 }
 
 export const RECORDS: Generator = {

@@ -3,7 +3,7 @@
 import { deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Operation } from '../../../src/metadata/acl.ts'
 import type { Connection, Conversation } from '../conversation.ts'
-import { createTopic, grant, UNKNOWN_TOPIC_ID, type Topic } from './setup.ts'
+import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type Topic } from './setup.ts'
 
 export const TIMEOUT_MS = 30_000
 const TOPIC_OPERATIONS: readonly Operation[] = [
@@ -62,6 +62,6 @@ export class Scene {
     const { c } = this
     const name = c.dice.pick(this.names)
     await c.admin.send(deleteTopics, { topicNames: [name], timeoutMs: TIMEOUT_MS }, c.version(deleteTopics, 1, 5))
-    if (c.dice.chance(0.8)) this.topics.push(await createTopic(c, name, c.dice.int(1, 3)))
+    if (c.dice.chance(0.8)) this.topics.push(await createTopic(c, name, c.dice.int(1, 3), ONE_SEGMENT))
   }
 }

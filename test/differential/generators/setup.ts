@@ -13,6 +13,8 @@ export interface Topic { readonly name: string; readonly topicId: string; readon
 
 /** The time of generated records, years before any run. */
 export const RECORD_TIME = 1_600_000_000_000
+/** Timestamps of batches lie years apart. Kafka would roll a segment between them, and end each fetch there. */
+export const ONE_SEGMENT = { 'segment.ms': '9000000000000' }
 /** The id of no topic. */
 export const UNKNOWN_TOPIC_ID = 'e'.repeat(32)
 
