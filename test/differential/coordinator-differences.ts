@@ -3,7 +3,7 @@
 
 import {
   classicStates, dropsTopicWhileRevoking, followsFencedInit, followsRejectedEpoch, isAfterDowngrade,
-  isOfAbortedTransaction, isPreviousEpoch, isStaticRejoin, isSuccessorOfLeader, isSuperseded,
+  isEpochOfPredecessor, isOfAbortedTransaction, isPreviousEpoch, isStaticRejoin, isSuccessorOfLeader, isSuperseded,
   isUnacknowledgedAssignment, isUpgradeAfterInterruption, listsGrantedTopics, sortedAssignment
 } from './coordinator-history.ts'
 import { errorAt, hasErrors } from './difference-patterns.ts'
@@ -82,6 +82,16 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'the choice has no meaning',
     cost: 'none: clients read the leader from each JoinGroup response',
     allows: (one) => one.api === 'JoinGroup' && one.path === 'leader' && isSuccessorOfLeader(one),
+    changesState: true
+  },
+  {
+    here: 'A static member that has replaced another in a group of the new protocol cannot commit with an epoch from '
+      + 'before it joined',
+    kafka: 'it can, for the partitions that it has inherited',
+    why: 'its partitions count as assigned when it joins',
+    cost: 'none: a restarted client knows only the epochs that it was given',
+    allows: (one) => one.api.endsWith('OffsetCommit')
+      && hasErrors(one, 'NONE', 'ILLEGAL_GENERATION', 'STALE_MEMBER_EPOCH') && isEpochOfPredecessor(one),
     changesState: true
   },
   {

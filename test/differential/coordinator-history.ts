@@ -119,6 +119,18 @@ export function isSuperseded({ history, weirParents: [partition, topic] }: Diffe
     && find(last.request, topic!).find(isPartition)?.['committedOffset'] === partition!['committedOffset']
 }
 
+/** Whether a static member that has replaced another commits with an epoch from before it joined. */
+export function isEpochOfPredecessor({ history, request }: Difference): boolean {
+  const joins = callsOf(history, 'JoinGroup', 'ConsumerGroupHeartbeat')
+  const instanceOf = (call: Call) => call.request['groupInstanceId'] ?? call.request['instanceId']
+  const join = joins.find(({ response }) => response['errorCode'] === 0 && response['memberId'] === request['memberId'])
+  if (join === undefined || typeof instanceOf(join) !== 'string') return false
+  const epoch = Number(request['generationIdOrMemberEpoch'])
+  // Symbols grow in the order of their first appearance.
+  return joins.find((call) => instanceOf(call) === instanceOf(join)) !== join
+    && epoch > 0 && epoch < Number(join.response['generationId'] ?? join.response['memberEpoch'])
+}
+
 /** Whether the request has the epoch of a transaction that has been aborted, and no other has begun. */
 export function isOfAbortedTransaction({ history, request }: Difference): boolean {
   const state = callsOf(history, 'DescribeTransactions').flatMap(({ response }) => structsIn(response))

@@ -318,7 +318,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       + '`@platformatic/kafka` sends one and ignores the reported divergence',
     allows: ({ api, version, request, kafka, kafkaParents, weirParents }) => api === 'Fetch' && version >= 12
       && ['NONE', 'OFFSET_OUT_OF_RANGE'].includes(errorAt(weirParents) ?? '')
-      && [...structsIn(kafka), ...kafkaParents].some((one) => (
+      // In a session Weir leaves out a partition without news.
+      && [...Number(request['sessionEpoch']) > 0 ? structsIn(kafka) : [], ...kafkaParents].some((one) => (
         isStruct(one['divergingEpoch']) || errorAt([one]) === 'OFFSET_OUT_OF_RANGE')
         && structsIn(request).some(({ partition, lastFetchedEpoch }) => (
           partition === one['partitionIndex'] && Number(lastFetchedEpoch) >= 0))),
