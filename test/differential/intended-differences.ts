@@ -1,7 +1,6 @@
 // Every intended difference from Kafka's broker. This list is the allow-list of `make differential`, and `make docs`
 // writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
 
-import { topicCollisionFault } from '../../src/metadata/topic-name.ts'
 import { APIS } from '../kafka/apis.ts'
 import { COORDINATOR_DIFFERENCES } from './coordinator-differences.ts'
 import { repeatsAbortedBatch } from './coordinator-history.ts'
@@ -14,6 +13,8 @@ import type { IntendedDifference } from './difference-entry.ts'
 const ANSWERED_ONCE = new Set([
   'DescribeGroups', 'ConsumerGroupDescribe', 'DescribeTransactions', 'DescribeProducers', 'ElectLeaders', 'OffsetFetch',
   'ListOffsets'])
+
+const folded = (name: unknown) => String(name).replaceAll('.', '_')
 
 export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
@@ -430,8 +431,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'their metrics would have the same name',
     cost: 'such a pair cannot be created; Kafka rejects it too when they come in separate requests',
     allows: ({ api, request, weirParents }) => api === 'CreateTopics'
-      && errorAt(weirParents) === 'INVALID_TOPIC_EXCEPTION' && topicCollisionFault(
-      String(nameOf(weirParents[0])), structsIn(request).map(({ name }) => String(name))) !== undefined,
+      && errorAt(weirParents) === 'INVALID_TOPIC_EXCEPTION' && structsIn(request).some(({ name }) => (
+      name !== nameOf(weirParents[0]) && folded(name) === folded(nameOf(weirParents[0])))),
     changesState: true
   },
   {
@@ -443,6 +444,15 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       && new Set(structsIn(weir).filter((one) => errorAt([one]) === 'INVALID_REQUEST')
         .map(({ resourceName }) => resourceName)).size === 1 && structsIn(weir).length === 3,
     changesState: true
+  },
+  {
+    here: 'AlterPartitionReassignments lists a repeated topic once, and a repeat of a partition gets `INVALID_REQUEST`',
+    kafka: 'it handles each entry by itself',
+    why: 'two targets for one partition contradict each other',
+    cost: 'the first entry counts. Java keeps reassignments in a map, and so sends no repeat',
+    allows: (one) => one.api === 'AlterPartitionReassignments' && (isOfRepeated(one)
+      || (one.path.endsWith('partitions.errorCode') && errorAt(one.weirParents) === 'INVALID_REQUEST'
+        && isOfRepeated({ ...one, kafka: undefined, weir: one.weirParents[0] })))
   },
   {
     here: 'CreatePartitions reads an empty list of assignments as none',
