@@ -55,7 +55,7 @@ export function registerBroker(
   }
   const brokerEpoch = image.offset + 1
   return accept({ brokerEpoch }, [
-    ...(before === undefined ? [] : removeFromPartitions(image, brokerId, { diskLost }, keepAlive)),
+    ...(before === undefined ? [] : removeFromPartitions(image, brokerId, { diskLost, restarted: true }, keepAlive)),
     { kind: 'registerBroker', brokerId, brokerEpoch, incarnationId, address, httpAddress, kafkaAddress, rack,
       directoryId }
   ])

@@ -2,7 +2,10 @@
 // elections.
 
 import { fault, ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
-import { topicByName, type MetadataImage, type PartitionImage, type TopicImage } from '../../src/metadata/image.ts'
+import { topicSetting } from '../../src/config/keys.ts'
+import {
+  NO_CONFIGS, topicByName, type MetadataImage, type PartitionImage, type TopicImage
+} from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { activeIn, electLeader, uncleanElectionEnabled, unfencedIn, type CanLead, type Elected } from './election.ts'
@@ -26,6 +29,8 @@ export function electedChange(elected: Elected, isr: readonly number[] | undefin
 export interface Removal {
   /** The broker leaves an ISR even as its last member. Only an unclean election gives that partition a leader again. */
   readonly diskLost: boolean
+  /** A new process of the broker has registered. See `resumesAlone`. */
+  readonly restarted?: boolean
   /**
    * If set, the broker leaves only the ISRs that keep one of these brokers, unfenced. The members of another ISR may
    * all be failing, or cut off from this controller, and it is unknown which of them will return.
@@ -38,7 +43,7 @@ export interface Removal {
  * in it, since it alone has all acknowledged records: the partition has no leader until that broker is back.
  */
 export function removeFromPartitions(
-  image: MetadataImage, brokerId: number, { diskLost, responsive }: Removal, keepAlive: KeepAlive
+  image: MetadataImage, brokerId: number, { diskLost, responsive, restarted }: Removal, keepAlive: KeepAlive
 ): PartitionChangeRecord[] {
   const active = activeIn(image)
   const canLead: CanLead = (id) => id !== brokerId && active(id)
@@ -49,12 +54,26 @@ export function removeFromPartitions(
     const leads = old.leader === brokerId
     if (!inIsr && !leads) return undefined
     const others = old.isr.filter((id) => id !== brokerId)
-    const isr = diskLost || others.some((id) => remaining?.has(id) ?? true) ? others : old.isr
+    const isr = restarted && !diskLost && resumesAlone(image, topic, old, brokerId) ? [brokerId]
+      : diskLost || others.some((id) => remaining?.has(id) ?? true) ? others : old.isr
     const shrunk = isr.length < old.isr.length ? isr : undefined
     if (!leads) return shrunk === undefined ? undefined : { isr: shrunk }
     const elected = electLeader({ replicas: old.replicas, isr }, canLead, uncleanElectionEnabled(image, topic.id))
-    return electedChange(elected, shrunk)
+    // The ISR of a leaderless partition ends with its last leader.
+    const isKeptLeaderless = elected.leader === -1 && shrunk === undefined && others.length > 0
+    return electedChange(elected, isKeptLeaderless ? [...others, brokerId] : shrunk)
   })
+}
+
+/**
+ * Whether a restarted broker becomes the only member of the ISR instead of leaving it: it led last, and all other
+ * members are fenced. Otherwise the partition would wait for every member, even one that never returns. With
+ * flush.mode=replicated it does wait, since only a member that has not restarted is sure to have all committed records.
+ */
+function resumesAlone(image: MetadataImage, topic: TopicImage, old: PartitionImage, brokerId: number): boolean {
+  const lastLeader = old.leader === -1 ? old.isr.at(-1) : old.leader
+  return lastLeader === brokerId && !old.isr.some((id) => id !== brokerId && unfencedIn(image)(id))
+    && topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'flush.mode') === 'sync'
 }
 
 /** Removes the fenced brokers from the ISRs of `brokerId`, which is responsive. See `Removal`. */

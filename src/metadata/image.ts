@@ -23,7 +23,7 @@ export interface BrokerImage {
   /** host:port of the Kafka listener, as clients see it; empty = none. */
   readonly kafkaAddress: string
   readonly rack: string
-  /** A fenced broker leads no partition, and is in no ISR except as the last member. */
+  /** A fenced broker leads no partition and joins no ISR. */
   readonly fenced: boolean
   /** A draining broker takes no leadership and joins no ISR. */
   readonly draining: boolean

@@ -8,9 +8,10 @@ function fence(cluster: StateCluster, brokerId: number, responsive: readonly num
   cluster.run({ kind: 'fenceBroker', brokerId, brokerEpoch: cluster.epoch(brokerId), responsive })
 }
 
-function allFenced(): StateCluster {
-  const cluster = new StateCluster().brokers(1, 2, 3, 4).topic([1, 2, 3])
-  for (const id of [1, 2, 3]) fence(cluster, id, [4])
+function allFenced(order = [1, 2, 3], flushMode = 'sync'): StateCluster {
+  const cluster = new StateCluster().brokers(1, 2, 3, 4)
+  cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'flush.mode', value: flushMode }] })
+  for (const id of order) fence(cluster, id, [4])
   return cluster
 }
 
@@ -61,8 +62,26 @@ describe('an ISR without a responsive member', () => {
     })
   }
 
-  it('elects the last member to restart', () => {
-    expect(allFenced().brokers(3, 1, 2).partition()).to.deep.include({ leader: 2, isr: [2] })
+  it('elects its last leader after a restart, without waiting for the other members', () => {
+    expect(allFenced([3, 2, 1]).brokers(1).partition()).to.deep.include({ leader: 1, isr: [1] })
+  })
+
+  it('stays with a leader that restarts while the other members are fenced', () => {
+    const cluster = allFenced()
+    cluster.unfence(1)
+    expect(cluster.brokers(1).partition()).to.deep.include({ leader: 1, isr: [1] })
+  })
+
+  it('is not left to its last leader if that has lost its disk, or if another member has returned', () => {
+    const cluster = allFenced()
+    cluster.register(3, { directoryId: 'new' })
+    expect(cluster.partition()).to.deep.include({ leader: -1, isr: [1, 2] })
+    cluster.unfence(1)
+    expect(cluster.brokers(2).partition()).to.deep.include({ leader: 1, isr: [1] })
+  })
+
+  it('elects the last member to restart with flush.mode=replicated', () => {
+    expect(allFenced([1, 2, 3], 'replicated').brokers(3, 1, 2).partition()).to.deep.include({ leader: 2, isr: [2] })
   })
 
   it('waits for a fenced member when the log of the leader fails', () => {
