@@ -47,6 +47,13 @@ export function beginReassignment(
   const reason = replicasFault(image, target)
   if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `the new place ${reason}`)
   if (target.join() === targetReplicas(old).join()) return ok({})
+  const isUnfenced = unfencedIn(image)
+  // This move would complete at once, and delete the only available copies in favor of brokers that may never return.
+  if (target.every((id) => old.isr.includes(id) && !isUnfenced(id)) && old.isr.some(isUnfenced)) {
+    return refuse('INVALID_REPLICA_ASSIGNMENT',
+      `all of the target replicas ${target.join(', ')} are fenced: acknowledged records could be lost`,
+      'start one of these brokers')
+  }
   const before = originalReplicas(old)
   const replicas = [...target, ...old.replicas.filter((id) => !target.includes(id))]
   const change: Change = {

@@ -101,6 +101,18 @@ describe('an ISR without a responsive member', () => {
     expect(cluster.partition().isr).to.deep.equal([1, 2, 3])
   })
 
+  it('is not reduced to its fenced members by a reassignment', () => {
+    const cluster = allFenced()
+    cluster.unfence(1)
+    const move = (replicas: readonly number[]) => (
+      nameOf(cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })[0]))
+    expect(move([2, 3])).to.equal('INVALID_REPLICA_ASSIGNMENT')
+    expect(cluster.partition()).to.deep.include({ leader: 1, replicas: [1, 2, 3] })
+    cluster.unfence(2)
+    expect(move([2, 3])).to.equal('')
+    expect(cluster.partition()).to.deep.include({ leader: 2, replicas: [2, 3] })
+  })
+
   it('is not reduced to its fenced members by cancelling a reassignment', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1])
     const move = (replicas: readonly number[]) => (
