@@ -154,6 +154,18 @@ describe('Kafka connections', () => {
     expect([held.length, connect().state]).to.deep.equal([4, 'open'])
   })
 
+  it('serves Produce requests with acks=0 that wait behind another API when their client disconnects', async () => {
+    const { time, held, connect } = await bench({ connections: 1 })
+    const client = connect()
+    client.send(metadata, 1, ALL)
+    client.send(produce, 2, { ...PRODUCE, acks: 0 })
+    client.takes = false
+    client.disconnect()
+    held[0]!.resolve()
+    await time.settle()
+    expect([held.length, connect().state]).to.deep.equal([2, 'open'])
+  })
+
   it('lets Produce requests overlap, and nothing else', async () => {
     const { time, held, connect } = await bench()
     const client = connect()

@@ -214,8 +214,6 @@ class ClientConnection implements ConnectionHandlers, Client {
   #slotBytes = 0
   /** True while only Produce requests are in progress, so that more of them may start. */
   #overlapping = false
-  /** True when the request that started last is a large Produce, which those after it wait for. */
-  #isBehindLargeProduce = false
   /** A complete request that may not start yet. */
   #waiting: Uint8Array | undefined
   /** When a quota first held that request back. */
@@ -226,7 +224,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   #writeBlocked = false
   #finishing = false
   #closed = false
-  /** The client has disconnected, but a quota or a large Produce still holds back what it sent with acks=0. */
+  /** The client has disconnected, but a quota or an earlier request still holds back what it sent with acks=0. */
   #isDraining = false
   /** Until then the client is above a quota. */
   #throttledUntilMs = 0
@@ -273,7 +271,7 @@ class ClientConnection implements ConnectionHandlers, Client {
 
   /** A client with acks=0 considers its records written, so the connection keeps its place until they are. */
   close(): void {
-    const isHeldBack = this.#isDraining || this.#throttledUntilMs > 0 || this.#isBehindLargeProduce
+    const isHeldBack = this.#isDraining || this.#throttledUntilMs > 0 || this.#slots.length > 0
     this.#isDraining = isHeldBack && !this.#closed && !this.#finishing && this.#skipToAcksZero()
     if (this.#isDraining) return
     this.#closed = true
@@ -367,10 +365,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       || (this.#overlapping && this.#hasRoomFor(frame) && this.#listener.needs.dispatch.mayOverlap(frame))
   }
 
-  preventOverlap(): void {
-    this.#isBehindLargeProduce = this.#overlapping
-    this.#overlapping = false
-  }
+  preventOverlap(): void { this.#overlapping = false }
 
   #hasRoomFor(frame: Uint8Array): boolean {
     if (this.#slots.length < PIPELINE_OF_ANY_SIZE) return true
@@ -381,7 +376,6 @@ class ClientConnection implements ConnectionHandlers, Client {
     const { dispatch } = this.#listener.needs
     const slot: Slot = { bytes: frame.length, answer: undefined }
     this.#overlapping = this.onSaslToken === undefined && dispatch.mayOverlap(frame)
-    this.#isBehindLargeProduce = false
     this.#slots.push(slot)
     this.#slotBytes += slot.bytes
     this.#frameSinceMs = this.#listener.nowMs
@@ -397,7 +391,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#idleSinceMs = this.#listener.nowMs
       this.#frameSinceMs = this.#listener.nowMs
       if (slot.answer instanceof CloseConnection) return this.#closeAfter(slot.answer)
-      if (slot.answer === NO_RESPONSE) continue
+      if (slot.answer === NO_RESPONSE || this.#isDraining) continue
       const { parts, whenSent } = slot.answer
       if (!this.#connection.write(parts, whenSent)) this.#writeBlocked = true
     }
