@@ -5,8 +5,8 @@ import { expect } from 'chai'
 
 import type { Call } from '../../broker/listener/kafka/dispatch.ts'
 import { offsetHandlers } from '../../broker/listener/kafka/offset-apis.ts'
-import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { ErrorCode } from '../../src/base/error-code.ts'
+import { OPEN_ACCESS, type Access } from '../../src/access/authorizer.ts'
+import { ErrorCode, fault } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { findCoordinator, offsetCommit, offsetFetch } from '../../src/kafka/messages/group-messages.ts'
@@ -136,4 +136,31 @@ describe('an OffsetFetch by topic id', () => {
         'groups[0].topics[0].partitions[0].errorCode': ErrorCode.UNKNOWN_TOPIC_ID })
     })
   }
+})
+
+describe('an OffsetFetch of more than 1,000 partitions', () => {
+  it('has a denial logged for each forbidden topic', async () => {
+    const names = ['secret-a', 'secret-b', 'secret-c']
+    const logged = new Set<string>()
+    const access: Access = {
+      ...OPEN_ACCESS,
+      may: (_who, _action, name = '') => !names.includes(name),
+      fault: (_who, _action, name = '') => {
+        if (!names.includes(name)) return undefined
+        logged.add(name)
+        return fault('TOPIC_AUTHORIZATION_FAILED', 'denied')
+      }
+    }
+    const bench = await new CoordinatorBench({}, access).start()
+    const { run } = offsetHandlers({ access, groups: bench.groups, image: () => bench.image })
+      .find(({ api }) => api.key === offsetFetch.key)!
+    const partitionIndexes = Array.from({ length: 400 }, (_, index) => index)
+    const timers = { soon: (next: () => void) => { setImmediate(next) } }
+    const response = await run({ groupId: 'g', topics: names.map((name) => ({ name, partitionIndexes })) } as never,
+      { version: 5, client: { principal: NODE }, timers } as Call)
+    bench.close()
+    expect(response).to.have.nested.property(
+      'topics[2].partitions[399].errorCode', ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    expect([...logged]).to.deep.equal(names)
+  })
 })

@@ -137,9 +137,8 @@ async function fetchOffsets(
     else answered.add(topic.known)
   })
   // If the permission was granted meanwhile, the coordinator's "nothing is committed" is not true of these partitions.
-  const denied = reduced.byError?.get(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-  const offsets = denied === undefined ? found.value
-    : found.value.with(denied, { ...found.value[denied]!, fault: DENIED })
+  const offsets = found.value.map((one, index) => (
+    reduced.errors?.get(index) === DENIED.code ? { ...one, fault: DENIED } : one))
   const fetched = await groupByTopic<TopicPartition, FetchedPartition>(topics === null ? offsets : named,
     ({ partition }, index) => fetchedPartition(partition, offsets[reduced.indexOf(index)]!), mapPaced)
   const results = await mapPaced(fetched, ([name, partitions]) => {
