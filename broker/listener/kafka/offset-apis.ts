@@ -120,8 +120,9 @@ async function fetchOffsets(
   const named = await namedPartitions(needs, requested, mapPaced)
   const reduced = await reducePartitions(
     named, (one) => partitionError(needs, principal, one, 'describeTopic'), mapPaced)
-  const found = await needs.groups.fetchOffsets(
-    { ...group, requireStable, partitions: topics && reduced.partitions }, principal)
+  // Many groups may get here in one turn, and a long id is expensive to look up.
+  const found = (await mapPaced([groupId], () => needs.groups.fetchOffsets(
+    { ...group, requireStable, partitions: topics && reduced.partitions }, principal)))[0]!
   if (!found.ok) {
     const errorCode = found.fault.code
     // Without an error on each partition, a client of version 1 would conclude that nothing is committed.
