@@ -26,7 +26,7 @@ export function rereadPartitions(swarm: Swarm): Promise<void> {
   const connections = new KafkaConnections(swarm, 'rereader')
   return swarm.repeat('rereader', 1_200, async (random) => {
     const reading = swarm.reading('rereader', WHOLE_READING)
-    const log = pick(random, swarm.recorder.liveLogs)
+    const log = swarm.pickLog(random)
     const fetcher = new KafkaFetcher(swarm, connections, { log, reading, random })
     for (let fetches = 0; fetches < FETCHES_MAX && !fetcher.isAtEnd; fetches++) await fetcher.fetch()
   })
@@ -55,7 +55,7 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
 export function trespass(swarm: Swarm): Promise<void> {
   const connections = new KafkaConnections(swarm, OUTSIDER)
   return swarm.repeat(OUTSIDER, 1_500, async (random) => {
-    const log = pick(random, swarm.recorder.liveLogs)
+    const log = swarm.pickLog(random)
     const brokerId = pick(random, swarm.stateOf(log)!.replicas)
     const reading = swarm.reading(OUTSIDER, WHOLE_READING)
     try {

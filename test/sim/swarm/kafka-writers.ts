@@ -92,8 +92,8 @@ export class KafkaTransactions {
 
   /** Resolves with the producer of the next transaction. */
   async #transact(producer: Producer, random: Random, step: string): Promise<Producer> {
-    const { plan: { script }, recorder: { liveLogs }, world } = this.#swarm
-    const logs = [...new Set([pick(random, liveLogs), pick(random, liveLogs)])]
+    const { plan: { script }, world } = this.#swarm
+    const logs = [...new Set([this.#swarm.pickLog(random), this.#swarm.pickLog(random)])]
     const attempt: Attempt = { state: 'uncommitted' }
     const ending = pick(random, ['commit', 'commit', 'commit', 'abort', 'abort early'] as const)
     script.tell(step, `writes to ${logs.map(({ name }) => name).join()} in epoch ${producer.producerEpoch}, ${ending}`)

@@ -20,6 +20,7 @@ interface Step { readonly topic: TopicPlan; readonly random: Random; readonly te
 export class Operations {
   readonly #swarm: Swarm
   readonly #admin: Admin
+  readonly #undoCommands: (() => Promise<unknown>)[] = []
   /** Each feature with an operation, and the mean time between two of them, ms. */
   readonly #operations: readonly (readonly [Feature, number, (step: Step) => Promise<void>])[] = [
     ['trim', 4_000, (step) => this.#trim(step)],
@@ -62,8 +63,15 @@ export class Operations {
     await Promise.all(this.#operations.filter(([feature]) => swarm.has(feature)).map(([feature, meanMs, operate]) => (
       swarm.repeat(feature.replaceAll(' ', '-'), meanMs, (random, step) => operate({
         topic: pick(random, topics), random, tell: (what) => { swarm.world.note('admin', step, what) } })))))
+    for (const command of this.#undoCommands) await this.#insist(command)
     if (!swarm.has('quotas')) return
     await this.#insist(() => this.#admin.setQuota(ALL_CLIENTS, { producer_byte_rate: null, consumer_byte_rate: null }))
+  }
+
+  /** Runs `command` now and again after the faults: a change that timed out may still take effect later. */
+  #undo(command: () => Promise<unknown>): Promise<void> {
+    this.#undoCommands.push(command)
+    return this.#insist(command)
   }
 
   /** Retries a command that the rest of the run depends on. */
@@ -79,8 +87,8 @@ export class Operations {
   }
 
   async #trim({ random, tell }: Step): Promise<void> {
-    const { liveLogs, trimmed } = this.#swarm.recorder
-    const { endOffset, identity: { partition, topic }, name, startOffset } = pick(random, liveLogs)
+    const { trimmed } = this.#swarm.recorder
+    const { endOffset, identity: { partition, topic }, name, startOffset } = this.#swarm.pickLog(random)
     const offset = startOffset + random.below(endOffset - startOffset + 1)
     trimmed.set(name, Math.max(trimmed.get(name) ?? 0, offset))
     tell(`${name}@${offset}`)
@@ -98,7 +106,7 @@ export class Operations {
     tell(`${acl.operation} ${topic.name}`)
     await this.#admin.addAcls([acl]).catch(this.#swarm.note)
     await this.#swarm.world.sleep(random.below(1_500))
-    await this.#insist(() => this.#admin.removeAcls(acl))
+    await this.#undo(() => this.#admin.removeAcls(acl))
   }
 
   /** The value does not stay, since some, such as max.message.bytes=0, reject every record. */
@@ -109,9 +117,9 @@ export class Operations {
     await this.#admin.alterConfigs({ scope: 'topic', name }, { set: settings })
       .then(() => { this.#swarm.used('extreme settings', name) }, this.#swarm.note)
     await this.#swarm.world.sleep(random.below(4_000))
-    await this.#insist(() => this.#admin.alterConfigs({ scope: 'topic', name }, {
+    await this.#undo(() => this.#admin.alterConfigs({ scope: 'topic', name }, {
       set: Object.fromEntries(Object.entries(configs).filter(([key]) => keys.includes(key))),
-      unset: keys.filter((key) => !(key in configs)) }))
+      unset: keys.filter((key) => !(key in configs)) }).catch(ignoreUnknownTopic))
   }
 
   async #changeSettings({ random, tell, topic: { configs, name } }: Step): Promise<void> {
@@ -123,11 +131,9 @@ export class Operations {
 
   async #recreate({ random, tell, topic }: Step): Promise<void> {
     tell(topic.name)
-    await this.#insist(() => this.#admin.deleteTopic(topic.name).catch((error: unknown) => {
-      if (!(error instanceof WeirError) || error.name !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
-    }))
+    await this.#insist(() => this.#admin.deleteTopic(topic.name).catch(ignoreUnknownTopic))
     await this.#swarm.world.sleep(pick(random, [0, 0, 1_000]))
-    await this.#insist(() => this.#admin.createTopic({ ...topic, partitions: 1 + random.below(2), ifNotExists: true }))
+    await this.#undo(() => this.#admin.createTopic({ ...topic, partitions: 1 + random.below(2), ifNotExists: true }))
     this.#swarm.used('re-created topic', topic.name)
   }
 
@@ -184,6 +190,10 @@ export class Operations {
     }
     await this.#admin.movePartitions(moves)
   }
+}
+
+function ignoreUnknownTopic(error: unknown): void {
+  if (!(error instanceof WeirError) || error.name !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
 }
 
 function aclOn(topic: string, rule: Pick<NewAcl, 'operation' | 'permission' | 'host'>): NewAcl {

@@ -54,7 +54,7 @@ export async function keepReplicaAway(swarm: Swarm, random: Random): Promise<voi
 function drawFault(swarm: Swarm, random: Random): Fault {
   const { activeController, brokers, nodes } = swarm.cluster
   const running = nodes.filter(({ isUp }) => isUp)
-  const leaderId = swarm.stateOf(pick(random, swarm.recorder.liveLogs))?.leader
+  const leaderId = swarm.recorder.liveLogs.length === 0 ? undefined : swarm.stateOf(swarm.pickLog(random))?.leader
   const leader = brokers.find(({ id }) => id === leaderId)
   const node = pick(random, [leader, leader, leader, activeController, undefined]) ?? pick(random, running)
   return { kind: pick(random, KINDS), node, peer: pick(random, running) }

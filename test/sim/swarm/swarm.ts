@@ -1,6 +1,6 @@
 // What the clients of a swarm seed share: the plan, the histories that they report to, and the phase of the run.
 
-import { WeirError } from '../../../src/base/error-code.ts'
+import { WeirError, weirError } from '../../../src/base/error-code.ts'
 import type { PartitionImage } from '../../../src/metadata/image.ts'
 import { NetworkError, type Random } from '../../../src/ports.ts'
 import type { CommittedLog } from '../checkers/committed-log.ts'
@@ -11,7 +11,7 @@ import { Refused } from '../group-coordinator-client.ts'
 import type { World } from '../world.ts'
 import type { Feature, FeatureUse } from './features.ts'
 import { LogRecorder } from './log-recorder.ts'
-import type { SwarmPlan } from './swarm-plan.ts'
+import { pick, type SwarmPlan } from './swarm-plan.ts'
 
 export class Swarm {
   readonly cluster: SimCluster
@@ -62,6 +62,13 @@ export class Swarm {
 
   reading(name: string, rules: ReadingRules): Reading {
     return new Reading(name, this.recorder.logs, rules, (what) => { this.fail(what) })
+  }
+
+  /** Throws WeirError while every topic is being re-created. */
+  pickLog(random: Random): CommittedLog {
+    const { liveLogs } = this.recorder
+    if (liveLogs.length === 0) throw weirError('UNKNOWN_TOPIC_OR_PARTITION', 'no partition exists')
+    return pick(random, liveLogs)
   }
 
   /** Undefined once the topic is deleted. */
