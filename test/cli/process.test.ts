@@ -131,7 +131,7 @@ describe('weir as a process', () => {
   })
 })
 
-describe('a local cluster', () => {
+describe('a local cluster @slow', () => {
   const dir = scratch('local-cluster')
 
   it('serves, survives the death of a node, and keeps its data over a restart', async () => {

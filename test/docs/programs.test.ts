@@ -16,7 +16,7 @@ import { read } from './pages.ts'
 
 const RECORD = 'OAK {"delay":12}'
 
-describe('programs of the README', () => {
+describe('programs of the README @slow', () => {
   let cluster: Cluster
   let scratch: ReturnType<typeof packageScratch>
 

@@ -9,7 +9,7 @@ const BLOCK_MS = 23_000
 
 function block(): void { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCK_MS) }
 
-describe('a member that blocks its event loop', () => {
+describe('a member that blocks its event loop @slow', () => {
   let cluster: LocalCluster
 
   before(async () => { cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' }) })

@@ -14,7 +14,7 @@ import { read } from '../docs/pages.ts'
 import { KEPT, Ledger, until } from '../support/ledger.ts'
 import { builtPath } from '../support/paths.ts'
 
-describe('a cluster of processes', () => {
+describe('a cluster of processes @slow', () => {
   let cluster: LocalCluster
   before(async () => { cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free' }) })
   after(() => cluster.close())

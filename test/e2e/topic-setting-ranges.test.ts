@@ -79,8 +79,7 @@ async function mismatch(weir: Weir, { configs, setting, topic }: Case): Promise<
   return isExpected ? undefined : `${setting} with cleanup.policy=${policy}: ${values.join()}`
 }
 
-describe('topic settings at the ends of their ranges', function () {
-  this.timeout(4 * WAIT_MS)
+describe('topic settings at the ends of their ranges @slow', () => {
   const stage = useCluster({
     controllers: 1, brokers: 2, controllerConfig: { 'broker.session.timeout.ms': '10000' },
     brokerConfig: {

@@ -133,7 +133,7 @@ describe('transactions', function () {
     leader.close()
   })
 
-  it(`copy each record once while nodes are killed (${KILLS} kills)`, async () => {
+  it(`copy each record once while nodes are killed (${KILLS} kills) @slow`, async () => {
     for (const name of ['orders', 'bills']) await weir.admin.createTopic({ name, partitions: PARTITIONS })
     const progress = { written: 0, copied: 0, isOver: false }
     const write = async () => {

@@ -81,7 +81,7 @@ describe('a stored subscription', () => {
     const bench = await new CoordinatorBench().start()
     const subscribedTopicNames = Array.from({ length: 200_001 }, (_, index) => index.toString(36))
     const member = new TestMember(bench, 'a', { subscribedTopicNames })
-    expect((await member.join()).ok).to.equal(true)
+    expect((await bench.time.result(member.join())).ok).to.equal(true)
     await bench.failOver()
     bench.expectNoErrors()
     expect(bench.groups.describe('g')).to.have.nested.property('value.members[0].subscribedTopicNames.length', 200_001)

@@ -134,7 +134,8 @@ export class ClusterUnderTest implements AsyncDisposable {
         }
         if (bytes.length === 0 && lastStableOffset === highWatermark) return found
         if (performance.now() > deadlineMs) {
-          throw new Error(`${topic} has an open transaction at offset ${lastStableOffset} after ${OPEN_TRANSACTION_MS} ms`)
+          throw new Error(
+            `${topic} has an open transaction at offset ${lastStableOffset} after ${OPEN_TRANSACTION_MS} ms`)
         }
       }
     } finally {

@@ -13,7 +13,7 @@ const EXPECTED: Readonly<Record<string, number>> = {
   wipesAfterPromise: 50, levelDbCopies: 500 }
 
 describe('simulated Raft', () => {
-  it(`${SEEDS} seeds: R1 to R14 hold after each event, and after the faults all agree`, async () => {
+  it(`${SEEDS} seeds: R1 to R14 hold after each event, and after the faults all agree @slow`, async () => {
     const coverage = new Map<string, number>()
     for (let seed = 1; seed <= SEEDS; seed++) {
       const run = await runRaftSeed(seed, STEPS)

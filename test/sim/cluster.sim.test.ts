@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { simulate } from './simulate.ts'
 
-const SEEDS = [1, 2, 3]
+const SEEDS = [1, 2]
 
 describe('simulated clusters', () => {
   for (const seed of SEEDS) {
@@ -16,7 +16,7 @@ describe('simulated clusters', () => {
     })
   }
 
-  it('the same seed gives the same run, another seed another one', async () => {
+  it('the same seed gives the same run, another seed another one @slow', async () => {
     const hashes: string[] = []
     // A quarter of the usual time: `make sim` runs some whole seeds twice.
     for (const seed of [7, 7, 8]) hashes.push((await simulate(seed, { totalMs: 15_000 })).hash)

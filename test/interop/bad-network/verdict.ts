@@ -12,9 +12,9 @@ export type Count = typeof COUNTS[number]
 export const MAX_RUNS = 5
 
 /**
- * The counts in which Weir is worse. A lost record always is: a client that is stuck with both brokers compares nothing.
- * A duplicate despite transactions is worse if any run of Weir has one and no run of Kafka. Any other count is worse if
- * Weir's best run exceeds Kafka's worst.
+ * The counts in which Weir is worse. A lost record always is: a client that is stuck with both brokers compares
+ * nothing. A duplicate despite transactions is worse if any run of Weir has one and no run of Kafka. Any other count is
+ * worse if Weir's best run exceeds Kafka's worst.
  */
 export function worseCounts(weir: readonly Outcome[], kafka: readonly Outcome[], isTransactional: boolean): Count[] {
   return COUNTS.filter((count) => {
