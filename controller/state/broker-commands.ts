@@ -133,6 +133,8 @@ export function unfenceBroker(
   return withBroker(image, command, (broker) => (!broker.fenced ? [] : [
     // Also while it drains: a draining broker keeps leading partitions that no other broker can lead.
     ...electWhereLeaderless(image, brokerId, keepAlive),
+    // It may have stayed in the ISRs of partitions that have got a leader since.
+    ...(broker.draining ? transferLeaderships(image, brokerId, keepAlive).records : []),
     { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }
   ]))
 }

@@ -109,7 +109,10 @@ export interface DrainReply {
   readonly remaining: number
 }
 
-/** Moves leaderships of `brokerId` to other ISR members, and removes it from the ISRs that have other members. */
+/**
+ * Moves leaderships of `brokerId` to other ISR members, and removes it from the ISRs of partitions that another broker
+ * leads. It stays in the ISR of a leaderless partition, since the other members may never return.
+ */
 export function transferLeaderships(
   image: MetadataImage, brokerId: number, keepAlive: KeepAlive): Decision<DrainReply> {
   const active = activeIn(image)
@@ -119,9 +122,7 @@ export function transferLeaderships(
   const records = changePartitions(image, (_topic, old) => {
     keepAlive()
     const others = old.isr.filter((id) => id !== brokerId)
-    if (old.leader !== brokerId) {
-      return old.isr.includes(brokerId) && others.length > 0 ? { isr: others } : undefined
-    }
+    if (old.leader !== brokerId) return old.leader !== -1 && old.isr.includes(brokerId) ? { isr: others } : undefined
     const { leader } = electLeader({ replicas: old.replicas, isr: others }, canLead, false)
     if (leader === -1) {
       remaining++

@@ -84,6 +84,21 @@ describe('an ISR without a responsive member', () => {
     expect(allFenced([1, 2, 3], 'replicated').brokers(3, 1, 2).partition()).to.deep.include({ leader: 2, isr: [2] })
   })
 
+  it('keeps a member that is drained, which leads if it returns first', () => {
+    const cluster = allFenced()
+    cluster.run({ kind: 'drainBroker', brokerId: 1 })
+    cluster.unfence(1)
+    expect(cluster.partition()).to.deep.include({ leader: 1, isr: [1, 2, 3] })
+  })
+
+  it('loses a drained member that returns after another one', () => {
+    const cluster = allFenced()
+    cluster.run({ kind: 'drainBroker', brokerId: 1 })
+    cluster.unfence(2)
+    cluster.unfence(1)
+    expect(cluster.partition()).to.deep.include({ leader: 2, isr: [2, 3] })
+  })
+
   it('waits for a fenced member when the log of the leader fails', () => {
     const cluster = allFenced()
     cluster.unfence(1)
