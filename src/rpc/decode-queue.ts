@@ -1,6 +1,7 @@
 // Decodes the requests of a listener. One that takes several steps waits here, and gets one step in each turn of the
 // event loop. Such requests are decoded one after the other, which bounds their memory. Later requests of the same
 // connection wait behind them, so handlers get the requests of a connection in the order of their arrival.
+// Raft, replication and heartbeats have a lane of their own, so that no client's request delays them.
 
 import { noop } from '../base/async.ts'
 import type { Method, Steps } from '../ports.ts'
@@ -20,13 +21,25 @@ interface Waiting {
   readonly events: DecodeEvents
 }
 
+const NODE_SERVICES = ['/weir.v1.Raft/', '/weir.v1.Replica/', '/weir.v1.BrokerLink/']
+
 /** Each open call has at most one request here, so the listener's limits on connections and streams bound the queue. */
 export class DecodeQueue {
+  readonly #nodes = new Lane()
+  readonly #clients = new Lane()
+
+  /** Calls one of `events`, usually before it returns. Returns `noop` then, or else a function that withdraws. */
+  decode(peer: string, method: Method<unknown, unknown>, bytes: Uint8Array, events: DecodeEvents): () => void {
+    const lane = NODE_SERVICES.some((service) => method.path.startsWith(service)) ? this.#nodes : this.#clients
+    return lane.decode(peer, method, bytes, events)
+  }
+}
+
+class Lane {
   readonly #waiting = new Set<Waiting>()
   readonly #countByPeer = new Map<string, number>()
   #isScheduled = false
 
-  /** Calls one of `events`, usually before it returns. Returns `noop` then, or else a function that withdraws. */
   decode(peer: string, method: Method<unknown, unknown>, bytes: Uint8Array, events: DecodeEvents): () => void {
     const steps = method.inSteps?.decodeRequest(bytes) ?? inOneStep(method, bytes)
     const report = this.#waiting.size === 0 || !this.#countByPeer.has(peer) ? advance(steps, events) : undefined

@@ -5,7 +5,7 @@ import protobuf from 'protobufjs'
 
 import { deferred } from '../../src/base/async.ts'
 import { seededRandom, type SeededRandom } from '../../src/base/seeded-random.ts'
-import { stream, unary } from '../../src/ports.ts'
+import { stream, unary, type Method } from '../../src/ports.ts'
 import { codecOf } from '../../src/rpc/codec.ts'
 import { DecodeQueue } from '../../src/rpc/decode-queue.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
@@ -95,6 +95,21 @@ describe('large gRPC messages', () => {
     setImmediate(() => { events.push('next turn') })
     await last.promise
     expect(events).to.deep.equal(['other connection', 'next turn', 'large', 'after large'])
+  })
+
+  it('of replication do not wait for those of clients', async () => {
+    const queue = new DecodeQueue()
+    const events: string[] = []
+    const send = (peer: string, method: Method<unknown, unknown>, bytes: Uint8Array) => (
+      new Promise((resolve, failed) => {
+        queue.decode(peer, method, bytes, { decoded: () => { resolve(events.push(peer)) }, failed })
+      }))
+    const { fetchStream } = methods.replica
+    const unsubscribe = new Array<number>(50_000).fill(1)
+    await Promise.all([
+      send('a', getMetadata, names(100_000)), send('b', getMetadata, names(100_000)),
+      send('node', fetchStream, fetchStream.encodeRequest({ open: null, subscribe: [], acks: [], unsubscribe }))])
+    expect(events).to.deep.equal(['node', 'a', 'b'])
   })
 
   for (const transport of ['direct', 'HTTP/2']) {
