@@ -16,6 +16,7 @@ import { compressionLevel } from './batch-recompression.ts'
 import { findLeader, leadershipFault, type LookupNeeds } from './lookup.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
+import type { ConversionFault } from './record-conversion.ts'
 import type {
   JoinTransaction, TransactionalProducer, TransactionGuard, TransactionName
 } from './transaction-admission.ts'
@@ -35,7 +36,7 @@ export interface ProducePartition {
   /**
    * One RecordBatch v2. It is patched in place, and the log stores a copy. A Fault: the listener could not build it.
    */
-  readonly batch: Uint8Array | Fault
+  readonly batch: Uint8Array | ConversionFault
 }
 
 export interface ProduceRequest {
@@ -91,8 +92,11 @@ function append(
   const { batch } = wanted
   const found = findLeader(needs, request.principal, 'produce', wanted)
   if (!found.ok) return pending.settle(index, found.fault)
-  if (!(batch instanceof Uint8Array)) return pending.settle(index, batch)
   const partition = found.value
+  if (!(batch instanceof Uint8Array)) {
+    if (batch.uncompressed !== undefined) partition.log.refusedForNow(batch.uncompressed)
+    return pending.settle(index, batch)
+  }
   if (isInternalTopic(partition.topic)) return pending.settle(index, internalTopicFault(partition.topic))
   const { leader } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')

@@ -19,6 +19,12 @@ export interface ProducerPlace {
   readonly baseSequence: number
 }
 
+/** Why there is no batch. */
+export interface ConversionFault extends Fault {
+  /** Set if only the compression failed, so that the producer will send this batch again. */
+  readonly uncompressed?: Uint8Array
+}
+
 export interface RecordsToConvert {
   readonly records: readonly WireRecord[]
   readonly compression: string
@@ -36,7 +42,7 @@ export function batchFromRecords(input: RecordsToConvert): Uint8Array | Fault {
 
 /** The same without holding the event loop. `pace` is called before each record, and may ask for a pause. */
 export async function batchFromManyRecords(input: RecordsToConvert, recompress: RecompressBatch,
-  pace: (record: WireRecord) => Promise<void> | undefined): Promise<Uint8Array | Fault> {
+  pace: (record: WireRecord) => Promise<void> | undefined): Promise<Uint8Array | ConversionFault> {
   const codec = checkedCodec(input)
   if ('code' in codec) return codec
   const builder = new BatchBuilder()
@@ -49,7 +55,8 @@ export async function batchFromManyRecords(input: RecordsToConvert, recompress: 
   if (codec.id === 0 || builder.sizeBytes <= COMPRESSED_HERE_BYTES_MAX) {
     return builder.build({ codec, ...producerOptions(input) })
   }
-  return recompress(builder.build(producerOptions(input)), codec.name).catch(compressionFault)
+  const uncompressed = builder.build(producerOptions(input))
+  return recompress(uncompressed, codec.name).catch((error: unknown) => ({ ...compressionFault(error), uncompressed }))
 }
 
 function checkedCodec({ compression, records }: RecordsToConvert): Codec | Fault {

@@ -7,9 +7,11 @@ import { ProduceIntake } from '../../broker/listener/grpc/produce-intake.ts'
 import type { ProduceOutcome } from '../../broker/replica/produce.ts'
 import { Quotas } from '../../src/access/quotas.ts'
 import { noop } from '../../src/base/async.ts'
+import { ErrorCode } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import { quotaKey } from '../../src/metadata/quota.ts'
 import type { Caller, StreamHandlers } from '../../src/ports.ts'
+import type { ProduceResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -27,6 +29,11 @@ const MANY_HEADERS = {
   partitions: [{ topic: 'orders', partition: 0, records: {
     compression: '', records: [{ headers: copies(21_000, { key: 'k' }), timestamp: 0, offset: 0 }] } }] }
 
+function oneRecord(bytes: number, compression = '') {
+  const records = [{ value: new Uint8Array(bytes), headers: [], timestamp: 0, offset: 0 }]
+  return { ...MANY_HEADERS, partitions: [{ topic: 'orders', partition: 0, records: { compression, records } }] }
+}
+
 async function startDataService(bytesPerSecond?: number) {
   const time = new FakeTime()
   const broker = await start(time, fakeData(time))
@@ -40,7 +47,7 @@ async function startDataService(bytesPerSecond?: number) {
     controllerId: () => 1, brokerId: 1 }
   const handlers = dataService(needs)
   return {
-    time, [Symbol.asyncDispose]: broker.stop,
+    time, replicas: broker.replicas, [Symbol.asyncDispose]: broker.stop,
     written: () => broker.replicas.partition('1'.repeat(32), 0)!.log.logEndOffset,
     run: (method: unknown, peer: string, first: unknown) => {
       const run = handlers.find((one) => one.method === method)!.run as (first: unknown, caller: unknown) => unknown
@@ -78,6 +85,30 @@ describe('a large gRPC Produce', () => {
       await broker.stop()
     })
   }
+
+  it('is followed by the small requests of its connection in a single turn', async () => {
+    await using service = await startDataService()
+    const calls = [MANY_HEADERS, ...copies(50, oneRecord(1))].map((one) => service.run(methods.data.produce, 'a', one))
+    const written = new Set<number>()
+    const observe = () => { if (!written.add(service.written()).has(51)) service.time.soon(observe) }
+    observe()
+    await service.time.result(Promise.all(calls))
+    expect([...written]).to.deep.equal([0, 1, 51])
+  })
+
+  it('is not overtaken by the next batch of its producer when the compression thread fails', async () => {
+    await using service = await startDataService()
+    const transaction = { transactionalId: 'tx', producerId: 7, producerEpoch: 0 }
+    const send = async (baseSequence: number, { partitions: [partition], ...rest }: ReturnType<typeof oneRecord>) => {
+      const response = await service.time.result(service.run(methods.data.produce, 'a',
+        { ...rest, transaction, partitions: [{ ...partition, baseSequence }] }) as Promise<ProduceResponse>)
+      return response.partitions[0]!.status!.code
+    }
+    const [large, small] = [oneRecord(2 ** 21, 'gzip'), oneRecord(1)]
+    Object.defineProperty(service.replicas, 'recompress', { value: () => Promise.reject(new Error('out of memory')) })
+    expect([await send(0, large), await send(1, small), await send(0, small), await send(1, small)])
+      .to.deep.equal([ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, 0, 0])
+  })
 
   it('pauses its stream, so that requests do not pile up behind it', async () => {
     await using service = await startDataService()

@@ -22,6 +22,14 @@ const COMPRESSION_WORK = 50
 
 type Done = (outcomes: ProduceOutcome[]) => void
 
+/** The requests of a connection that have not been appended yet. */
+interface Backlog {
+  /** Resolves when the latest one has been. */
+  readonly last: Promise<void>
+  /** The work of those that share a turn with the latest one. */
+  readonly turnWork: number
+}
+
 export function timeoutOf({ timeoutMs }: ProduceRequest): number {
   return timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs
 }
@@ -38,8 +46,7 @@ export function sizeOf(request: ProduceRequest): number {
 
 export class ProduceIntake {
   readonly #needs: ProduceNeeds
-  /** Resolves when the latest request of a connection has been appended. Absent when all have. */
-  readonly #lastByPeer = new Map<string, Promise<void>>()
+  readonly #backlogByPeer = new Map<string, Backlog>()
 
   constructor(needs: ProduceNeeds) {
     this.#needs = needs
@@ -52,9 +59,10 @@ export class ProduceIntake {
   start(caller: Caller, request: ProduceRequest, boundary: Pick<ErrorBoundary, 'spawn'>, report: Done,
     whenAppended = noop): boolean {
     const { peer } = caller
-    const earlier = this.#lastByPeer.get(peer)
+    const earlier = this.#backlogByPeer.get(peer)
     const nowMs = this.#needs.clock.wallMs()
-    const isLarge = workOf(request) > WORK_PER_TURN
+    const work = workOf(request)
+    const isLarge = work > WORK_PER_TURN
     if (earlier === undefined && !isLarge) {
       this.#append(caller, request, request.partitions.map((wire) => {
         const content = contentOf(wire, request, nowMs)
@@ -64,22 +72,29 @@ export class ProduceIntake {
     }
     // `produce` charges the quota only at the append. Until then an estimate holds back the client's other requests.
     const { quotas } = this.#needs
-    const reservedBytes = quotas.isEmpty ? 0 : sizeOf(request)
+    const bytes = sizeOf(request)
+    const reservedBytes = quotas.isEmpty ? 0 : bytes
     quotas.use(caller, 'producer_byte_rate', reservedBytes)
-    const appended = (earlier ?? Promise.resolve()).then(() => this.#appendInTurns(caller, request, nowMs, isLarge))
+    // Small requests share turns. At one for each turn, the backlog of a busy connection would never end.
+    const ownWork = work + bytes / COMPRESSED_BYTES_PER_WORK
+    const sharedWork = (earlier?.turnWork ?? 0) + ownWork
+    const startsTurn = sharedWork > WORK_PER_TURN
+    const appended = (earlier?.last ?? Promise.resolve())
+      .then(() => this.#appendInTurns(caller, request, { nowMs, isLarge, startsTurn }))
     const last = appended.then(noop, noop).then(() => {
       quotas.use(caller, 'producer_byte_rate', -reservedBytes)
-      if (this.#lastByPeer.get(peer) === last) this.#lastByPeer.delete(peer)
+      if (this.#backlogByPeer.get(peer)?.last === last) this.#backlogByPeer.delete(peer)
     })
-    this.#lastByPeer.set(peer, last)
+    this.#backlogByPeer.set(peer, { last, turnWork: startsTurn ? ownWork : sharedWork })
     boundary.spawn(appended.then(async (parts) => (await Promise.all(parts)).flat()).then(report))
     boundary.spawn(last.then(whenAppended))
     return true
   }
 
   /** Resolves once all is appended, with the outcomes of each part, which may still wait for replicas. */
-  async #appendInTurns(
-    caller: Caller, request: ProduceRequest, nowMs: number, isLarge: boolean): Promise<Promise<ProduceOutcome[]>[]> {
+  async #appendInTurns(caller: Caller, request: ProduceRequest, { isLarge, nowMs, startsTurn }: {
+    readonly nowMs: number; readonly isLarge: boolean; readonly startsTurn: boolean
+  }): Promise<Promise<ProduceOutcome[]>[]> {
     // Otherwise a client could queue any number of requests by cancelling them.
     if (caller.signal.aborted) return []
     const { replicas: { recompress }, timers } = this.#needs
@@ -93,7 +108,7 @@ export class ProduceIntake {
       converted = []
     }
     const pace = pacer(timers, appendConverted)
-    await nextTurn(timers)
+    if (startsTurn) await nextTurn(timers)
     for (const wire of request.partitions) {
       const content = contentOf(wire, request, nowMs)
       const isCompressed = wantsCompression(wire)
