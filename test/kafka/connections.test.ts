@@ -166,6 +166,21 @@ describe('Kafka connections', () => {
     expect([held.length, connect().state]).to.deep.equal([2, 'open'])
   })
 
+  it('serves Produce requests with acks=0 of a client that disconnects without reading its responses', async () => {
+    const { time, held, connect } = await bench({ connections: 1 })
+    const client = connect()
+    client.send(produce, 1, PRODUCE)
+    client.send(produce, 2, PRODUCE)
+    client.takes = false
+    held[0]!.resolve()
+    await time.settle()
+    client.send(produce, 3, { ...PRODUCE, acks: 0 })
+    client.disconnect()
+    held[1]!.resolve()
+    await time.settle()
+    expect([held.length, connect().state]).to.deep.equal([3, 'open'])
+  })
+
   it('lets Produce requests overlap, and nothing else', async () => {
     const { time, held, connect } = await bench()
     const client = connect()

@@ -318,7 +318,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   }
 
   get #open(): boolean {
-    return this.#listener.serving && !this.#closed && !this.#writeBlocked && !this.#finishing
+    return this.#listener.serving && !this.#closed && (!this.#writeBlocked || this.#isDraining) && !this.#finishing
       && this.#throttledUntilMs <= this.#listener.nowMs
   }
 
