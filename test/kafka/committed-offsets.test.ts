@@ -5,6 +5,8 @@ import { expect } from 'chai'
 
 import type { Call } from '../../broker/listener/kafka/dispatch.ts'
 import { offsetHandlers } from '../../broker/listener/kafka/offset-apis.ts'
+import { pacer } from '../../broker/listener/kafka/pacer.ts'
+import { reducePartitions } from '../../broker/listener/kafka/reduced-partitions.ts'
 import { OPEN_ACCESS, type Access } from '../../src/access/authorizer.ts'
 import { ErrorCode, fault } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
@@ -139,6 +141,14 @@ describe('an OffsetFetch by topic id', () => {
 })
 
 describe('an OffsetFetch of more than 1,000 partitions', () => {
+  it('does not compare the whole names of topics that are too long to exist', async () => {
+    const entries = Array.from({ length: 1_001 }, (_, partition) => (
+      { topic: String(partition % 10).padStart(20_000, 'a'), partition }))
+    const { partitions } = await reducePartitions(
+      entries, () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, pacer({ soon: setImmediate }))
+    expect(partitions.length).to.equal(1)
+  })
+
   it('has a denial logged for each forbidden topic', async () => {
     const names = ['secret-a', 'secret-b', 'secret-c']
     const logged = new Set<string>()

@@ -7,6 +7,8 @@ import type { MapPaced } from './pacer.ts'
 const UNREDUCED_MAX = 1_000
 /** Unknown or forbidden topics that the coordinator gets by name: more than the audit log has lines for. */
 const FAILED_TOPICS_MAX = 1_000
+/** No topic has a name this long. Comparing whole names of 32 KiB for each partition would hold the event loop. */
+const NAME_CHARACTERS_MAX = 250
 
 export interface Reduced<T> {
   /** What the coordinator gets. */
@@ -31,7 +33,8 @@ export async function reducePartitions<T extends { readonly topic: string; reado
   const indexes = await mapPaced(all, (entry) => {
     const error = errorOf(entry)
     if (error !== undefined) {
-      return getOrCreate(byError, byError.size < FAILED_TOPICS_MAX ? `${error} ${entry.topic}` : `${error}`, () => {
+      const name = byError.size < FAILED_TOPICS_MAX ? entry.topic.slice(0, NAME_CHARACTERS_MAX) : ''
+      return getOrCreate(byError, `${error} ${name}`, () => {
         errors.set(partitions.length, error)
         return partitions.push({ ...entry, partition: -1 }) - 1
       })
