@@ -75,7 +75,7 @@ export class GroupMembership {
   #isDetached = false
   #memberEpoch = JOIN_EPOCH
   #heartbeatIntervalMs = 0
-  /** The heartbeat that has no answer yet. */
+  /** The heartbeat that is being prepared, or has no answer yet. */
   #heartbeat: Promise<unknown> | undefined
   /** Commits with a lower sequence have been superseded. */
   #commitSequence: number
@@ -222,7 +222,12 @@ export class GroupMembership {
   async #join(): Promise<Fault | undefined> {
     const { partitions: held, topics } = this.#options.join
     // The coordinator sorts the names in one turn, which is fast if they are in order.
-    if (topics.length > SORTED_TOPICS_MIN) this.#topics = await sortedNames(topics, pacer(this.#needs.timers))
+    if (topics.length > SORTED_TOPICS_MIN) {
+      const sorted = sortedNames(topics, pacer(this.#needs.timers))
+      this.#heartbeat = sorted
+      this.#topics = await sorted
+      this.#heartbeat = undefined
+    }
     if (this.#topics.length > TOPICS_MAX) {
       return fault('INVALID_REQUEST', `${this.#topics.length} topics in a subscription: at most ${TOPICS_MAX}`,
         'use topic_regex')

@@ -1,0 +1,40 @@
+// A gRPC member that has lost its stream joins again, and commits what it has read without waiting for the response.
+
+import { expect } from 'chai'
+
+import type { CoordinatorRouting } from '../../broker/listener/grpc/coordinator-routing.ts'
+import { GroupMembership, type MembershipOptions } from '../../broker/listener/grpc/group-membership.ts'
+import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
+import { noop } from '../../src/base/async.ts'
+import { ok } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
+import { TestMember } from './consumer-bench.ts'
+import { CoordinatorBench } from './coordinator-bench.ts'
+
+describe('a commit right after a Join', () => {
+  for (const count of [1, 1_500]) {
+    it(`succeeds with a subscription to ${count} topics`, async () => {
+      const bench = await new CoordinatorBench().start()
+      const { groups, time } = bench
+      bench.setTopic('t', 1)
+      const topics = Array.from({ length: count }, (_, index) => (index === 0 ? 't' : `t${index}`))
+      await time.result(new TestMember(bench, 'm', { subscribedTopicNames: topics }).join())
+      const held = { topic: 't', partition: 0 }
+      const member = new GroupMembership(
+        { brokerId: 1, clock: time, timers: time, groups, access: OPEN_ACCESS, image: () => bench.image },
+        { coordinatorOf: () => Promise.resolve(ok(1)) } as unknown as CoordinatorRouting,
+        { memberId: 'm', incoming: { send: () => true, end: noop }, hasReturned: () => false,
+          caller: { principal: NODE, peer: 'h:1', signal: new AbortController().signal },
+          join: {
+            group: 'g', topics, partitions: [held], clientId: 'm', instanceId: '', rack: '', topicRegex: '',
+            rebalanceTimeoutMs: 0 } } as unknown as MembershipOptions)
+      const ended = member.run()
+      const offsets = [{ ...held, offset: 5, leaderEpoch: -1, metadata: '' }]
+      const committed = await time.result(member.commit({ offsets, transaction: undefined, sequence: undefined }, NODE))
+      expect(committed.ok && committed.value.map(({ fault }) => fault)).to.deep.equal([undefined])
+      member.leave()
+      await time.result(ended)
+      bench.close()
+    })
+  }
+})
