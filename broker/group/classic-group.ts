@@ -395,21 +395,35 @@ export class ClassicGroup implements Group, ClassicGroupView {
       ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances: join again`) : undefined
   }
 
-  leave({ groupInstanceId, memberId }: LeavingMember): LeftMember {
-    if (this.members.takeGivenId(memberId)) {
-      this.#completeJoinIfAll()
+  /** As in Kafka, a rebalance begins or completes only after all of them have left. */
+  leave(leaving: readonly LeavingMember[]): LeftMember[] {
+    let firstId: string | undefined
+    const left = leaving.map(({ groupInstanceId, memberId }): LeftMember => {
+      if (this.members.takeGivenId(memberId)) return { memberId, groupInstanceId, fault: undefined }
+      // An admin removes a static member by its instance id alone.
+      const holder = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
+      const found = this.members.find({ groupInstanceId, memberId: memberId === '' ? holder?.id ?? '' : memberId })
+      if (!found.ok) return { memberId, groupInstanceId, fault: found.fault }
+      this.#forget(found.value, this.#goneFault('left'))
+      firstId ??= found.value.id
       return { memberId, groupInstanceId, fault: undefined }
-    }
-    // An admin removes a static member by its instance id alone.
-    const holder = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
-    const found = this.members.find({ groupInstanceId, memberId: memberId === '' ? holder?.id ?? '' : memberId })
-    if (found.ok) this.#remove(found.value, 'left')
-    return { memberId, groupInstanceId, fault: found.ok ? undefined : found.fault }
+    })
+    if (firstId !== undefined) this.#continueWithout(firstId, 'left')
+    else if (left.some((one) => one.fault === undefined)) this.#completeJoinIfAll()
+    return left
   }
 
   #remove(member: ClassicMember, cause: RebalanceCause): void {
-    this.#forget(member, fault('UNKNOWN_MEMBER_ID', `the member is no longer in group ${this.id}: ${cause}`))
-    if (this.#state === 'Stable' || this.#state === 'CompletingRebalance') this.#rebalance(cause, member.id)
+    this.#forget(member, this.#goneFault(cause))
+    this.#continueWithout(member.id, cause)
+  }
+
+  #goneFault(cause: RebalanceCause): Fault {
+    return fault('UNKNOWN_MEMBER_ID', `the member is no longer in group ${this.id}: ${cause}`)
+  }
+
+  #continueWithout(memberId: string, cause: RebalanceCause): void {
+    if (this.#state === 'Stable' || this.#state === 'CompletingRebalance') this.#rebalance(cause, memberId)
     else this.#completeJoinIfAll()
   }
 
@@ -418,7 +432,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#sessions.end(member)
     this.members.delete(member)
     this.#unsynced.delete(member.id)
-    if (this.#leader === member.id) this.#leader = this.members.all[0]?.id ?? null
+    if (this.#leader === member.id) this.#leader = this.members.first?.id ?? null
     member.join?.(refusedJoin(reason, reason.code === ErrorCode.UNKNOWN_MEMBER_ID ? '' : member.id))
     member.sync?.(refuseWith(reason))
   }

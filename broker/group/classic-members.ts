@@ -27,6 +27,7 @@ export class ClassicMembers {
   /** Ids that new members are expected to join with. */
   get expected(): number { return this.#givenIds.size }
   get all(): readonly ClassicMember[] { return [...this.#members.values()] }
+  get first(): ClassicMember | undefined { return this.#members.values().next().value }
   get rebalanceTimeoutMs(): number {
     return this.all.reduce((max, { rebalanceTimeoutMs }) => Math.max(max, rebalanceTimeoutMs), 0)
   }

@@ -136,22 +136,24 @@ export function heartbeatToConsumerGroup(
   return mustJoin ? rebalancing(group, member) : undefined
 }
 
-export function findLeaving(
+function findLeaving(
   group: ConsumerGroup, { groupInstanceId, memberId }: LeavingMember): Result<ConsumerMember> {
   // An admin removes a static member by its instance id alone.
   const holder = memberId === '' && groupInstanceId !== null ? group.ofInstance(groupInstanceId) : undefined
   return findMember(group, { instanceId: groupInstanceId, memberId: holder?.id ?? memberId })
 }
 
-export function leaveConsumerGroup(group: ConsumerGroup, leaving: LeavingMember): LeftMember {
-  const { groupInstanceId, memberId } = leaving
-  const found = findLeaving(group, leaving)
-  if (!found.ok) return { memberId, groupInstanceId, fault: found.fault }
-  const { id } = found.value
-  group.expel(id, 'left')
-  const refused = group.members.has(id)
-    ? fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${group.id} now`, 'retry') : undefined
-  return { memberId, groupInstanceId, fault: refused }
+export function leaveConsumerGroup(group: ConsumerGroup, leaving: readonly LeavingMember[]): LeftMember[] {
+  // As in Kafka, each entry is checked before any member leaves, so a repeated one succeeds too.
+  const found = leaving.map((one) => findLeaving(group, one))
+  const members = new Set(found.flatMap((one) => (one.ok ? [one.value] : [])))
+  group.expel([...members].map(({ id }) => id), 'left')
+  const notWritten = fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${group.id} now`, 'retry')
+  return leaving.map(({ groupInstanceId, memberId }, index) => {
+    const one = found[index]!
+    const refused = !one.ok ? one.fault : group.members.has(one.value.id) ? notWritten : undefined
+    return { memberId, groupInstanceId, fault: refused }
+  })
 }
 
 function rebalancing(group: ConsumerGroup, member: ConsumerMember): Fault {

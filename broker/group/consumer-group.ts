@@ -36,6 +36,9 @@ const WAIT_PER_MEMBER_MS = 0.2
 const WAIT_MIN_MS = 20
 /** After an assignment that could not be written. */
 const RETRY_MS = 1_000
+/** Of the ids in one write that removes members. With three tombstones for each, it stays well below 1 MiB. */
+const REMOVAL_CHARACTERS_MAX = 32_000
+const RECORD_OVERHEAD_BYTES = 20
 
 export interface ConsumerGroupNeeds {
   readonly context: ShardContext<GroupRecord>
@@ -93,7 +96,7 @@ export class ConsumerGroup implements Group {
     this.#needs = needs
     this.#history = new RebalanceHistory(context)
     this.#live = new ConsumerMembers({
-      timers: context.timers, settings, onGone: (memberId, cause) => { this.expel(memberId, cause) },
+      timers: context.timers, settings, onGone: (memberId, cause) => { this.expel([memberId], cause) },
       hasNews: (memberId) => this.hasNews(memberId) })
   }
 
@@ -190,22 +193,40 @@ export class ConsumerGroup implements Group {
   }
 
   remove(memberId: string, cause: RebalanceCause): Promise<Result<undefined>> {
-    const draft = new ConsumerDraft(this.#state)
-    for (const record of memberTombstones(this.id, memberId)) draft.add(record)
-    this.#assign(draft, NO_EXPRESSIONS)
-    const written = this.#write(draft.records)
-    const { members } = this.#state
-    if (members.has(memberId)) return written
-    this.#live.end(memberId)
-    if (members.size === 0) this.#emptySinceMs = this.#needs.context.clock.wallMs()
-    this.#beginRebalance(cause, memberId)
-    const isClassic = ({ metadata }: ConsumerMember) => metadata.classicMemberMetadata !== null
-    if (members.size > 0 && [...members.values()].every(isClassic)) this.#needs.onOnlyClassic(this)
+    const written = this.#removeInOneWrite([memberId], cause)
+    if (!this.#state.members.has(memberId)) this.#reportIfOnlyClassic()
     return written
   }
 
-  /** As `remove`, for callers that do not wait for the write. */
-  expel(memberId: string, cause: RebalanceCause): void { this.#needs.context.spawn(this.remove(memberId, cause)) }
+  /** As `remove`, for callers that do not wait for the writes. */
+  expel(memberIds: readonly string[], cause: RebalanceCause): void {
+    const { size } = this.#state.members
+    const idLengthMax = memberIds.reduce((max, { length }) => Math.max(max, length), 0)
+    const perWrite = Math.ceil(REMOVAL_CHARACTERS_MAX / (this.id.length + idLengthMax + RECORD_OVERHEAD_BYTES))
+    for (let at = 0; at < memberIds.length; at += perWrite) {
+      this.#needs.context.spawn(this.#removeInOneWrite(memberIds.slice(at, at + perWrite), cause))
+    }
+    if (this.#state.members.size < size) this.#reportIfOnlyClassic()
+  }
+
+  #removeInOneWrite(memberIds: readonly string[], cause: RebalanceCause): Promise<Result<undefined>> {
+    const draft = new ConsumerDraft(this.#state)
+    for (const record of memberIds.flatMap((memberId) => memberTombstones(this.id, memberId))) draft.add(record)
+    this.#assign(draft, NO_EXPRESSIONS)
+    const written = this.#write(draft.records)
+    const { members } = this.#state
+    if (members.has(memberIds[0]!)) return written
+    for (const memberId of memberIds) this.#live.end(memberId)
+    if (members.size === 0) this.#emptySinceMs = this.#needs.context.clock.wallMs()
+    this.#beginRebalance(cause, memberIds[0]!)
+    return written
+  }
+
+  #reportIfOnlyClassic(): void {
+    const { members } = this.#state
+    const isClassic = ({ metadata }: ConsumerMember) => metadata.classicMemberMetadata !== null
+    if (members.size > 0 && [...members.values()].every(isClassic)) this.#needs.onOnlyClassic(this)
+  }
 
   /** Whether the next request of the member would lead it a step on. */
   hasNews(memberId: string): boolean {

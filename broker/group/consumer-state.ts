@@ -45,6 +45,8 @@ export class ConsumerState {
   assignmentEpoch = 0
   readonly members: Map<string, ConsumerMember>
   readonly expressions: Map<string, ResolvedExpression>
+  /** Built when it is first needed after a change of the members. */
+  #idByInstance: Map<string, string> | undefined
 
   constructor(from?: ConsumerState) {
     this.epoch = from?.epoch ?? 0
@@ -78,6 +80,7 @@ export class ConsumerState {
   #replayMember(record: MemberRecord): void {
     const { memberId } = record
     const known = this.members.get(memberId)
+    if (record.kind === 'member') this.#idByInstance = undefined
     if (record.kind === 'member' && record.value === null) {
       this.members.delete(memberId)
       return
@@ -89,10 +92,14 @@ export class ConsumerState {
 
   /** The member that is `instanceId` now. */
   ofInstance(instanceId: string): ConsumerMember | undefined {
-    for (const member of this.members.values()) {
-      if (member.metadata.instanceId === instanceId) return member
+    if (this.#idByInstance === undefined) {
+      this.#idByInstance = new StringMap()
+      for (const { id, metadata: { instanceId: held } } of this.members.values()) {
+        if (held !== null && !this.#idByInstance.has(held)) this.#idByInstance.set(held, id)
+      }
     }
-    return undefined
+    const memberId = this.#idByInstance.get(instanceId)
+    return memberId === undefined ? undefined : this.members.get(memberId)
   }
 }
 

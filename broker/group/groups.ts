@@ -2,7 +2,6 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { fault, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
-import { getOrCreate } from '../../src/base/maps.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -11,7 +10,7 @@ import type { ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic-group.ts'
 import { checkProtocolCount, refusedJoin } from './classic-join.ts'
 import {
-  findLeaving, heartbeatToConsumerGroup, joinConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup
+  heartbeatToConsumerGroup, joinConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup
 } from './classic-requests.ts'
 import { JOIN_EPOCH, checkHeartbeat } from './consumer-checks.ts'
 import { ConsumerGroup, type ConsumerGroupNeeds } from './consumer-group.ts'
@@ -182,23 +181,10 @@ export class Groups {
   }
 
   leave(groupId: string, members: readonly LeavingMember[]): readonly LeftMember[] {
-    const leave = (member: LeavingMember): LeftMember => {
-      // Leaving may make the group a classic one.
-      const group = this.#groups.get(groupId)
-      if (group instanceof ConsumerGroup) return leaveConsumerGroup(group, member)
-      return group instanceof ClassicGroup ? group.leave(member)
-        : { memberId: member.memberId, groupInstanceId: member.groupInstanceId, fault: unknownMember(groupId) }
-    }
     const group = this.#groups.get(groupId)
-    if (!(group instanceof ConsumerGroup)) return members.map(leave)
-    // As in Kafka, each entry is checked before any member leaves, so a repeated one succeeds too.
-    const found = members.map((member) => findLeaving(group, member))
-    const left = new StringMap<LeftMember>()
-    return members.map(({ groupInstanceId, memberId }, index) => {
-      const one = found[index]!
-      const outcome = one.ok ? getOrCreate(left, one.value.id, () => leave(members[index]!)) : one
-      return { memberId, groupInstanceId, fault: outcome.fault }
-    })
+    if (group instanceof ConsumerGroup) return leaveConsumerGroup(group, members)
+    return group instanceof ClassicGroup ? group.leave(members)
+      : members.map(({ groupInstanceId, memberId }) => ({ memberId, groupInstanceId, fault: unknownMember(groupId) }))
   }
 
   get #classicNeeds() {

@@ -3,6 +3,7 @@
 
 import type { ActionName } from '../../../src/access/actions.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
+import { nextTurn } from '../../../src/base/async.ts'
 import { ErrorCode, fault, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import {
@@ -13,7 +14,7 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-n
 import type { InternalTopics } from '../../cluster/internal-topics.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
-import type { GroupClient, GroupDescription } from '../../group/requests.ts'
+import type { GroupClient, GroupDescription, LeftMember } from '../../group/requests.ts'
 import { errorFields } from './admin-requests.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
 import { brokerEndpoints, type Endpoint } from './endpoints.ts'
@@ -103,13 +104,18 @@ function memberHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
       return synced.ok ? { errorCode: 0, ...synced.value } : { errorCode: synced.fault.code, assignment: NO_BYTES }
     }),
     handler(heartbeat, (request, call) => ({ errorCode: groups.heartbeat(request, groupClient(call))?.code ?? 0 })),
-    handler(leaveGroup, ({ groupId, memberId, members }, { client, version }) => {
+    handler(leaveGroup, async ({ groupId, memberId, members }, { client, timers, version }) => {
       const isOld = version < MANY_MEMBERS_FROM
-      const left = groups.leave(
-        groupId, isOld ? [{ memberId, groupInstanceId: null, reason: null }] : members, client.principal)
-      if (!left.ok) return { errorCode: left.fault.code, members: [] }
-      if (isOld) return { errorCode: left.value[0]?.fault?.code ?? 0, members: [] }
-      return { errorCode: 0, members: left.value.map(({ fault: refused, ...member }) => (
+      const leaving = isOld ? [{ memberId, groupInstanceId: null, reason: null }] : members
+      const left: LeftMember[] = []
+      for (let at = 0; at === 0 || at < leaving.length; at += LEAVING_PER_TURN) {
+        if (at > 0) await nextTurn(timers)
+        const part = groups.leave(groupId, leaving.slice(at, at + LEAVING_PER_TURN), client.principal)
+        if (!part.ok) return { errorCode: part.fault.code, members: [] }
+        left.push(...part.value)
+      }
+      if (isOld) return { errorCode: left[0]?.fault?.code ?? 0, members: [] }
+      return { errorCode: 0, members: left.map(({ fault: refused, ...member }) => (
         { ...member, errorCode: refused?.code ?? 0 })) }
     })
   ]
@@ -119,6 +125,7 @@ function memberHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
 function kept(bytes: Uint8Array): Uint8Array { return new Uint8Array(bytes) }
 
 const NO_BYTES = new Uint8Array(0)
+const LEAVING_PER_TURN = 500
 /** First version of LeaveGroup in which several members leave at once. */
 const MANY_MEMBERS_FROM = 3
 
