@@ -12,18 +12,16 @@ import type { Clock, Handler } from '../../src/ports.ts'
 import type {
   BrokerDescription, ClusterHealth, DescribeClusterResponse, DescribeQuorumResponse, PartitionListing
 } from '../../src/rpc/messages.ts'
-import { statusOf } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { partitionMetadata } from '../../src/rpc/topic-metadata.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import type { Forwarder } from './forwarder.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
+import { electLeaders } from './elect-leaders.ts'
 import { resolveTopics } from './resolve-topics.ts'
 
 const POLL_MS = 10
-const ELECT_PARTITIONS_MAX = 100_000
-const ELECT_RESULTS_AT_ONCE = 10_000
 
 /** The part of the Raft driver that this service uses. */
 export interface Quorum {
@@ -65,20 +63,7 @@ export function clusterService(needs: ClusterServiceNeeds): readonly Handler[] {
     forwarder.active(methods.admin.listPartitions, async ({ topics, onlyUnhealthy }, { principal }) => ({
       partitions: listPartitions(
         resolveTopics(needs.access, principal, await controller.read(), topics), onlyUnhealthy) })),
-    forwarder.idempotent(methods.admin.electLeaders, async ({ partitions, unclean, requestId }) => {
-      if (partitions.length > ELECT_PARTITIONS_MAX) {
-        throw weirError('INVALID_REQUEST',
-          `${partitions.length} partitions in one request, at most ${ELECT_PARTITIONS_MAX} are taken`, 'split it')
-      }
-      const results = await controller.submit({ kind: 'electLeaders', partitions, unclean }, requestId)
-      // Deciding, building the response and auditing it each get a turn of the event loop.
-      const isLong = results.length > ELECT_RESULTS_AT_ONCE
-      if (isLong) await needs.delays.for(1)
-      const elected = results.map(({ topic, partition, fault: refused }) => (
-        { topic, partition, status: statusOf(refused) }))
-      if (isLong) await needs.delays.for(1)
-      return { partitions: elected }
-    }),
+    forwarder.idempotent(methods.admin.electLeaders, (request) => electLeaders(needs, request)),
     forwarder.idempotent(methods.admin.drainBroker, ({ id, requestId }) =>
       controller.submit({ kind: 'drainBroker', brokerId: id }, requestId)),
     forwarder.idempotent(methods.admin.resumeBroker, async ({ id, requestId }) => {

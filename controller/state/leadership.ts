@@ -157,7 +157,7 @@ export function electUncleanly(image: MetadataImage, topic: TopicImage): Partiti
 
 export interface ElectLeaders {
   readonly kind: 'electLeaders'
-  /** Empty = all partitions that need an election. */
+  /** Without repetitions. Empty = all partitions that need an election. */
   readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
   /** True: a leaderless partition takes any active replica as leader. False: the preferred leader takes over. */
   readonly unclean: boolean
@@ -171,7 +171,7 @@ export function electLeaders(
   const reply: ElectResult[] = []
   const records: PartitionChangeRecord[] = []
   const all = command.partitions.length === 0
-  for (const { topic: name, partition } of all ? allPartitions(image) : distinct(command.partitions)) {
+  for (const { topic: name, partition } of all ? allPartitions(image) : command.partitions) {
     keepAlive()
     const topic = topicByName(image, name)
     const old = topic?.partitions[partition]
@@ -281,8 +281,4 @@ function* allPartitions(image: MetadataImage): Generator<{ topic: string; partit
   for (const topic of image.topics.values()) {
     for (const partition of topic.partitions.keys()) yield { topic: topic.name, partition }
   }
-}
-
-function distinct<T extends { readonly topic: string; readonly partition: number }>(items: readonly T[]): T[] {
-  return [...new Map(items.map((item) => [`${item.topic}/${item.partition}`, item])).values()]
 }

@@ -267,6 +267,7 @@ describe('admin service', () => {
         partitions: Array.from({ length: count }, () => ({ topic: 'a', partition: 0 })), unclean: false })
       const results = await elect(1)
       expect(results.partitions[0]!.status!.name).to.be.oneOf(['NONE', 'PREFERRED_LEADER_NOT_AVAILABLE'])
+      expect((await elect(10_002)).partitions).to.have.length(1)
       expect(await failureOf(elect(100_001))).to.include({ name: 'INVALID_REQUEST' })
       expect(first!.closed).to.equal(false)
     })

@@ -1,0 +1,41 @@
+// Admin.ElectLeaders. A long list is prepared and answered over several turns of the event loop, and decided in one.
+
+import { weirError } from '../../src/base/error-code.ts'
+import { getOrCreate } from '../../src/base/maps.ts'
+import { StringMap } from '../../src/base/string-map.ts'
+import type { ElectLeadersRequest, ElectLeadersResponse } from '../../src/rpc/messages.ts'
+import { statusOf } from '../../src/rpc/status-codec.ts'
+import type { ActiveController } from '../active-controller.ts'
+import type { CancellableDelays } from './cancellable-delays.ts'
+
+const PARTITIONS_MAX = 100_000
+const PARTITIONS_PER_TURN = 10_000
+
+export async function electLeaders(
+  { controller, delays }: { readonly controller: ActiveController; readonly delays: CancellableDelays },
+  { partitions, requestId, unclean }: ElectLeadersRequest): Promise<ElectLeadersResponse> {
+  if (partitions.length > PARTITIONS_MAX) {
+    throw weirError('INVALID_REQUEST',
+      `${partitions.length} partitions in one request, at most ${PARTITIONS_MAX} are taken`, 'split it')
+  }
+  const seen = new StringMap<Set<number>>()
+  const distinct: (typeof partitions)[number][] = []
+  for (const [index, one] of partitions.entries()) {
+    if (endsTurn(index, partitions)) await delays.for(1)
+    const ofTopic = getOrCreate(seen, one.topic, () => new Set<number>())
+    if (!ofTopic.has(one.partition)) distinct.push(one)
+    ofTopic.add(one.partition)
+  }
+  const results = await controller.submit({ kind: 'electLeaders', partitions: distinct, unclean }, requestId)
+  const elected: ElectLeadersResponse['partitions'][number][] = []
+  for (const [index, { fault, partition, topic }] of results.entries()) {
+    if (endsTurn(index, results)) await delays.for(1)
+    elected.push({ topic, partition, status: statusOf(fault) })
+  }
+  return { partitions: elected }
+}
+
+/** A long list also pauses at both of its ends, since the decision and the audit work through all of it. */
+function endsTurn(index: number, { length }: readonly unknown[]): boolean {
+  return length > PARTITIONS_PER_TURN && (index % PARTITIONS_PER_TURN === 0 || index === length - 1)
+}
