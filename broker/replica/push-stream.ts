@@ -10,6 +10,7 @@ import { giveBack } from '../log/buffer-pool.ts'
 import { DamageError } from '../log/damage.ts'
 import { damageFault } from './damage-fault.ts'
 import type { Partition } from './partition.ts'
+import type { DecodedRecords } from './record-decoder.ts'
 import type { Watcher } from './watchers.ts'
 
 /** Most bytes of one partition in one message, so that a busy partition does not starve the others. */
@@ -41,7 +42,12 @@ export interface Push {
   /** Offset from which the reader wants records. The first batch may begin before it. */
   readonly from: number
   readonly bytes: Uint8Array
+  /** The result of `PushPolicy.decode` for `bytes`. */
+  readonly decoded?: DecodedRecords | undefined
 }
+
+/** Whole batches, from the position of a subscription on. */
+export interface Read extends Pick<Push, 'bytes' | 'decoded'> { readonly nextOffset: number }
 
 export interface PushPolicy {
   /** Exclusive end of the records that the reader may see. */
@@ -49,10 +55,10 @@ export interface PushPolicy {
   /** True when the reader sees records before they are committed. */
   readonly followsAppends: boolean
   /**
-   * True when `emit` decompresses the batches. Their size is unknown until then, so compressed batches end a message,
-   * and only one read from disk is in progress at a time.
+   * Set when the reader gets decompressed records. Their size is unknown until then, so compressed batches end a
+   * message, and only one read is in progress at a time. Decoding is part of the read, whose result may be discarded.
    */
-  readonly decodes?: boolean
+  readonly decode?: ((subscription: Subscription, read: Read) => DecodedRecords | Promise<DecodedRecords>) | undefined
   /** Number of bytes that this subscription may be sent now; none when <= 0. */
   budget(subscription: Subscription): number
   spent(subscription: Subscription, bytes: number): void
@@ -177,7 +183,7 @@ export class PushStream {
   get #quotaBytesMax(): number { return this.#policy.quota?.bytesMax() ?? Infinity }
 
   get #mustAwaitRead(): boolean {
-    return this.#readsInProgress > 0 && (this.#policy.decodes === true || this.#quotaBytesMax < Infinity)
+    return this.#readsInProgress > 0 && (this.#policy.decode !== undefined || this.#quotaBytesMax < Infinity)
   }
 
   /** Returns whether the reader is above its quota. The subscriptions keep their turns meanwhile, so none starves. */
@@ -246,7 +252,7 @@ export class PushStream {
       if (push === undefined) continue
       pushes.push(push)
       messageBytes += push.bytes.length
-      if (messageBytes >= MESSAGE_BYTES_MAX || (this.#policy.decodes === true && hasCompressed(push.bytes))) break
+      if (messageBytes >= MESSAGE_BYTES_MAX || (push.decoded !== undefined && hasCompressed(push.bytes))) break
     }
     if (pushes.length > 0) {
       // One message costs less than two.
@@ -267,9 +273,9 @@ export class PushStream {
     const endOffset = this.#policy.bound(partition)
     const budget = this.#policy.budget(subscription)
     if (subscription.offset >= endOffset || budget <= 0) return undefined
-    const read = partition.log.read({
+    const read = this.#withDecoded(entry, partition.log.read({
       offset: subscription.offset, endOffset, maxBytes: Math.min(budget, READ_BYTES_MAX, this.#quotaBytesMax),
-      atLeastOneBatch: true, borrows: true })
+      atLeastOneBatch: true, borrows: true }))
     if (!(read instanceof Promise)) return this.#pushOf(entry, read)
     entry.reading = true
     const { generation } = partition.log.aborted
@@ -296,20 +302,29 @@ export class PushStream {
     return undefined
   }
 
+  #withDecoded(entry: Entry, read: Read | Promise<Read>): Read | Promise<Read> {
+    const { decode } = this.#policy
+    if (decode === undefined) return read
+    if (read instanceof Promise) return read.then((result) => this.#withDecoded(entry, result))
+    if (entry.ended || read.bytes.length === 0) return read
+    const decoded = decode(entry.subscription, read)
+    return decoded instanceof Promise ? decoded.then((later) => ({ ...read, decoded: later })) : { ...read, decoded }
+  }
+
   #readEnded(entry: Entry): void {
     entry.reading = false
     this.#readsInProgress--
     if (this.#ready.size > 0) this.#schedule()
   }
 
-  #pushOf(entry: Entry, read: { readonly bytes: Uint8Array; readonly nextOffset: number }): Push | undefined {
+  #pushOf(entry: Entry, read: Read): Push | undefined {
     const { subscription } = entry
     if (read.bytes.length === 0) return undefined
     const from = subscription.offset
     subscription.offset = read.nextOffset
     this.#policy.spent(subscription, read.bytes.length)
     if (subscription.offset < this.#policy.bound(subscription.partition)) this.#readSoon(entry)
-    return { subscription, code: 0, from, bytes: read.bytes }
+    return { subscription, code: 0, from, bytes: read.bytes, decoded: read.decoded }
   }
 
   /** Ends the subscription; the push tells the reader why. */

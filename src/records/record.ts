@@ -90,8 +90,9 @@ export class RecordWalker {
   #headersStart = 0
   #headers: readonly RecordHeader[] | undefined
 
-  constructor(bytes: Uint8Array, at: number) {
-    this.#cursor = cursorOver(bytes, at)
+  /** For `maxBytes` see `cursorOver`. */
+  constructor(bytes: Uint8Array, at: number, maxBytes?: number) {
+    this.#cursor = cursorOver(bytes, at, maxBytes)
     this.#at = at
     this.#count = batch.recordCount(bytes, at)
     this.#baseOffset = batch.baseOffset(bytes, at)
@@ -173,8 +174,9 @@ function readHeaders(cursor: RecordCursor, count: number): readonly RecordHeader
 
 /**
  * A cursor before the first record of the batch at `at`. Throws WeirError when the records cannot be decompressed.
+ * Its cause is a RangeError if they expand to more than `maxBytes`.
  */
-export function cursorOver(bytes: Uint8Array, at: number): RecordCursor {
+export function cursorOver(bytes: Uint8Array, at: number, maxBytes = STORED_BATCH_BYTES_MAX): RecordCursor {
   const from = at + batch.BATCH_HEADER_BYTES
   const end = at + batch.batchBytes(bytes, at)
   const codec = codecById(batch.codecOf(bytes, at))
@@ -183,7 +185,7 @@ export function cursorOver(bytes: Uint8Array, at: number): RecordCursor {
   }
   if (codec.id === 0) return new RecordCursor(bytes, from, end)
   try {
-    const records = codec.decompress(bytes.subarray(from, end), STORED_BATCH_BYTES_MAX)
+    const records = codec.decompress(bytes.subarray(from, end), maxBytes)
     return new RecordCursor(records, 0, records.length)
   } catch (error) {
     throw corruptBatch(at, `${codec.name}: ${(error as Error).message}`, error)

@@ -25,7 +25,7 @@ recordType.encode = (message, ...rest) => {
 /** Encodes headers whose keys and values are ranges of `source`. */
 export class HeaderEncoder {
   readonly #source: Uint8Array
-  readonly #bytes: Buffer
+  #bytes: Buffer
   #at = 0
 
   /** There will be `count` headers, with at most `dataBytes` in their keys and values. */
@@ -36,9 +36,21 @@ export class HeaderEncoder {
 
   /** The key must be valid UTF-8. `valueLength` is -1 for null. */
   add(keyEnd: number, keyLength: number, valueEnd: number, valueLength: number): void {
-    this.#head(HEADERS_TAG, fieldBytes(keyLength) + (valueLength < 0 ? 0 : fieldBytes(valueLength)))
-    this.#field(KEY_TAG, keyEnd, keyLength)
-    if (valueLength >= 0) this.#field(VALUE_TAG, valueEnd, valueLength)
+    this.#add(this.#source, keyEnd, keyLength, valueEnd, valueLength)
+  }
+
+  /** As `add`, for a key that replaces the one in the source, and may be longer. */
+  addWithKey(key: Uint8Array, valueEnd: number, valueLength: number): void {
+    this.#add(key, key.length, key.length, valueEnd, valueLength)
+  }
+
+  #add(keySource: Uint8Array, keyEnd: number, keyLength: number, valueEnd: number, valueLength: number): void {
+    const length = fieldBytes(keyLength) + (valueLength < 0 ? 0 : fieldBytes(valueLength))
+    const end = this.#at + fieldBytes(length)
+    if (end > this.#bytes.length) this.#bytes = Buffer.concat([this.finish()], 2 * end)
+    this.#head(HEADERS_TAG, length)
+    this.#field(KEY_TAG, keySource, keyEnd, keyLength)
+    if (valueLength >= 0) this.#field(VALUE_TAG, this.#source, valueEnd, valueLength)
   }
 
   finish(): Uint8Array { return this.#bytes.subarray(0, this.#at) }
@@ -50,11 +62,11 @@ export class HeaderEncoder {
     this.#bytes[this.#at++] = rest
   }
 
-  #field(tag: number, end: number, length: number): void {
+  #field(tag: number, source: Uint8Array, end: number, length: number): void {
     this.#head(tag, length)
     const from = end - length
-    if (length > SHORT_BYTES) this.#bytes.set(this.#source.subarray(from, end), this.#at)
-    else for (let index = 0; index < length; index++) this.#bytes[this.#at + index] = this.#source[from + index]!
+    if (length > SHORT_BYTES) this.#bytes.set(source.subarray(from, end), this.#at)
+    else for (let index = 0; index < length; index++) this.#bytes[this.#at + index] = source[from + index]!
     this.#at += length
   }
 }

@@ -2,10 +2,13 @@
 
 import { expect } from 'chai'
 
+import { recompressHere } from '../../broker/compression-thread.ts'
 import { dataService } from '../../broker/listener/grpc/data-service.ts'
 import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream.ts'
+import { DecodeScheduler } from '../../broker/replica/decode-scheduler.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import type { Caller, StreamHandlers } from '../../src/ports.ts'
+import { seal } from '../../src/records/batch.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { codecByName } from '../../src/records/compression.ts'
 import type { FetchRequest, FetchResponse, FetchResult, FetchStreamRequest } from '../../src/rpc/messages.ts'
@@ -55,7 +58,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
   const openStream = (creditBytes: number) => {
     const messages: (readonly FetchResult[])[] = []
     let handlers!: StreamHandlers<FetchStreamRequest>
-    serveFetchStream(needs, { principal: ANONYMOUS }, {
+    serveFetchStream(needs, new DecodeScheduler(time), { principal: ANONYMOUS }, {
       handle: (given) => { handlers = given }, send: ({ partitions }) => messages.push(partitions) > 0,
       pause: () => {}, resume: () => {}, end: () => {}, destroy: (reason) => { throw new Error(reason) } })
     handlers.message({ open: { form: 0, creditBytes } })
@@ -111,6 +114,63 @@ describe('Fetch of highly compressed records', () => {
     const { fetch } = methods.data
     const sent = fetch.decodeResponse(fetch.encodeResponse({ partitions })).partitions[0]!.records[0]!.headers
     expect([sent.length, sent.slice(-kinds.length)]).to.deep.equal([headers.length, kinds])
+  })
+
+  it('replaces invalid UTF-8 in the keys of very many headers', async () => {
+    const key = '~'.repeat(20)
+    const headers = Array.from({ length: 10_001 }, () => ({ key, value: Uint8Array.of(1) }))
+    const batch = Buffer.from(buildBatch([{ key: null, value: null, headers, timestamp: 1 }]))
+    for (let at = batch.indexOf(key); at >= 0; at = batch.indexOf(key, at)) batch.fill(0xff, at, at + key.length)
+    seal(batch, 0)
+    await using bench = await brokerWith([batch])
+    const partitions = await bench.fetch(0)
+    expect(partitions[0]!.records[0]!.headers.length).to.equal(0)
+    const { fetch } = methods.data
+    const sent = fetch.decodeResponse(fetch.encodeResponse({ partitions })).partitions[0]!.records[0]!.headers
+    expect([sent.length, sent.at(-1)!.key, [...sent.at(-1)!.value!]])
+      .to.deep.equal([headers.length, '\ufffd'.repeat(key.length), [1]])
+  })
+
+  it('takes several turns for very many headers, and keeps the order of a stream', async () => {
+    const headers = Array.from({ length: 200_000 }, () => ({ key: '', value: null }))
+    await using bench = await brokerWith([buildBatch([{ key: null, value: null, headers, timestamp: 1 }]), zeros(1, 1)])
+    const { messages } = bench.openStream(MIB)
+    const turns: number[] = []
+    const observe = () => {
+      turns.push(offsetsOf(messages.flat()).length)
+      if (turns.length < 50) bench.time.soon(observe)
+    }
+    observe()
+    await bench.time.settle()
+    expect(turns.indexOf(1)).to.be.at.least(5)
+    expect(offsetsOf(messages.flat())).to.deep.equal([0, 1])
+  })
+
+  for (const hasEnded of [false, true]) {
+    it(`gives a batch that expands very far to the compression thread${hasEnded ? ', which fails' : ''}`, async () => {
+      await using bench = await brokerWith([zeros(1, 1), zeros(9, MIB)])
+      let calls = 0
+      Object.defineProperty(bench.needs.replicas, 'recompress', { value: (batch: Uint8Array) => {
+        calls++
+        return hasEnded ? Promise.reject(new Error('out of memory')) : recompressHere(batch, 'none')
+      } })
+      const results = await bench.fetch(9)
+      expect([offsetsOf(results), valueBytesOf(results), calls]).to.deep.equal([[9], MIB, 1])
+    })
+  }
+
+  it('runs one long decoding at a time', async () => {
+    const time = new FakeTime()
+    const scheduler = new DecodeScheduler(time)
+    const events: string[] = []
+    function* steps(name: string) {
+      yield
+      events.push(name)
+      yield
+      events.push(name)
+    }
+    await time.result(Promise.all(['a', 'b', 'c'].map(async (name) => scheduler.run(steps(name)))))
+    expect(events.join('')).to.equal('aabbcc')
   })
 
   it('reports a record with too many headers to decode', async () => {

@@ -3,8 +3,10 @@
 
 import { expect } from 'chai'
 
+import { recompressHere } from '../../broker/compression-thread.ts'
 import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream.ts'
-import { RecordDecoder } from '../../broker/replica/record-decoder.ts'
+import { DecodeScheduler } from '../../broker/replica/decode-scheduler.ts'
+import { RecordDecoder, type DecodedRecords } from '../../broker/replica/record-decoder.ts'
 import { errorName } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import type { MessageStream, StreamHandlers } from '../../src/ports.ts'
@@ -26,7 +28,8 @@ function damaged(baseOffset: number): Uint8Array {
 describe('structured records', () => {
   it('end before a damaged batch, which is a fault once it comes first', () => {
     const decode = (batches: readonly Uint8Array[], from: number) => (
-      new RecordDecoder(10_000).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 }))
+      new RecordDecoder(10_000, recompressHere).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 })
+        .next().value as DecodedRecords)
     const parts = [concat(batch(0, { records: 2 }), batch(2)), concat(damaged(3), batch(5))]
     const { fault, nextOffset, records } = decode(parts, 1)
     expect([fault, nextOffset, records.map(({ offset }) => offset)]).to.deep.equal([undefined, 3, [1, 2]])
@@ -53,7 +56,7 @@ describe('structured records', () => {
       },
       pause: () => {}, resume: () => {}, end: () => {}, destroy: (reason) => { sent.push(reason) }
     }
-    serveFetchStream({ ...broker.ports, replicas: broker.replicas, image: broker.image },
+    serveFetchStream({ ...broker.ports, replicas: broker.replicas, image: broker.image }, new DecodeScheduler(time),
       { principal: ANONYMOUS }, stream)
     handlers!.message({ open: { form: 0, creditBytes: 100_000 } })
     for (const partition of [0, 1]) {

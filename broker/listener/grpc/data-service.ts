@@ -17,6 +17,7 @@ import type {
   ProduceRequest as WireProduce, ProduceResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
+import { DecodeScheduler } from '../../replica/decode-scheduler.ts'
 import { fetch, quotaBytesMax, type FetchNeeds } from '../../replica/fetch.ts'
 import { offsetFor } from '../../replica/list-offsets.ts'
 import { findLeader } from '../../replica/lookup.ts'
@@ -24,7 +25,7 @@ import type { FetchOutcome } from '../../replica/partition-read.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
 import type { ProduceNeeds, ProduceOutcome } from '../../replica/produce.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
-import { RecordDecoder } from '../../replica/record-decoder.ts'
+import { RecordDecoder, type Decoding } from '../../replica/record-decoder.ts'
 import { serveFetchStream } from './fetch-stream.ts'
 import { HeldRequests } from './held-requests.ts'
 import { describeMetadata } from './metadata-view.ts'
@@ -53,11 +54,12 @@ export interface DataServiceNeeds extends FetchNeeds, ProduceNeeds {
 export function dataService(needs: DataServiceNeeds): readonly Handler[] {
   const waits = new QuotaWaits(needs)
   const intake = new ProduceIntake(needs)
+  const scheduler = new DecodeScheduler(needs.timers)
   return [
     unary(methods.data.produce, (request, caller) => serveProduce(needs, waits, intake, request, caller)),
     stream(methods.data.produceStream, (incoming, caller) => { serveProduceStream(needs, intake, caller, incoming) }),
-    unary(methods.data.fetch, (request, caller) => serveFetch(needs, waits, request, caller)),
-    stream(methods.data.fetchStream, (incoming, caller) => { serveFetchStream(needs, caller, incoming) }),
+    unary(methods.data.fetch, (request, caller) => serveFetch(needs, waits, scheduler, request, caller)),
+    stream(methods.data.fetchStream, (incoming, caller) => { serveFetchStream(needs, scheduler, caller, incoming) }),
     unary(methods.data.listOffsets, (request, { principal }) => serveListOffsets(needs, principal, request)),
     unary(methods.data.getMetadata, (request, { principal }) => serveMetadata(needs, principal, request))
   ]
@@ -176,7 +178,8 @@ function serveProduceStream(
 // ---- fetch ------------------------------------------------------------------------------------------------
 
 async function serveFetch(
-  needs: DataServiceNeeds, waits: QuotaWaits, request: WireFetch, caller: Caller): Promise<FetchResponse> {
+  needs: DataServiceNeeds, waits: QuotaWaits, scheduler: DecodeScheduler, request: WireFetch, caller: Caller
+): Promise<FetchResponse> {
   const { maxWaitMs, minBytes, maxBytes } = request
   if (maxWaitMs < 0 || maxWaitMs > needs.fetchWaitMsMax) {
     throw weirError('INVALID_REQUEST',
@@ -202,17 +205,18 @@ async function serveFetch(
   }, { principal: caller.principal, signal: caller.signal, throttledSinceMs })
   const storedBytes = outcomes.reduce((sum, { bytes }) => sum + bytes, 0)
   const decoder = request.form === FORM_BATCHES ? undefined
-    : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(needs, caller)))
+    : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(needs, caller)), needs.replicas.recompress)
   const partitions: FetchResult[] = []
   for (const [index, outcome] of outcomes.entries()) {
     if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
-    partitions.push(fetchResult(request.partitions[index]!, outcome, decoder))
+    const wanted = request.partitions[index]!
+    const result = decoder === undefined || outcome.parts.length === 0 ? storedResult(wanted, outcome)
+      : scheduler.run(decodedResult(wanted, outcome, decoder))
+    partitions.push(result instanceof Promise ? await result : result)
   }
   // `fetch` has charged the stored bytes.
   const expansion = (decoder?.bytes ?? 0) - storedBytes
   if (expansion > 0) needs.quotas.use(caller, quota, expansion)
-  // Decoding and encoding so much each get a turn of the event loop.
-  if (decoder?.hasWorkedLong === true) await nextTurn(needs.timers)
   return { partitions }
 }
 
@@ -220,19 +224,23 @@ function partitionBytesMax({ maxBytes }: FetchPartition): number {
   return maxBytes <= 0 ? PARTITION_FETCH_BYTES : maxBytes
 }
 
-/** Without a decoder the result has the batches as they are stored. */
-function fetchResult(wanted: FetchPartition, outcome: FetchOutcome, decoder: RecordDecoder | undefined): FetchResult {
-  const { topic, partition, offset } = wanted
+function emptyResult({ partition, topic }: FetchPartition, outcome: FetchOutcome): FetchResult {
   const { fault: refused, highWatermark, logStartOffset, nextOffset } = outcome
-  const parts = withoutAborted(outcome.parts, outcome.aborted)
-  const common = { topic, partition, subscription: 0, highWatermark, logStartOffset }
-  if (decoder === undefined) {
-    const batches = parts.length === 1 ? parts[0]! : Buffer.concat(parts)
-    return { ...common, status: statusOf(refused), records: [], batches, nextOffset }
-  }
-  const read = decoder.decode(parts, { from: offset, nextOffset, maxBytes: partitionBytesMax(wanted) })
   return {
-    ...common, status: statusOf(refused ?? read.fault), records: read.records, batches: NOTHING,
+    topic, partition, subscription: 0, highWatermark, logStartOffset, status: statusOf(refused), records: [],
+    batches: NOTHING, nextOffset }
+}
+
+function storedResult(wanted: FetchPartition, outcome: FetchOutcome): FetchResult {
+  const parts = withoutAborted(outcome.parts, outcome.aborted)
+  return { ...emptyResult(wanted, outcome), batches: parts.length === 1 ? parts[0]! : Buffer.concat(parts) }
+}
+
+function* decodedResult(wanted: FetchPartition, outcome: FetchOutcome, decoder: RecordDecoder): Decoding<FetchResult> {
+  const read = yield* decoder.decode(withoutAborted(outcome.parts, outcome.aborted),
+    { from: wanted.offset, nextOffset: outcome.nextOffset, maxBytes: partitionBytesMax(wanted) })
+  return {
+    ...emptyResult(wanted, outcome), status: statusOf(outcome.fault ?? read.fault), records: read.records,
     nextOffset: read.nextOffset }
 }
 

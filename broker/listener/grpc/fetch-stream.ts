@@ -7,12 +7,13 @@ import type { Caller, MessageStream } from '../../../src/ports.ts'
 import type { FetchPartition, FetchResult, FetchStreamRequest, FetchStreamResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
+import type { DecodeScheduler } from '../../replica/decode-scheduler.ts'
 import { consumerPolicy, quotaBytesMax, type FetchNeeds } from '../../replica/fetch.ts'
 import { findLeader, leadershipFault } from '../../replica/lookup.ts'
 import { checkRange } from '../../replica/partition-read.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
-import { PushStream, type Push, type Subscription } from '../../replica/push-stream.ts'
-import { FIRST_BATCH_BYTES, RecordDecoder, type DecodedRecords } from '../../replica/record-decoder.ts'
+import { PushStream, type Push, type PushPolicy, type Subscription } from '../../replica/push-stream.ts'
+import { FIRST_BATCH_BYTES, RecordDecoder } from '../../replica/record-decoder.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 
 const CREDIT_BYTES_MIN = 1024
@@ -33,7 +34,8 @@ interface Consumer {
   readonly raw: boolean
 }
 
-export function serveFetchStream(needs: FetchNeeds, caller: ConsumerCaller, incoming: ConsumerStream): void {
+export function serveFetchStream(
+  needs: FetchNeeds, scheduler: DecodeScheduler, caller: ConsumerCaller, incoming: ConsumerStream): void {
   let consumer: Consumer | undefined
   const boundary = streamBoundary(needs, methods.data.fetchStream.path, incoming)
   const unwatch = needs.access.watch(boundary.guard(() => {
@@ -41,7 +43,7 @@ export function serveFetchStream(needs: FetchNeeds, caller: ConsumerCaller, inco
   }))
   incoming.handle({
     message: (message) => {
-      if (consumer === undefined) consumer = open(needs, caller, message, incoming, boundary)
+      if (consumer === undefined) consumer = open(needs, scheduler, caller, message, incoming, boundary)
       else take(needs, message, consumer, incoming)
     },
     drain: () => {
@@ -66,8 +68,8 @@ function endForbidden(needs: FetchNeeds, { caller, session }: Consumer, incoming
   }
 }
 
-function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamRequest, incoming: ConsumerStream,
-  boundary: ErrorBoundary): Consumer | undefined {
+function open(needs: FetchNeeds, scheduler: DecodeScheduler, caller: ConsumerCaller, message: FetchStreamRequest,
+  incoming: ConsumerStream, boundary: ErrorBoundary): Consumer | undefined {
   const hello = message.open
   if (hello === null || hello === undefined
     || hello.creditBytes < CREDIT_BYTES_MIN || hello.creditBytes > CREDIT_BYTES_MAX) {
@@ -89,26 +91,29 @@ function open(needs: FetchNeeds, caller: ConsumerCaller, message: FetchStreamReq
     session.replenished()
     return { ...push, bytes: kept }
   }
+  const decode: PushPolicy['decode'] = ({ offset: from, partition }, { bytes, nextOffset }) => {
+    const aborted = isolation === 'committed' ? partition.log.aborted.within(from, nextOffset) : []
+    const roomBytes = Math.min(Math.max(credit.bytes - bytes.length, 0), quotaBytesMax(needs, caller))
+    return scheduler.run(new RecordDecoder(FIRST_BATCH_BYTES, needs.replicas.recompress).decode(
+      withoutAborted([bytes], aborted), { from, nextOffset, maxBytes: roomBytes + bytes.length }))
+  }
   /** The push has spent its stored size. In its place, the decoded records count against the credit. */
-  const decode = ({ bytes, from, subscription }: Push): DecodedRecords => {
+  const chargeDecoded = (push: Push): Push => {
     const hadCredit = credit.bytes > 0
-    const roomBytes = Math.min(Math.max(credit.bytes, 0), quotaBytesMax(needs, caller))
-    const decoded = new RecordDecoder(FIRST_BATCH_BYTES).decode(
-      [bytes], { from, nextOffset: subscription.offset, maxBytes: roomBytes + bytes.length })
-    const expansion = decoded.bytes - bytes.length
+    const expansion = (push.decoded?.bytes ?? 0) - push.bytes.length
     credit.bytes -= expansion
     if (expansion > 0) needs.quotas.use(caller, 'consumer_byte_rate', expansion)
     if (!hadCredit && credit.bytes > 0) session.replenished()
-    return decoded
+    return push
   }
   const emit = (found: readonly Push[], whenSent: () => void) => {
-    const pushes = isolation === 'committed' ? found.map(leaveOutAborted) : found
-    const partitions = pushes.map((push) => pushed(needs, push, raw ? undefined : decode(push)))
+    const pushes = !raw ? found.map(chargeDecoded) : isolation === 'committed' ? found.map(leaveOutAborted) : found
+    const partitions = pushes.map((push) => pushed(needs, push))
     for (const [index, result] of partitions.entries()) continueAfter(session, pushes[index]!, result)
     return incoming.send({ partitions }, whenSent)
   }
   const session = new PushStream(
-    { ...consumerPolicy(needs, caller, credit, isolation, emit), decodes: !raw }, boundary)
+    { ...consumerPolicy(needs, caller, credit, isolation, emit), decode: raw ? undefined : decode }, boundary)
   return { caller, session, credit, raw }
 }
 
@@ -160,9 +165,9 @@ function refusal(
   }
 }
 
-/** Without `decoded`, the result has the batches as they are stored. */
-function pushed(needs: FetchNeeds, push: Push, decoded: DecodedRecords | undefined): FetchResult {
-  const { subscription, code, bytes } = push
+/** Without `push.decoded`, the result has the batches as they are stored. */
+function pushed(needs: FetchNeeds, push: Push): FetchResult {
+  const { subscription, code, bytes, decoded } = push
   const { partition } = subscription
   const read = decoded ?? { records: [], nextOffset: subscription.offset, fault: undefined }
   return {
