@@ -1,11 +1,13 @@
 // Reads a partition log: batches from an offset on, out of the tail cache or a segment, and records by their timestamp.
 
 import { DiskError, type Logger } from '../../src/ports.ts'
+import { baseOffset, batchBytes, maxTimestamp } from '../../src/records/batch.ts'
+import { walkRecordsIn } from '../../src/records/record.ts'
 import { DamageError, type KnownEpochs } from './damage.ts'
 import type { TimestampOffset } from './index-file.ts'
 import type { LogState } from './log-state.ts'
 import type { SegmentList } from './segment-list.ts'
-import type { SegmentRead, SegmentReadRequest } from './segment-reader.ts'
+import { SEARCH_BYTES, type SegmentRead, type SegmentReadRequest } from './segment-reader.ts'
 import type { Segment } from './segment.ts'
 import type { TailCache } from './tail-cache.ts'
 
@@ -77,6 +79,21 @@ export class LogReader {
     return undefined
   }
 
+  /** Reads the rest of the segment in which the log starts. -1 without records. Rejects as `read` does. */
+  async largestTimestampSinceStart(): Promise<number> {
+    const whole = this.#segments.all.filter((segment) => segment.baseOffset >= this.#log.logStartOffset)
+    const endOffset = whole[0]?.baseOffset ?? this.#log.logEndOffset
+    let largest = largestTimestampOf(whole)
+    for (let next = 0; ;) {
+      const offset = Math.max(next, this.#log.logStartOffset)
+      const { bytes, nextOffset } = await this.read(
+        { offset, endOffset, maxBytes: SEARCH_BYTES, atLeastOneBatch: true }, false)
+      if (bytes.length === 0) return largest
+      largest = Math.max(largest, largestTimestampIn(bytes, offset))
+      next = nextOffset
+    }
+  }
+
   async #findTimestamp(segment: Segment, timestamp: number): Promise<TimestampOffset | undefined> {
     try {
       return await segment.offsetForTimestamp(timestamp, this.#log.logStartOffset)
@@ -94,4 +111,22 @@ export class LogReader {
       this.#reportDamage(segment)
     }
   }
+}
+
+export function largestTimestampOf(segments: readonly Segment[]): number {
+  return segments.reduce((max, { largestTimestamp }) => Math.max(max, largestTimestamp), -1)
+}
+
+/** Decodes only a batch that begins before `fromOffset`. */
+function largestTimestampIn(bytes: Uint8Array, fromOffset: number): number {
+  let largest = -1
+  for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
+    if (baseOffset(bytes, at) >= fromOffset) largest = Math.max(largest, maxTimestamp(bytes, at))
+    else {
+      for (const { offset, timestamp } of walkRecordsIn(bytes.subarray(at, at + batchBytes(bytes, at)))) {
+        if (offset >= fromOffset) largest = Math.max(largest, timestamp)
+      }
+    }
+  }
+  return largest
 }

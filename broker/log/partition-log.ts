@@ -25,7 +25,7 @@ import type { LeaderEpochs } from './leader-epochs.ts'
 import { LogCompaction, type LogCompactionNeeds } from './log-compaction.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogHealing } from './log-healing.ts'
-import { LogReader, type LogReaderNeeds } from './log-reader.ts'
+import { largestTimestampOf, LogReader, type LogReaderNeeds } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import { removeOldSnapshots, removeSnapshots } from './producer-snapshots.ts'
 import type { AbortedTransactions } from './aborted-transactions.ts'
@@ -446,10 +446,11 @@ export class PartitionLog {
     return found === undefined ? undefined : { ...found, leaderEpoch: this.#epochs.epochAt(found.offset) }
   }
 
-  /** The first record with the largest timestamp of the log. */
-  offsetOfMaxTimestamp(): ReturnType<PartitionLog['offsetForTimestamp']> {
-    const largest = this.#segments.all.reduce((max, { largestTimestamp }) => Math.max(max, largestTimestamp), -1)
-    return largest < 0 ? Promise.resolve(undefined) : this.offsetForTimestamp(largest)
+  /** The first record with the largest timestamp from the log start offset on. */
+  async offsetOfMaxTimestamp(): ReturnType<PartitionLog['offsetForTimestamp']> {
+    const find = (timestamp: number) => (timestamp < 0 ? undefined : this.offsetForTimestamp(timestamp))
+    // The largest timestamp of a segment may be that of a deleted record.
+    return await find(largestTimestampOf(this.#segments.all)) ?? find(await this.#reader.largestTimestampSinceStart())
   }
 
   // ---- damage ---------------------------------------------------------------------------------------------

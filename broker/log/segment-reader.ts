@@ -40,7 +40,7 @@ interface Range { readonly from: Boundary; readonly length: number }
 
 const NOTHING = new Uint8Array(0)
 const READ_NOW_BYTES = 64 * 1024
-const SEARCH_BYTES = 256 * 1024
+export const SEARCH_BYTES = 256 * 1024
 /** Shared by all segments, for searches that end in the turn they begin in. */
 const walkBuffer = new Uint8Array(8 * 1024)
 

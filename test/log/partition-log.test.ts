@@ -6,7 +6,7 @@ import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { TailBudget } from '../../broker/log/tail-cache.ts'
 import { errorName } from '../../src/base/error-code.ts'
 import { baseOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
-import { buildControlBatch } from '../../src/records/builder.ts'
+import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { seeded } from '../support/numbers.ts'
 import { CLEAN, endsOf, logBench, outline, rawLog, readAll, split, UNCLEAN, type Bench } from './bench.ts'
 import { batch, concat, DIR, type BatchShape } from './samples.ts'
@@ -230,6 +230,21 @@ describe('partition log, read', () => {
     expect(await log.offsetOfMaxTimestamp()).to.deep.equal({ offset: 3, timestamp: 500, leaderEpoch: 2 })
     log.deleteRecordsBefore(2)
     expect(await at(0)).to.equal(2)
+  })
+
+  it('finds the largest timestamp among the remaining records after a trim', async () => {
+    const log = await (await logBench()).open({}, { segmentBytes: 4 * BATCH_BYTES })
+    const buildAt = (timestamps: readonly number[]) => buildBatch(
+      timestamps.map((timestamp) => ({ key: null, value: null, headers: [], timestamp })))
+    for (const timestamps of [[900, 800, 100], [200, 700], [600], [300], [500], [400]]) {
+      expect(log.append(buildAt(timestamps), 0).ok).to.equal(true)
+    }
+    const found = []
+    for (let start = 0; start <= log.logEndOffset; start++) {
+      log.deleteRecordsBefore(start)
+      found.push((await log.offsetOfMaxTimestamp())?.offset)
+    }
+    expect(found).to.deep.equal([0, 1, 4, 4, 4, 5, 7, 7, 8, undefined])
   })
 })
 
