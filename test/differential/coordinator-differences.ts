@@ -2,12 +2,14 @@
 // list in intended-differences.ts.
 
 import {
-  classicStates, dropsTopicWhileRevoking, followsFencedInit, followsRejectedEpoch, isAfterDowngrade,
-  isEpochOfPredecessor, isOfAbortedTransaction, isPreviousEpoch, isStaticRejoin, isSuccessorOfLeader, isSuperseded,
+  classicStates, dropsTopicWhileRevoking, followsDuplicate, followsFencedInit, followsOversizedCommit,
+  followsRejectedEpoch, followsStaleJoin, isAfterDowngrade, isEpochOfDeletedGroup, isEpochOfPredecessor,
+  isOfAbortedTransaction, isPreviousEpoch, isStaticRejoin, isSuccessorOfLeader, isSuperseded,
   isUnacknowledgedAssignment, isUpgradeAfterInterruption, listsGrantedTopics, sortedAssignment
 } from './coordinator-history.ts'
 import { errorAt, hasErrors } from './difference-patterns.ts'
-import { NOW } from './fields.ts'
+import { FIRST_EPOCH_SYMBOL, NOW } from './fields.ts'
+import { RECORD_TIME } from './generators/setup.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 
 const HEARTBEAT = 'ConsumerGroupHeartbeat'
@@ -61,11 +63,11 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'at the next heartbeat of a member; they start at 2',
     why: 'gRPC members are told of a change without a heartbeat',
     cost: 'tools seldom show the state `Assigning`, and classic members of such a group rejoin sooner',
-    // The first epoch after a classic group may equal one of its generations on one broker and not on the other.
+    // An epoch may equal one of a former classic or deleted group on one broker and not on the other.
     allows: (one) => (one.path === 'groups.groupState'
       ? one.kafka === 'Assigning' && (one.weir === 'Reconciling' || one.weir === 'Stable')
-      : one.path === 'memberEpoch' && one.request['memberEpoch'] === 0 && hasErrors(one, 'NONE', 'NONE')
-        && classicStates(one).at(-1) === 'Empty'),
+      : hasErrors(one, 'NONE', 'NONE') && Number(one.weir) > FIRST_EPOCH_SYMBOL && (isEpochOfDeletedGroup(one) || (
+        one.path === 'memberEpoch' && one.request['memberEpoch'] === 0 && classicStates(one).at(-1) === 'Empty'))),
     changesState: true
   },
   {
@@ -85,6 +87,19 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
+    here: 'A JoinGroup with an unknown member id leaves an empty group of the new protocol as it is',
+    kafka: 'the coordinator forgets the group, though its records stay in the log',
+    why: 'a rejected request must not hide a group and its offsets',
+    cost: 'none: the sender gets `UNKNOWN_MEMBER_ID` from both, and joins again without an id',
+    allows: (one) => followsStaleJoin(one) && (
+      hasErrors(one, 'GROUP_ID_NOT_FOUND', 'NONE', 'UNKNOWN_MEMBER_ID')
+      || (one.api.endsWith('OffsetCommit') && hasErrors(one, 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID'))
+      || (one.api === 'OffsetFetch' && hasErrors(one, 'NONE', 'UNKNOWN_MEMBER_ID'))
+      || (one.path.endsWith('committedOffset') && one.kafka === -1)
+      || (/^(ListGroups|OffsetFetch)$/.test(one.api) && one.kafka === undefined)),
+    changesState: true
+  },
+  {
     here: 'A static member that has replaced another in a group of the new protocol cannot commit with an epoch from '
       + 'before it joined',
     kafka: 'it can, for the partitions that it has inherited',
@@ -92,6 +107,17 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'none: a restarted client knows only the epochs that it was given',
     allows: (one) => one.api.endsWith('OffsetCommit')
       && hasErrors(one, 'NONE', 'ILLEGAL_GENERATION', 'STALE_MEMBER_EPOCH') && isEpochOfPredecessor(one),
+    changesState: true
+  },
+  {
+    here: 'A commit whose offsets all get `OFFSET_METADATA_TOO_LARGE` creates no group',
+    kafka: 'the coordinator keeps an empty group in memory',
+    why: 'nothing was stored',
+    cost: 'tools do not list that group, and a commit with a generation gets the error for an unknown group',
+    allows: (one) => followsOversizedCommit(one) && (
+      hasErrors(one, 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'GROUP_ID_NOT_FOUND')
+      || hasErrors(one, 'NONE', 'GROUP_ID_NOT_FOUND') || (one.kafka === 'Empty' && one.weir === 'Dead')
+      || (one.api === 'ListGroups' && one.weir === undefined)),
     changesState: true
   },
   {
@@ -166,13 +192,14 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
         && hasErrors(one, 'TRANSACTION_ABORTABLE', 'INVALID_TXN_STATE'))
   },
   {
-    here: 'A transactional batch with an epoch that was never issued has no effect on later batches',
+    here: 'A transactional batch that is not stored has no effect on later batches, if it has an epoch that was never '
+      + 'issued or repeats a batch of an earlier transaction',
     kafka: 'the partition remembers its sequence number, and rejects higher ones of the current epoch with '
       + '`OUT_OF_ORDER_SEQUENCE_NUMBER`',
-    why: 'a rejected batch must not stop the producer',
-    cost: 'none: clients send only epochs that the coordinator has issued',
+    why: 'such a batch must not stop the producer',
+    cost: 'none: the batch that is accepted has the next sequence number',
     allows: (one) => one.api === 'Produce' && typeof one.request['transactionalId'] === 'string'
-      && hasErrors(one, 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE') && followsRejectedEpoch(one),
+      && hasErrors(one, 'OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE') && (followsRejectedEpoch(one) || followsDuplicate(one)),
     changesState: true
   },
   {
@@ -181,8 +208,9 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'the leader reports it with every error of a partition that it leads',
     cost: 'none: Java reads it only after `UNKNOWN_PRODUCER_ID`, and franz-go only outside transactions; librdkafka, '
       + 'kafkajs and Sarama ignore it',
-    allows: ({ api, path, kafka, kafkaParents, request }) => api === 'Produce' && path.endsWith('logStartOffset')
-      && kafka === -1 && typeof request['transactionalId'] === 'string' && COORDINATOR_ERRORS.has(errorAt(kafkaParents))
+    allows: ({ api, path, kafka, weir, kafkaParents, request }) => api === 'Produce' && path.endsWith('logStartOffset')
+      && kafka === -1 && weir === 0 && typeof request['transactionalId'] === 'string'
+      && COORDINATOR_ERRORS.has(errorAt(kafkaParents))
   },
   {
     here: 'DescribeProducers reports the timestamp of a producer\'s last batch, also after its transaction has ended',
@@ -190,8 +218,8 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'the leader keeps only the timestamps of batches',
     cost: '`kafka-transactions describe-producers` shows an earlier time; `find-hanging` reads it only for open '
       + 'transactions',
-    allows: ({ api, path, kafka, kafkaParents: [producer] }) => api === 'DescribeProducers'
+    allows: ({ api, path, kafka, weir, kafkaParents: [producer] }) => api === 'DescribeProducers'
       && path.endsWith('lastTimestamp') && kafka === NOW && producer!['currentTxnStartOffset'] === -1
-      && producer!['coordinatorEpoch'] !== -1
+      && producer!['coordinatorEpoch'] !== -1 && weir === RECORD_TIME
   }
 ]

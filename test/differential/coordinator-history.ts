@@ -1,10 +1,13 @@
 // Reads from Kafka's side of a conversation whether the situation of an intended difference has arisen.
 
+import type { ErrorName } from '../../src/base/error-code.ts'
 import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
 import { decodeBatches } from './batches.ts'
 import type { Difference } from './compare.ts'
 import { callsOf, errorAt, structsIn, type Call } from './difference-patterns.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
+
+const EPOCH_FIELDS = ['memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generationId']
 
 // ---- members of the new protocol --------------------------------------------------------------------------
 
@@ -54,6 +57,15 @@ export function dropsTopicWhileRevoking(one: Difference): boolean {
     && partitionsIn(topicPartitions).some((partition) => !lastAssignment(one).includes(partition))
 }
 
+/** Whether one of the two epochs first appeared before the group was deleted. */
+export function isEpochOfDeletedGroup({ history, path, kafka, weir }: Difference): boolean {
+  const deleted = history.findLastIndex((one) => callsOf([one], 'DeleteGroups')
+    .some(({ response }) => errorAt(structsIn(response)) === 'NONE'))
+  const former = new Set(structsIn(history.slice(0, Math.max(deleted, 0)).map(({ outcome }) => outcome))
+    .flatMap((one) => EPOCH_FIELDS.flatMap((field) => (Number(one[field]) > 0 ? [one[field]] : []))))
+  return EPOCH_FIELDS.includes(path.split('.').at(-1)!) && (former.has(kafka) || former.has(weir))
+}
+
 // ---- classic groups ---------------------------------------------------------------------------------------
 
 /** The states of the classic group, as polled after each request that could change it. */
@@ -97,6 +109,27 @@ export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boole
     || (callsOf(since, 'LeaveGroup').length > 0 && !members.has(former)))
 }
 
+/** Whether a JoinGroup with a member id found the group empty and of the new protocol, and nobody has joined since. */
+export function followsStaleJoin({ history }: Difference): boolean {
+  const members = new Set<unknown>()
+  let [isEmpty, isForgotten] = [false, false]
+  for (const { api, request, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
+    const { errorCode, memberEpoch, memberId } = response
+    if (api === 'DescribeGroups') {
+      // It shows only classic groups, such as one that was downgraded when the last other member left.
+      if (structsIn(response).some(({ groupState }) => Boolean(groupState) && groupState !== 'Dead')) isEmpty = false
+    } else if (api === 'JoinGroup' && errorAt([response]) === 'UNKNOWN_MEMBER_ID') {
+      isForgotten ||= isEmpty && request['memberId'] !== ''
+    } else if (errorCode === 0) {
+      if (memberEpoch === -1) members.delete(memberId)
+      else if (api !== 'JoinGroup') members.add(memberId)
+      isEmpty = memberEpoch === -1 && members.size === 0
+      isForgotten = false
+    }
+  }
+  return isEmpty && isForgotten
+}
+
 export function sortedAssignment(bytes: unknown): string | undefined {
   const read = bytes instanceof Uint8Array ? readConsumerAssignment(bytes) : undefined
   return read?.ok !== true ? undefined : read.value.assignedPartitions
@@ -119,6 +152,21 @@ export function isSuperseded({ history, weirParents: [partition, topic] }: Diffe
     && find(last.request, topic!).find(isPartition)?.['committedOffset'] === partition!['committedOffset']
 }
 
+/** Whether a group had a commit with oversized metadata, and since it was last deleted no other commit or member. */
+export function followsOversizedCommit({ history }: Difference): boolean {
+  const isUnstored = new Map<unknown, boolean>()
+  const apis = ['OffsetCommit', 'TxnOffsetCommit', 'JoinGroup', 'ConsumerGroupHeartbeat', 'DeleteGroups']
+  for (const { api, request: { groupId }, response } of callsOf(history, ...apis)) {
+    for (const item of structsIn(response)) {
+      const error = errorAt([item])
+      if (error === 'NONE' && api === 'DeleteGroups') isUnstored.delete(item['groupId'])
+      else if (error === 'NONE') isUnstored.set(groupId, false)
+      else if (error === 'OFFSET_METADATA_TOO_LARGE' && !isUnstored.has(groupId)) isUnstored.set(groupId, true)
+    }
+  }
+  return [...isUnstored.values()].includes(true)
+}
+
 /** Whether a static member that has replaced another commits with an epoch from before it joined. */
 export function isEpochOfPredecessor({ history, request }: Difference): boolean {
   const joins = callsOf(history, 'JoinGroup', 'ConsumerGroupHeartbeat')
@@ -139,17 +187,42 @@ export function isOfAbortedTransaction({ history, request }: Difference): boolea
     && state['producerEpoch'] === Number(request['producerEpoch']) + 1
 }
 
+/** The header of the only batch of a Produce request, and its partition. */
+function batchIn(request: Struct): Struct {
+  const [, topic, partition] = structsIn(request)
+  const place = toJson([topic!['name'], partition!['index']])
+  return { ...decodeBatches(partition!['records'] as Uint8Array)[0], place }
+}
+
+/** The earlier batches of the producer for the same partition that got `error`. */
+function earlierBatches({ history, request }: Difference, error: ErrorName): Struct[] {
+  const now = batchIn(request)
+  return callsOf(history, 'Produce').filter(({ response }) => errorAt(structsIn(response)) === error)
+    .map((call) => batchIn(call.request))
+    .filter(({ place, producerId }) => place === now['place'] && producerId === now['producerId'])
+}
+
+/** Those of the same epoch. The batches of transactions have one record each. */
+function acceptedSequences(one: Difference): number[] {
+  const { producerEpoch } = batchIn(one.request)
+  return earlierBatches(one, 'NONE').filter((batch) => batch['producerEpoch'] === producerEpoch)
+    .map(({ baseSequence }) => Number(baseSequence))
+}
+
 /** Whether the partition has rejected a batch of this producer with a higher epoch than the one that it sends now. */
-export function followsRejectedEpoch({ history, request }: Difference): boolean {
-  const sent = (one: Struct): Struct => {
-    const [, topic, partition] = structsIn(one)
-    return { ...decodeBatches(partition!['records'] as Uint8Array)[0], place: [topic!['name'], partition!['index']] }
-  }
-  const now = sent(request)
-  return callsOf(history, 'Produce').filter(({ response }) => errorAt(structsIn(response)) === 'INVALID_PRODUCER_EPOCH')
-    .map((call) => sent(call.request)).some(({ place, producerId, producerEpoch }) => (
-      String(place) === String(now['place']) && producerId === now['producerId']
-      && Number(producerEpoch) > Number(now['producerEpoch'])))
+export function followsRejectedEpoch(one: Difference): boolean {
+  const now = batchIn(one.request)
+  const sequences = acceptedSequences(one)
+  return earlierBatches(one, 'INVALID_PRODUCER_EPOCH').some(({ producerEpoch, baseSequence }) => (
+    Number(producerEpoch) > Number(now['producerEpoch']) && Number(baseSequence) < Number(now['baseSequence'])))
+    && (sequences.length === 0 || now['baseSequence'] === Math.max(...sequences) + 1)
+}
+
+/** Whether the batch has the next sequence number, and the last one that the partition accepted was a duplicate. */
+export function followsDuplicate(one: Difference): boolean {
+  const sequences = acceptedSequences(one)
+  return sequences.slice(0, -1).includes(sequences.at(-1)!)
+    && batchIn(one.request)['baseSequence'] === Math.max(...sequences) + 1
 }
 
 /** Whether Kafka takes the batch for an earlier one, after which a transaction was aborted. */

@@ -24,6 +24,13 @@ export function structsIn(value: unknown): Struct[] {
   return isStruct(value) ? [value, ...Object.values(value).flatMap(structsIn)] : []
 }
 
+/** Every struct in the entries of the request that have the name of the item with the difference. */
+export function sentFor({ request, kafkaParents }: Difference): Struct[] {
+  const item = kafkaParents.find((parent) => 'errorCode' in parent) ?? {}
+  const field = ['name', 'resourceName'].find((one) => one in item)
+  return field === undefined ? [] : structsIn(structsIn(request).filter((one) => one[field] === item[field]))
+}
+
 /** Whether one broker lists an element more often than the other, or elsewhere, after a repeat in the request. */
 export function isOfRepeated({ request, kafka, weir, kafkaParents, weirParents }: Difference): boolean {
   const element = kafka ?? weir

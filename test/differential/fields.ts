@@ -24,6 +24,8 @@ export const PRODUCER_IDS: SymbolKind = {
   isGenerated: (value) => typeof value === 'number' && value >= 0, symbol: (number) => 9_000_000_000 + number
 }
 
+export const FIRST_EPOCH_SYMBOL = 9_000_000
+
 export const SYMBOL_KINDS: readonly SymbolKind[] = [
   PRODUCER_IDS,
   { fields: ['topicId'], isGenerated: (value) => value !== NO_UUID, symbol: (n) => String(n).padStart(32, 'f') },
@@ -35,7 +37,7 @@ export const SYMBOL_KINDS: readonly SymbolKind[] = [
   // Brokers may skip generations and epochs, so only their equality is compared.
   {
     fields: ['generationId', 'memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generationIdOrMemberEpoch'],
-    isGenerated: isPositive, symbol: (number) => 9_000_000 + number, scope: 'group'
+    isGenerated: isPositive, symbol: (number) => FIRST_EPOCH_SYMBOL + number, scope: 'group'
   }
 ]
 

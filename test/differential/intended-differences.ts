@@ -1,12 +1,16 @@
 // Every intended difference from Kafka's broker. This list is the allow-list of `make differential`, and `make docs`
 // writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
 
+import { MAX_TIMESTAMP } from '../../broker/replica/list-offsets.ts'
 import { APIS } from '../kafka/apis.ts'
+import type { Difference } from './compare.ts'
 import { COORDINATOR_DIFFERENCES } from './coordinator-differences.ts'
 import { repeatsAbortedBatch } from './coordinator-history.ts'
-import { callsOf, errorAt, hasErrors, isOfRepeated, lastApiOf, nameOf, structsIn } from './difference-patterns.ts'
+import {
+  callsOf, errorAt, hasErrors, isOfRepeated, lastApiOf, nameOf, sentFor, structsIn
+} from './difference-patterns.ts'
 import { NOW } from './fields.ts'
-import { isStruct, toJson } from './script.ts'
+import { isStruct, toJson, type Struct } from './script.ts'
 import { NOBODY } from './users.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 
@@ -15,6 +19,42 @@ const ANSWERED_ONCE = new Set([
   'ListOffsets'])
 
 const folded = (name: unknown) => String(name).replaceAll('.', '_')
+
+const [DYNAMIC_DEFAULT, STATIC] = [3, 4]
+
+/** Whether Weir lists Kafka's synonyms of `min.insync.replicas`, except the dynamic default and its origin. */
+function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean {
+  const [kafka, weir] = [kafkaParents, weirParents].map((parents) => parents.find((one) => 'synonyms' in one))
+  return nameOf(kafka) === 'min.insync.replicas'
+    && toJson(structsIn(kafka!['synonyms']).filter(({ source }) => source !== DYNAMIC_DEFAULT && source !== STATIC))
+      === toJson(weir!['synonyms'])
+}
+
+/** Whether Kafka finds the largest timestamp in a deleted record, and Weir none, or at most that in a remaining one. */
+function findsDeletedRecord({ request, history, kafkaParents: [kafka, topic], weirParents: [weir] }: Difference) {
+  const entriesIn = (message: unknown) => structsIn(structsIn(message).filter((one) => nameOf(one) === nameOf(topic)))
+    .filter(({ partitionIndex }) => partitionIndex === kafka!['partitionIndex'])
+  const start = Math.max(...callsOf(history, 'DeleteRecords').flatMap(({ response }) => entriesIn(response))
+    .map(({ lowWatermark }) => Number(lowWatermark)))
+  return entriesIn(request).some(({ timestamp }) => timestamp === MAX_TIMESTAMP)
+    && Number(kafka!['offset']) >= 0 && Number(kafka!['offset']) < start
+    && (weir!['offset'] === -1 || (Number(weir!['offset']) >= start && weir!['leaderEpoch'] === kafka!['leaderEpoch']
+      && Number(weir!['timestamp']) <= Number(kafka!['timestamp'])))
+}
+
+/** Whether Weir fences a partition that a fetch session has kept since before its topic was re-created. */
+function hasEpochOfDeletedTopic({ api, request, history, weir, weirParents }: Difference): boolean {
+  const isFenced = (one: Struct) => errorAt([one]) === 'FENCED_LEADER_EPOCH'
+  if (api !== 'Fetch' || Number(request['sessionEpoch']) <= 0) return false
+  const structs = [...structsIn(weir), ...weirParents.slice(0, -1)]
+  const [topic, partition] = [structs.find((one) => 'topic' in one)?.['topic'], structs.find(isFenced)]
+  const deleted = history.findLastIndex((one) => callsOf([one], 'DeleteTopics')
+    .some(({ response }) => structsIn(response).some(({ name, errorCode }) => name === topic && errorCode === 0)))
+  const sentSince = [request, ...callsOf(history.slice(deleted), api).filter(({ response }) => (
+    response['errorCode'] === 0)).map((call) => call.request)].flatMap(({ topics }) => structsIn(topics))
+  return partition !== undefined && deleted >= 0 && !structsIn(sentSince.filter((one) => one['topic'] === topic))
+    .some((one) => one['partition'] === partition['partitionIndex'])
+}
 
 export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
@@ -32,7 +72,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'clients that remember an epoch for the name would ignore the new topic\'s leaders',
     cost: 'on such a topic, and on one created by an earlier release, a franz-go program that commits `EpochOffset` '
       + 'with `Epoch` left at 0 gets `ErrDataLoss` and rereads from the start. On any topic, also on Kafka, such a '
-      + 'program rereads everything written since the first leader change. Commit the record\'s epoch, or -1'
+      + 'program rereads everything written since the first leader change. Commit the record\'s epoch, or -1',
+    allows: hasEpochOfDeletedTopic,
+    changesState: true
   },
   {
     here: 'Without `ssl.principal.mapping.rules` the user of a certificate is its most specific common name, and a '
@@ -72,7 +114,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       + 'partition counts with that transaction, where Kafka drops it as a duplicate. Producers with an epoch for each '
       + 'transaction (KIP-890) are not affected',
     allows: (one) => one.api === 'Produce' && one.path.endsWith('baseOffset') && hasErrors(one, 'NONE', 'NONE')
-      && typeof one.request['transactionalId'] === 'string' && repeatsAbortedBatch(one),
+      && typeof one.request['transactionalId'] === 'string' && repeatsAbortedBatch(one)
+      // Each step adds at most one record or marker to a partition.
+      && Number(one.weir) > Number(one.kafka) && Number(one.weir) < one.history.length,
     changesState: true
   },
   ...COORDINATOR_DIFFERENCES,
@@ -96,7 +140,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     allows: (one) => ANSWERED_ONCE.has(one.api) && isOfRepeated(one)
   },
   {
-    here: 'A commit of more than 1,000 offsets stores only the last one of a repeated partition',
+    here: 'A commit of more than 10,000 offsets stores only the last one of a repeated partition',
     kafka: 'it stores each, and fails when they exceed one batch',
     why: 'encoding them all would stall the broker for seconds',
     cost: 'none: the last offset counts in both'
@@ -212,6 +256,14 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
+    here: 'ListOffsets for the largest timestamp ignores records that DeleteRecords has removed',
+    kafka: 'it can return the offset of such a record, until its segment is deleted',
+    why: 'a consumer that seeks to that offset gets `OFFSET_OUT_OF_RANGE`',
+    cost: 'none: clients pass the result on, and an empty partition gets -1 from Kafka too',
+    allows: (one) => one.api === 'ListOffsets' && /\.(timestamp|offset|leaderEpoch)$/.test(one.path)
+      && hasErrors(one, 'NONE', 'NONE') && findsDeletedRecord(one)
+  },
+  {
     here: '`compression.lz4.level` and `preallocate` are accepted and have no effect',
     kafka: 'they choose the LZ4 compressor, and allocate whole segments',
     why: 'the LZ4 library has one level; files grow in small steps',
@@ -277,8 +329,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'as a dynamic setting of the cluster',
     why: 'Kafka stores it there for its eligible leader replicas (KIP-966), which Weir does not have',
     cost: 'tools show another source for the same value',
-    allows: ({ path, kafka, weir, kafkaParents }) => nameOf(kafkaParents[0]) === 'min.insync.replicas'
-      && (path.includes('synonyms') || (path.endsWith('configSource') && kafka === 3 && weir === 5))
+    allows: (one) => (one.path.includes('synonyms') ? lacksDynamicDefault(one)
+      : nameOf(one.kafkaParents[0]) === 'min.insync.replicas' && one.path.endsWith('configSource')
+        && one.kafka === DYNAMIC_DEFAULT && one.weir === 5)
   },
   {
     here: 'ApiVersions lists [fewer APIs and versions](#apis-and-versions), and `transaction.version` as its only '
@@ -321,7 +374,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       && ['NONE', 'OFFSET_OUT_OF_RANGE'].includes(errorAt(weirParents) ?? '')
       // In a session Weir leaves out a partition without news.
       && [...Number(request['sessionEpoch']) > 0 ? structsIn(kafka) : [], ...kafkaParents].some((one) => (
-        isStruct(one['divergingEpoch']) || errorAt([one]) === 'OFFSET_OUT_OF_RANGE')
+        isStruct(one['divergingEpoch'])
+        || (errorAt([one]) === 'OFFSET_OUT_OF_RANGE' && errorAt(weirParents) === 'NONE'))
         && structsIn(request).some(({ partition, lastFetchedEpoch }) => (
           partition === one['partitionIndex'] && Number(lastFetchedEpoch) >= 0))),
     changesState: true
@@ -351,7 +405,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'all quotas are stored and applied as floating-point numbers',
     cost: 'such a quota cannot be copied to Kafka',
     allows: (one) => one.api === 'AlterClientQuotas' && hasErrors(one, 'INVALID_REQUEST', 'NONE')
-      && structsIn(one.request).some(({ value }) => typeof value === 'number' && !Number.isInteger(value)),
+      && structsIn(one.request).some(({ key, value, remove }) => (
+        /(byte|creation)_rate$/.test(String(key)) && remove === false && !Number.isInteger(value))),
     changesState: true
   },
   {
@@ -360,7 +415,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'sessions hold only what the client sent',
     cost: 'none for Java and librdkafka, which refresh their metadata after each of these errors. franz-go reports '
       + '`UNKNOWN_TOPIC_ID` to the program from the sixth in a row, as it does outside a session',
-    allows: ({ api, path, request, weirParents, kafkaParents }) => api === 'Fetch'
+    allows: ({ api, path, request, history, weirParents, kafkaParents }) => api === 'Fetch'
+      && callsOf(history, 'DeleteTopics').length > 0
       && Number(request['sessionEpoch']) > 0 && path === 'responses.partitions.errorCode'
       && errorAt(weirParents) === 'UNKNOWN_TOPIC_ID' && errorAt(kafkaParents) !== 'NONE'
   },
@@ -390,8 +446,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: '`INVALID_CONFIG`, since Kafka 4.0',
     why: 'small segments let tests see retention and compaction, and topics of Kafka 3 can be mirrored',
     cost: 'such a topic cannot be copied to Kafka 4, and has many files',
-    allows: (one) => hasErrors(one, 'INVALID_CONFIG', 'NONE') && structsIn(one.request).some(({ name, value }) => (
-      name === 'segment.bytes' && Number(value) < 2 ** 20)),
+    allows: (one) => hasErrors(one, 'INVALID_CONFIG', 'NONE') && sentFor(one).some(({ name, value }) => (
+      name === 'segment.bytes' && Number(value) >= 1024 && Number(value) < 2 ** 20)),
     changesState: true
   },
   {
@@ -430,9 +486,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'it creates both; it checks only against existing topics',
     why: 'their metrics would have the same name',
     cost: 'such a pair cannot be created; Kafka rejects it too when they come in separate requests',
-    allows: ({ api, request, weirParents }) => api === 'CreateTopics'
-      && errorAt(weirParents) === 'INVALID_TOPIC_EXCEPTION' && structsIn(request).some(({ name }) => (
-      name !== nameOf(weirParents[0]) && folded(name) === folded(nameOf(weirParents[0])))),
+    allows: ({ api, weirParents }) => api === 'CreateTopics' && errorAt(weirParents) === 'INVALID_TOPIC_EXCEPTION'
+      && structsIn(weirParents.at(-1)).some(({ name, errorCode }) => (
+        errorCode === 0 && name !== nameOf(weirParents[0]) && folded(name) === folded(nameOf(weirParents[0])))),
     changesState: true
   },
   {
@@ -440,16 +496,21 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'some such requests get no response',
     why: 'the client need not wait for its timeout',
     cost: 'none',
-    allows: ({ api, kafka, weir }) => api === 'AlterConfigs' && kafka === 'no response'
-      && new Set(structsIn(weir).filter((one) => errorAt([one]) === 'INVALID_REQUEST')
-        .map(({ resourceName }) => resourceName)).size === 1 && structsIn(weir).length === 3,
+    allows: ({ api, request, kafka, weir }) => {
+      if (api !== 'AlterConfigs' || kafka !== 'no response') return false
+      const namesOf = (structs: readonly Struct[]) => structs.flatMap(({ resourceName }) => resourceName ?? [])
+      const sent = namesOf(structsIn(request))
+      const rejected = namesOf(structsIn(weir).filter((one) => errorAt([one]) === 'INVALID_REQUEST'))
+      return sent.length === 2 && sent[0] === sent[1] && toJson(rejected) === toJson(sent)
+    },
     changesState: true
   },
   {
     here: 'AlterPartitionReassignments lists a repeated topic once, and a repeat of a partition gets `INVALID_REQUEST`',
     kafka: 'it handles each entry by itself',
     why: 'two targets for one partition contradict each other',
-    cost: 'the first entry counts. Java keeps reassignments in a map, and so sends no repeat',
+    cost: 'the first entry counts. Java keeps reassignments in a map, and so sends no repeat. kafkajs rejects a '
+      + 'repeated topic itself, and throws the error for a repeated partition',
     allows: (one) => one.api === 'AlterPartitionReassignments' && (isOfRepeated(one)
       || (one.path.endsWith('partitions.errorCode') && errorAt(one.weirParents) === 'INVALID_REQUEST'
         && isOfRepeated({ ...one, kafka: undefined, weir: one.weirParents[0] })))
@@ -472,8 +533,18 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     allows: (one) => one.api.endsWith('AlterConfigs')
       && hasErrors(one, 'INVALID_REQUEST', 'NONE', 'INVALID_CONFIG', 'UNKNOWN_TOPIC_OR_PARTITION',
         'INVALID_TOPIC_EXCEPTION', 'TOPIC_AUTHORIZATION_FAILED')
-      && structsIn(one.request).some(({ name, value, configOperation }) => (
+      && sentFor(one).some(({ name, value, configOperation }) => (
         value === null && configOperation !== 1 && typeof name === 'string' && name.endsWith('.throttled.replicas'))),
+    changesState: true
+  },
+  {
+    here: 'IncrementalAlterConfigs that appends an empty value to a list leaves the list as it is',
+    kafka: '`INVALID_CONFIG`, since the list would have an empty item',
+    why: 'the meaning is clear, and programs written for earlier releases must keep working',
+    cost: 'such a program fails with Kafka',
+    allows: (one) => one.api === 'IncrementalAlterConfigs' && hasErrors(one, 'INVALID_CONFIG', 'NONE')
+      && sentFor(one).some(({ name, value, configOperation }) => (
+        configOperation === 2 && value === '' && /policy$|replicas$/.test(String(name)))),
     changesState: true
   },
   {

@@ -58,14 +58,17 @@ async function runAll(addresses: Addresses) {
     }
     progress.update(results.length, `${findings.size} kinds of difference`)
   }
-  const postponed: number[] = []
+  const postponed: SeedResult[] = []
   await inParallel(Array.from({ length: runs }, (_, index) => firstSeed + index), concurrency, async (seed) => {
     if (performance.now() > endMs) return
     const result = await runSeed(addresses, seed, generators, isKnown)
-    if (mayBeOverload(result)) postponed.push(seed)
+    if (mayBeOverload(result)) postponed.push(result)
     else add(result)
   })
-  for (const seed of postponed) add(await runSeed(addresses, seed, generators))
+  for (const { recording: { seed }, divergence } of postponed) {
+    const alone = await runSeed(addresses, seed, generators)
+    add(alone.divergence === undefined ? { ...alone, unconfirmed: divergence } : alone)
+  }
   progress.stop()
   await inParallel([...findings.values()], concurrency, async (finding) => {
     finding.example = await shrink(addresses, finding.example, shrinkMs)

@@ -73,7 +73,8 @@ export class Normalizer {
 
   /** Removes what belongs to other plays, or cannot be compared. */
   #own(value: unknown, field: string, request: string): unknown {
-    if (field === 'records') return this.#own(decodeBatches((value ?? Buffer.of()) as Uint8Array), '', request)
+    // Null stays null: librdkafka cannot parse it.
+    if (field === 'records' && value instanceof Uint8Array) return this.#own(decodeBatches(value), '', request)
     // Clients treat null like an empty list here, and Kafka sends either.
     if (field === 'abortedTransactions' && value === null) return []
     if (value instanceof Uint8Array) return replaceInBytes(value, this.prefix, OWN)

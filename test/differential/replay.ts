@@ -1,7 +1,7 @@
 // Replays what Kafka said with Weir, up to the first difference that is not intended.
 
-import { differencesOf, type Difference, type Divergence } from './compare.ts'
-import { INTENDED_DIFFERENCES } from './intended-differences.ts'
+import { classify } from './classify.ts'
+import { differencesOf, type Divergence } from './compare.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 import { BRISK, PATIENT, Player, type Patience } from './player.ts'
 import { errorText } from './print.ts'
@@ -26,11 +26,11 @@ export async function replay(address: string, exchanges: readonly Exchange[], pa
       const weir = await player.play(step, (response) => judge(response).unlisted.length === 0)
       const { listed, unlisted } = judge(weir)
       for (const entry of listed) intended.add(entry)
-      if (listed.some(({ changesState }) => changesState)) return { compared: index, intended, divergence: undefined }
       if (unlisted.length > 0) {
         const divergence = { exchanges: exchanges.slice(0, index + 1), weir, differences: unlisted }
         return { compared: index, intended, divergence }
       }
+      if (listed.some(({ changesState }) => changesState)) return { compared: index, intended, divergence: undefined }
     }
     return { compared: exchanges.length, intended, divergence: undefined }
   } finally {
@@ -42,13 +42,6 @@ export async function replay(address: string, exchanges: readonly Exchange[], pa
 export async function replayStored(address: string, exchanges: readonly Exchange[]): Promise<Replay> {
   const first = await replay(address, exchanges, BRISK)
   return first.divergence === undefined ? first : replay(address, exchanges, PATIENT)
-}
-
-function classify(differences: readonly Difference[]) {
-  const entries = differences.map((one) => INTENDED_DIFFERENCES.find(({ allows }) => allows?.(one) === true))
-  return {
-    listed: entries.filter((entry) => entry !== undefined),
-    unlisted: differences.filter((_, index) => entries[index] === undefined) }
 }
 
 /** Plays some steps of a recording with Kafka again. A poll ends early when it gets its earlier response twice. */

@@ -19,8 +19,12 @@ export interface SeedResult extends Replay {
 const DEADLINE_ERRORS: ReadonlySet<unknown> = new Set([
   'BROKER_NOT_AVAILABLE', 'COORDINATOR_NOT_AVAILABLE', 'NOT_ENOUGH_REPLICAS', 'REQUEST_TIMED_OUT'])
 
-export function mayBeOverload({ divergence }: Replay): boolean {
-  return divergence?.differences.some(({ weirParents }) => DEADLINE_ERRORS.has(errorAt(weirParents))) ?? false
+function errorsOfWeir({ divergence }: Replay): unknown[] {
+  return divergence?.differences.map(({ weirParents }) => errorAt(weirParents)) ?? []
+}
+
+export function mayBeOverload(replayed: Replay): boolean {
+  return errorsOfWeir(replayed).some((error) => DEADLINE_ERRORS.has(error))
 }
 
 /** `known` says whether a difference has been confirmed for another seed, which saves confirming it again. */
@@ -29,7 +33,10 @@ export async function runSeed(addresses: Addresses, seed: number, generators: re
   const generator = new Dice(-seed).weighted(generators.map((one) => [one.weight, one] as const))
   const recording = await record(addresses.kafka, generator, seed)
   const first = await replay(addresses.weir, recording.exchanges, BRISK)
-  if (first.divergence === undefined || known(first)) return { ...first, recording, unconfirmed: undefined }
+  // An internal error is a fault even if it depends on timing.
+  if (first.divergence === undefined || known(first) || errorsOfWeir(first).includes('UNKNOWN_SERVER_ERROR')) {
+    return { ...first, recording, unconfirmed: undefined }
+  }
   const exchanges = await rerecord(addresses.kafka, recording.exchanges, PATIENT)
   const second = await replay(addresses.weir, exchanges, PATIENT)
   return {
