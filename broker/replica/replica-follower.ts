@@ -4,7 +4,7 @@
 // Source: KIP-101, KIP-279, KIP-320 (truncation by leader epoch, repeated until the logs agree).
 
 import { Semaphore } from '../../src/base/async.ts'
-import { ErrorCode, errorName } from '../../src/base/error-code.ts'
+import { ErrorCode, errorName, type Fault } from '../../src/base/error-code.ts'
 import {
   DiskError, type Logger, type MessageStream, type Metrics, type Network, type NetworkError, type Peer, type Timers
 } from '../../src/ports.ts'
@@ -276,19 +276,28 @@ export class ReplicaFollower {
     if (push.batches.length > 0 && !partition.log.takesReplicas) this.#awaitSpace(followed)
     if (push.batches.length > 0 && !followed.dropping) {
       const result = partition.log.appendReplicated(push.batches)
-      if (!result.ok) {
-        this.#needs.logger.error('pushed batches do not fit: subscribes again', {
-          topic: partition.topic, partition: partition.index, leader: this.#needs.leaderId,
-          code: errorName(result.fault.code), reason: result.fault.message })
-        this.#subscribeLater(followed)
-        return
-      }
+      if (!result.ok) return this.#appendFailed(followed, result.fault, push.logStartOffset)
       followed.backoffMs = FIRST_BACKOFF_MS
       this.#needs.metrics.count('weir_replicated_bytes_total', push.batches.length)
     }
     partition.followHighWatermark(push.highWatermark)
     partition.followLogStart(push.logStartOffset)
     if (partition.ackableEnd > followed.ackedOffset) this.#acknowledgeSoon(followed)
+  }
+
+  #appendFailed(followed: FollowedPartition, { code, message }: Fault, leaderLogStart: number): void {
+    const { index, log, topic } = followed.partition
+    const details = { topic, partition: index, leader: this.#needs.leaderId, code: errorName(code), reason: message }
+    const lastOffset = log.logEndOffset - 1
+    if (code === ErrorCode.OFFSET_OUT_OF_RANGE && lastOffset < leaderLogStart && lastOffset >= log.logStartOffset) {
+      // The leader was trimmed inside the batch, and forgot that the logs diverge before its log start offset. Without
+      // the last batch this log ends before that offset, and starts again there.
+      this.#needs.logger.info('truncating a batch that diverges before the log start offset of the leader', details)
+      this.#rewrite(followed, () => log.truncateTo(lastOffset))
+    } else {
+      this.#needs.logger.error('pushed batches do not fit: subscribes again', details)
+      this.#subscribeLater(followed)
+    }
   }
 
   /** Drops batches until there is space, then subscribes again from the end of this log. */

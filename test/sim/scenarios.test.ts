@@ -4,6 +4,7 @@
 import { expect } from 'chai'
 
 import type { Delivery, Weir } from '../../src/client/types.ts'
+import { produce } from './scenario-records.ts'
 import { scenario } from './scenario.ts'
 
 async function readAll(weir: Weir): Promise<string[]> {
@@ -153,6 +154,30 @@ describe('scenarios', () => {
       for (const node of cluster.brokers) if (node !== late) node.kill()
       expect(await world.until(() => leader() === late, 10_000)).to.equal(true)
       expect(await readAll(weir)).to.deep.equal(['c'])
+    }))
+
+  // Swarm seed 2124. The trim moved the start of the new leader's epoch into its first batch, so the former leader
+  // truncated too little, and that batch never fit.
+  it('a former leader gets in sync although its successor was trimmed inside its first batch', () => scenario(23, 1,
+    async ({ world, cluster, weir, leader }) => {
+      await produce(weir, 't', ['a'])
+      const former = leader()
+      const others = cluster.brokers.filter((node) => node !== former)
+      const heal = cluster.split([former.name], others.map(({ name }) => name))
+      const unreplicated = weir.producer({ acks: 1, idempotent: false })
+      for (const value of ['x', 'y', 'z']) await unreplicated.send({ topic: 't', value })
+      await world.sleep(100)
+      former.kill()
+      heal()
+      expect(await world.until(() => others.includes(leader()), 10_000)).to.equal(true)
+      await produce(weir, 't', ['b', 'c', 'd'])
+      await weir.admin.trimPartition({ topic: 't', partition: 0 }, 2)
+      former.start()
+      const isr = () => [...cluster.image?.topics.values() ?? []][0]?.partitions[0]?.isr ?? []
+      expect(await world.until(() => isr().includes(former.id), 10_000)).to.equal(true)
+      for (const node of others) node.kill()
+      expect(await world.until(() => isr().length === 1, 10_000)).to.equal(true)
+      expect(await readAll(weir)).to.deep.equal(['c', 'd'])
     }))
 
   for (const { syncMs, seed } of [{ syncMs: 40, seed: 20 }, { syncMs: 200, seed: 21 }, { syncMs: 800, seed: 22 }]) {
