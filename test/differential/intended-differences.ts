@@ -140,7 +140,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     allows: (one) => ANSWERED_ONCE.has(one.api) && isOfRepeated(one)
   },
   {
-    here: 'A commit of more than 10,000 offsets stores only the last one of a repeated partition',
+    here: 'A commit of more than 1,000 offsets stores only the last one of a repeated partition',
     kafka: 'it stores each, and fails when they exceed one batch',
     why: 'encoding them all would stall the broker for seconds',
     cost: 'none: the last offset counts in both'

@@ -54,7 +54,12 @@ describe('reading and weaker acknowledgements', () => {
       const ledger = new Ledger(stage.weir, { topic, partitions: 2, producer: { acks } }).start()
       await ledger.progress(50)
       await ledger.stop()
-      await pause(50)
+      // An acknowledgement comes before the record is committed, and so before it can be read.
+      await until(async () => {
+        const ends = await stage.weir.admin.offsets(topic, 'end')
+        const committed = ends.reduce((sum, { offset }) => sum + offset, 0)
+        return committed >= ledger.ackedCount ? undefined : `${committed} of ${ledger.ackedCount} are committed`
+      })
       expect(await ledger.check()).to.include({ ...KEPT, failed: 0 })
       await expectSameReplicas(stage.cluster, stage.weir, topic)
     }
