@@ -1,7 +1,7 @@
 // Looks at the files of all replicas of a partition: at rest they must be the same, byte for byte.
 
 import type { Weir } from '../../src/client/types.ts'
-import { batchBytes, baseOffset, partitionLeaderEpoch, recordCount } from '../../src/records/batch.ts'
+import { batchBytes, baseOffset, checkBatch, partitionLeaderEpoch, recordCount } from '../../src/records/batch.ts'
 import type { Cluster, TestNode } from '../../src/testing/cluster.ts'
 import { until } from './ledger.ts'
 import { withoutPreallocation } from './log-bytes.ts'
@@ -29,9 +29,9 @@ export function allInSync(weir: Weir, topic: string): Promise<void> {
   })
 }
 
-/** Waits until every replica is in sync and all logs are equal. Fails when that does not come to pass. */
+/** Waits until every replica is in sync and all logs are equal. That may take a scrub, which starts after 5 s. */
 export function expectSameReplicas(cluster: Cluster, weir: Weir, topic: string): Promise<void> {
-  return until(() => difference(cluster, weir, topic))
+  return until(() => difference(cluster, weir, topic), 30_000)
 }
 
 async function difference(cluster: Cluster, weir: Weir, topic: string): Promise<string | undefined> {
@@ -58,7 +58,7 @@ function firstDifference(a: Uint8Array, b: Uint8Array): string {
     if (size !== batchBytes(b, at) || !equal(a.subarray(at, at + size), b.subarray(at, at + size))) break
     at += size
   }
-  const describe = (log: Uint8Array) => (at >= log.length ? 'end of log'
-    : `offset ${baseOffset(log, at)}, ${recordCount(log, at)} records, epoch ${partitionLeaderEpoch(log, at)}`)
+  const describe = (log: Uint8Array) => (at >= log.length ? 'end of log' : checkBatch(log, at, log.length)
+    ?? `offset ${baseOffset(log, at)}, ${recordCount(log, at)} records, epoch ${partitionLeaderEpoch(log, at)}`)
   return `at byte ${at} ${describe(a)} against ${describe(b)}`
 }
