@@ -5,6 +5,9 @@ import { BATCH_HEADER_BYTES, batchBytes, magic } from '../../src/records/batch.t
 /** Removes the preallocation after the last batch. Leaves the file as it is when other bytes follow. */
 export function withoutPreallocation(bytes: Uint8Array): Uint8Array {
   let end = 0
-  while (end + BATCH_HEADER_BYTES < bytes.length && magic(bytes, end) !== 0) end += batchBytes(bytes, end)
+  while (end + BATCH_HEADER_BYTES < bytes.length && magic(bytes, end) !== 0) {
+    if (batchBytes(bytes, end) < BATCH_HEADER_BYTES) return bytes
+    end += batchBytes(bytes, end)
+  }
   return bytes.subarray(end).some((byte) => byte !== 0) ? bytes : bytes.subarray(0, end)
 }

@@ -1,6 +1,7 @@
 // Looks at the files of all replicas of a partition: at rest they must be the same, byte for byte.
 
 import type { Weir } from '../../src/client/types.ts'
+import { DiskError } from '../../src/ports.ts'
 import { batchBytes, baseOffset, checkBatch, partitionLeaderEpoch, recordCount } from '../../src/records/batch.ts'
 import type { Cluster, TestNode } from '../../src/testing/cluster.ts'
 import { until } from './ledger.ts'
@@ -31,7 +32,11 @@ export function allInSync(weir: Weir, topic: string): Promise<void> {
 
 /** Waits until every replica is in sync and all logs are equal. That may take a scrub, which starts after 5 s. */
 export function expectSameReplicas(cluster: Cluster, weir: Weir, topic: string): Promise<void> {
-  return until(() => difference(cluster, weir, topic), 30_000)
+  // A repair may replace a segment between the listing and the read.
+  return until(() => difference(cluster, weir, topic).catch((error: unknown) => {
+    if (!(error instanceof DiskError)) throw error
+    return error.message
+  }), 30_000)
 }
 
 async function difference(cluster: Cluster, weir: Weir, topic: string): Promise<string | undefined> {
