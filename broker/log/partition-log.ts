@@ -389,10 +389,13 @@ export class PartitionLog {
     })
   }
 
-  /** Removes everything, so that a follower can copy the log of a leader that has this purged offset. */
-  clearForCopy(purgedOffset: number): Promise<void> {
+  /**
+   * Removes everything, so that a follower can copy the log of a leader that has this purged offset. The log keeps its
+   * end offset if that of the leader starts there.
+   */
+  clearForCopy(purgedOffset: number, leaderLogStart = -1): Promise<void> {
     return this.#runExclusive(async () => {
-      const start = this.#logStartOffset
+      const start = leaderLogStart === this.#logEndOffset ? leaderLogStart : this.#logStartOffset
       if (start < this.#logEndOffset) await this.#truncate(start)
       await this.#restartAt(start)
       await this.compaction.savePurgedOffset(purgedOffset)

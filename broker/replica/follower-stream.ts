@@ -92,7 +92,13 @@ export function checkPosition(
 export function mustRebuild(partition: Partition, replicaId: number, request: FollowRequest): Result<boolean> {
   const { purgedOffset } = partition.log.compaction
   const leader = partition.leader!
-  if (request.purgedOffset === undefined || request.fetchOffset >= purgedOffset) return ok(false)
+  if (request.purgedOffset === undefined) return ok(false)
+  // The high watermark, and so the log start offset, never passes a record in which a member of the ISR differs.
+  if (mayDivergeBeforeStart(partition, request) && !leader.otherMembers.includes(replicaId)) {
+    leader.forgetProgress(replicaId)
+    return ok(true)
+  }
+  if (request.fetchOffset >= purgedOffset) return ok(false)
   const isEmpty = request.lastFetchedEpoch < 0
   if (isEmpty ? request.purgedOffset >= purgedOffset : leader.hasKeptFor(replicaId, request.fetchOffset)) {
     return ok(false)
@@ -101,6 +107,16 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   if (leader.otherMembers.includes(replicaId)) return refuseWith(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   leader.forgetProgress(replicaId)
   return ok(true)
+}
+
+/**
+ * True when the epoch of the follower's last record has been deleted here, so that the logs cannot be compared. The
+ * follower may have records, producers and open transactions that this log never had.
+ */
+function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): boolean {
+  const { fetchOffset, lastFetchedEpoch, logStartOffset } = request
+  return lastFetchedEpoch >= 0 && logStartOffset < fetchOffset
+    && log.epochAt(fetchOffset - 1) < 0 && log.epochAt(fetchOffset) !== lastFetchedEpoch
 }
 
 export class FollowerStream {

@@ -259,8 +259,9 @@ export class ReplicaFollower {
     if (followed === undefined || !this.#isCurrent(followed)) return
     const code = push.status?.code ?? 0
     if (push.diverging !== null && push.diverging !== undefined) this.#diverged(followed, push.diverging)
-    else if (push.rebuildPurgedOffset !== undefined) this.#rebuild(followed, push.rebuildPurgedOffset)
-    else if (code !== 0) this.#refused(followed, code, push.logStartOffset)
+    else if (push.rebuildPurgedOffset !== undefined) {
+      this.#rebuild(followed, push.rebuildPurgedOffset, push.logStartOffset)
+    } else if (code !== 0) this.#refused(followed, code, push.logStartOffset)
     else this.#append(followed, push)
   }
 
@@ -362,13 +363,16 @@ export class ReplicaFollower {
   }
 
   /** Clears the log, and then copies the leader's from its start. */
-  #rebuild(followed: FollowedPartition, purgedOffset: number): void {
+  #rebuild(followed: FollowedPartition, purgedOffset: number, leaderLogStart = -1): void {
     const { index, log, topic } = followed.partition
-    if (log.logStartOffset < log.logEndOffset) {
+    if (leaderLogStart === log.logEndOffset) {
+      this.#needs.logger.info('the leader has deleted all records of this replica, clearing it', {
+        topic, partition: index, leaderLogStart })
+    } else if (log.logStartOffset < log.logEndOffset) {
       this.#needs.logger.warn('replica cannot continue from the compacted log of its leader, rebuilding it', {
         topic, partition: index, logEndOffset: log.logEndOffset, purgedOffset })
     }
-    this.#rewrite(followed, () => log.clearForCopy(purgedOffset))
+    this.#rewrite(followed, () => log.clearForCopy(purgedOffset, leaderLogStart))
   }
 
   #rewrite(followed: FollowedPartition, change: () => Promise<void>): void {

@@ -4,7 +4,9 @@ import { expect } from 'chai'
 
 import { replicaService } from '../../broker/listener/grpc/replica-service.ts'
 import type { Partition } from '../../broker/replica/partition.ts'
+import { noop } from '../../src/base/async.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
+import { baseOffset } from '../../src/records/batch.ts'
 import type { ReplicaRequest } from '../../src/rpc/messages.ts'
 import { batch } from '../log/samples.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
@@ -40,9 +42,9 @@ class Pair {
     for (const broker of this.brokers) await broker.apply(...records)
   }
 
-  async elect(leader: number): Promise<void> {
+  async elect(leader: number, isr = [1, 2]): Promise<void> {
     await this.apply([{
-      kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: ++this.#partitionEpoch, leader }])
+      kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: ++this.#partitionEpoch, leader, isr }])
   }
 
   replica(brokerId: number): Partition { return this.brokers[brokerId - 1]!.replicas.partition(TOPIC_ID, 0)! }
@@ -172,6 +174,65 @@ describe('replica follower', () => {
     expect(pair.replica(2).log.logStartOffset).to.equal(4)
     await pair.stop()
   })
+
+  for (const unreplicated of [1, 3]) {
+    it(`forgets ${unreplicated} batches that diverge before the log start offset of its leader`, async () => {
+      const pair = await new Pair().start()
+      pair.append(1, 2)
+      await pair.agree(2)
+      pair.network.cut('b1', 'b2')
+      const { log } = pair.replica(1)
+      for (let baseSequence = 0; baseSequence < unreplicated; baseSequence++) {
+        log.append(batch(0, { producerId: 7, producerEpoch: 0, baseSequence, transactional: true }), 0)
+      }
+      expect(log.transactions.has(7)).to.equal(true)
+      await pair.elect(2, [2])
+      pair.append(2, 3)
+      await pair.time.advance(50)
+      pair.replica(2).log.deleteRecordsBefore(3)
+      pair.network.healAll()
+      await pair.agree(5)
+      expect([log.logStartOffset, log.lastStableOffset, log.producer(7)]).to.deep.equal([3, 5, undefined])
+      expect(pair.metrics.counts.get('weir_truncated_below_high_watermark_total') ?? 0).to.equal(0)
+      expect(pair.brokers[0]!.ports.logger.texts('warn').join()).to.not.include('compacted')
+      await pair.stop()
+    })
+  }
+
+  it('forgets a record that diverges before the first batch of a leader that copied a compacted log', async () => {
+    const pair = await new Pair().start()
+    pair.network.cut('b1', 'b2')
+    pair.append(1, 3)
+    const { log } = pair.replica(2)
+    await pair.time.result(log.truncateFullyAndStartAt(2))
+    await pair.elect(1)
+    expect(log.appendReplicated(batch(4, { leaderEpoch: 1 })).ok).to.equal(true)
+    await pair.elect(2, [2])
+    pair.network.healAll()
+    await pair.agree(5)
+    const read = pair.replica(1).log.read({ offset: 2, endOffset: 5, maxBytes: 1_000, atLeastOneBatch: true })
+    expect(baseOffset((await pair.time.result(Promise.resolve(read))).bytes)).to.equal(4)
+    await pair.stop()
+  })
+
+  for (const isr of [[1, 2], [2]]) {
+    it(`keeps the producers of deleted records that its leader had too, ISR ${isr.join()}`, async () => {
+      const pair = await new Pair().start()
+      pair.replica(1).leader!.append(batch(0, { producerId: 7, producerEpoch: 0, baseSequence: 0 }))
+      await pair.agree(1)
+      // Outside the ISR it is known only because the follower has deleted them too.
+      if (isr.length === 1) pair.replica(1).leader!.deleteRecordsBefore(1, noop)
+      await pair.time.advance(500)
+      pair.network.cut('b1', 'b2')
+      await pair.elect(2, isr)
+      pair.replica(2).log.deleteRecordsBefore(1)
+      pair.append(2, 1)
+      pair.network.healAll()
+      await pair.agree(2)
+      expect(pair.replica(1).log.producer(7)).to.not.equal(undefined)
+      await pair.stop()
+    })
+  }
 
   it('deletes the records that its leader deletes, and tells when they are gone', async () => {
     const pair = await new Pair().start()
