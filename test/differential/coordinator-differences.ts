@@ -221,5 +221,12 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     allows: ({ api, path, kafka, weir, kafkaParents: [producer] }) => api === 'DescribeProducers'
       && path.endsWith('lastTimestamp') && kafka === NOW && producer!['currentTxnStartOffset'] === -1
       && producer!['coordinatorEpoch'] !== -1 && weir === RECORD_TIME
+  },
+  {
+    here: 'A LeaveGroup that names more than 500 members is served like several requests of 500',
+    kafka: 'all members leave together',
+    why: 'other requests get a turn in between',
+    cost: 'a member of a consumer-protocol group that is repeated in a later part gets `UNKNOWN_MEMBER_ID` there, '
+      + 'although it has left; Java keeps the members in a set. The group may rebalance more than once'
   }
 ]
