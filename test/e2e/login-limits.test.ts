@@ -8,9 +8,11 @@ import { connect as connectTls } from 'node:tls'
 import { expect } from 'chai'
 
 import { parseAddress } from '../../src/base/address.ts'
+import { withTimeout } from '../../src/base/async.ts'
 import { LocalCluster } from '../../src/cli/local-cluster.ts'
 import { connect, readClientFile } from '../../src/client/index.ts'
 import { metadata, saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
+import { systemTimers } from '../../src/os/system.ts'
 import { frameHead, frameKind } from '../../src/rpc/direct-frames.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
@@ -164,7 +166,8 @@ describe('limits before authentication', () => {
       const direct = connectTls({ ...parseAddress(cluster.bootstrap[0]!)!, ca }).on('error', () => { /* reset */ })
       cleanUps.push(() => { direct.destroy() })
       direct.resume().write(frameHead(frameKind.open, 100))
-      await Promise.all([dial(), direct].map((one) => new Promise((resolve) => { one.once('close', resolve) })))
+      const closed = [dial(), direct].map((one) => new Promise((resolve) => { one.once('close', resolve) }))
+      await withTimeout(systemTimers(), Promise.all(closed), 25_000, () => new Error('a connection is still open'))
       expect(await getMetadata()).to.equal('0')
       expect(streaming.destroyed).to.equal(false)
     })

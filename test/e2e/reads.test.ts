@@ -131,8 +131,9 @@ describe('reading and weaker acknowledgements', () => {
     const topic = await quiet('poll')
     const leader = await leaderPeer(topic)
     let answered = false
+    // The call fails before the wait would end.
     const poll = leader.call(methods.data.fetch, {
-      maxWaitMs: 20_000, minBytes: 1, maxBytes: 0, form: 0,
+      maxWaitMs: 30_000, minBytes: 1, maxBytes: 0, form: 0,
       partitions: [{ topic, partition: 0, offset: 0, maxBytes: 0 }] }, 25_000).finally(() => { answered = true })
     await pause(50)
     expect(answered).to.equal(false)

@@ -8,10 +8,11 @@ import { connect as connectTls } from 'node:tls'
 import { expect } from 'chai'
 
 import { parseAddress } from '../../src/base/address.ts'
-import { deferred, noop } from '../../src/base/async.ts'
+import { deferred, noop, withTimeout } from '../../src/base/async.ts'
 import { secureNodes } from '../../src/cli/secure-files.ts'
 import { startEndpoint } from '../../src/observe/endpoint.ts'
 import { Certificates } from '../../src/os/certificates.ts'
+import { systemTimers } from '../../src/os/system.ts'
 import { stream, unary, type Handler } from '../../src/ports.ts'
 import type { ListenerLimits } from '../../src/rpc/connection-limits.ts'
 import { frameHead, frameKind } from '../../src/rpc/direct-frames.ts'
@@ -137,7 +138,8 @@ describe('connection limits', () => {
     }
 
     it('closes a connection that does not complete its TLS handshake', async () => {
-      await closed(await start(tls))
+      // Without the limit, Node.js would close it after two minutes.
+      await withTimeout(systemTimers(), closed(await start(tls)), 60_000, () => new Error('it is still open'))
     })
 
     it('serves at most 32 requests on a connection', async () => {

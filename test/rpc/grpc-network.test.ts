@@ -183,7 +183,7 @@ describe('calls over gRPC', () => {
     await listeners.pop()!.close(0)
     const peer = dial(address)
     for (let attempt = 0; attempt < 3; attempt++) {
-      // The deadline is far beyond the limit of this test: waiting for it would fail here.
+      // A call that waited for its deadline would fail with another code.
       expect(await failureOf(call(peer, REQUEST, 60_000))).to.be.instanceOf(NetworkError)
         .with.property('code', 'UNAVAILABLE')
     }
