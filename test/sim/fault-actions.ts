@@ -78,7 +78,13 @@ export class FaultActions {
       case 'moveLeaders': {
         const { id } = this.#any(brokers)
         return this.#runAdminCommand(name, `off b${id}`, async ({ admin }) => {
-          await admin.drainBroker(id)
+          await admin.drainBroker(id).catch(async (error: unknown) => {
+            // A request that timed out may still arrive, until shortly after the faults have ended.
+            await this.#cluster.world.until(() => this.#phase.isOver, Infinity, 200)
+            await this.#cluster.world.sleep(1_000)
+            await admin.resumeBroker(id)
+            throw error
+          })
           await admin.resumeBroker(id)
         })
       }
