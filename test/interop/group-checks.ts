@@ -13,6 +13,7 @@ import { within } from './within.ts'
 export const PARTITIONS = 6
 const PER_PARTITION = 5
 const POLL_MS = 300
+const SLOW_POLL_MS = 2_000
 const POLL_RECORDS = 1_000
 /** Longer than a session of the new protocol, whose length the cluster decides: 45 s with Kafka. */
 const SETTLE_MS = 60_000
@@ -86,10 +87,23 @@ export class Group {
     })
   }
 
-  async #poll(): Promise<readonly Polled[]> {
-    const polled = await Promise.all(this.members.map((member) => member.poll(POLL_RECORDS, POLL_MS)))
-    for (const { value } of polled.flatMap(({ records }) => records)) this.#read.add(textOf(value))
-    return polled
+  /** In some clients a poll blocks until a rebalance is complete, for which the other members must go on polling. */
+  #poll(): Promise<readonly Polled[]> {
+    const waiting = new Set(this.members)
+    const slowMs = performance.now() + SLOW_POLL_MS
+    const pollOnce = async (member: Program) => {
+      const polled = await member.poll(POLL_RECORDS, POLL_MS).finally(() => waiting.delete(member))
+      for (const { value } of polled.records) this.#read.add(textOf(value))
+      return polled
+    }
+    return Promise.all(this.members.map(async (member) => {
+      let polled = await pollOnce(member)
+      while (waiting.size > 0) {
+        if (performance.now() < slowMs) await sleep(10)
+        else polled = await pollOnce(member)
+      }
+      return polled
+    }))
   }
 }
 
