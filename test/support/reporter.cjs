@@ -10,6 +10,10 @@ function reasonOf(error) {
 }
 
 class ClosingLineReporter extends reporters.Spec {
+  /**
+   * @param {import('mocha').Runner} runner
+   * @param {import('mocha').MochaOptions} options
+   */
   constructor(runner, options) {
     super(runner, options)
     // The details follow only at the end, which an interrupted run does not reach.
