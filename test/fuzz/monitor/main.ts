@@ -1,7 +1,7 @@
 // Preloaded into each node of the fuzzer's cluster. Measures the CPU time of the turns of its event loop and its
 // memory, and reports both on a Unix socket beside the node's directory.
 
-import { openSync, readSync } from 'node:fs'
+import { openSync, readFileSync, readSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { dirname } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
@@ -54,7 +54,7 @@ function monitor(directory: string): void {
       cpuMs = readCpuMs()
       const { external, heapUsed } = process.memoryUsage()
       socket.write(JSON.stringify({
-        cpuMs, longestTurnMs, peakRssBytes: process.resourceUsage().maxRSS * 1024, usedBytes: heapUsed + external,
+        cpuMs, longestTurnMs, peakRssBytes: peakRssKib() * 1024, usedBytes: heapUsed + external,
         idleMs: performance.eventLoopUtilization().idle, processCpuMs: processCpuMs()
       } satisfies Measurement))
       longestTurnMs = 0
@@ -71,3 +71,10 @@ function collectGarbage(): void {
 }
 
 if (isMainThread) monitor(dirname(process.argv.at(-1)!))
+
+/** On Linux `maxRSS` starts at the size of the parent process. */
+function peakRssKib(): number {
+  if (process.platform !== 'linux') return process.resourceUsage().maxRSS
+  const peak = /^VmHWM:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))
+  return peak === null ? process.resourceUsage().maxRSS : Number(peak[1])
+}
