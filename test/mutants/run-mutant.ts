@@ -30,15 +30,29 @@ export interface MutantResult {
   readonly seconds: number
 }
 
-/** Runs seeds 1 to `seeds` in the build under `tree`. */
+/** Runs seeds 1 to `seeds` in the build under `tree`. A seed that also fails without the mutant does not count. */
 export async function runMutant(mutant: Mutant, tree: string, seeds: number): Promise<MutantResult> {
+  let seconds = 0
+  for (let first = 1; ;) {
+    const result = await runSeeds(mutant, tree, first, seeds)
+    seconds += result.seconds
+    const seed = result.killedAfter
+    if (seed === undefined || (await runSeeds(mutant, '.', seed, seed)).killedAfter === undefined) {
+      return { ...result, seconds }
+    }
+    process.stderr.write(`${mutant.tool} seed ${seed} fails without mutant ${mutant.id}, too: skipped\n`)
+    first = seed + 1
+  }
+}
+
+async function runSeeds(mutant: Mutant, tree: string, first: number, seeds: number): Promise<MutantResult> {
   const worker = pathToFileURL(resolve(tree, 'dist/test', WORKERS[mutant.tool]))
   const pool = new WorkerPool<MutantTask, MutantOutcome>(worker, SEED_LIMIT_MS)
-  let next = 1
+  let next = first
   let killer: { readonly seed: number; readonly failure: Failure } | undefined
   try {
     const { seconds } = await runBatch(pool, {
-      what: `mutant ${mutant.id}`, total: seeds,
+      what: `mutant ${mutant.id}`, total: seeds - first + 1,
       next: () => (killer !== undefined || next > seeds ? undefined
         : { simulator: mutant.tool, tree, seed: next++ }),
       took: ({ seed }, answer) => {
