@@ -2,7 +2,7 @@
 // the controllers reach each other, and those brokers would not serve for as long as it lasts.
 //
 // Such a broker keeps asking the standbys for the active controller, so they can tell it from one that is down.
-// Whether it is fenced does not matter: if only the responses are lost, it is fenced and unfenced again and again.
+// Whether it is fenced does not matter: if only the responses are lost, its requests may keep its session alive.
 
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Logger } from '../src/ports.ts'

@@ -165,7 +165,7 @@ export class BrokerStream {
       if (!broker.fenced) this.#submitOnce(() => controller.submit({ kind: 'fenceBroker', ...own }))
     } else if (message.wantShutdown) {
       this.#submitOnce(() => this.#drain(id))
-    } else if (broker.fenced && message.metadataOffset >= epoch) {
+    } else if (broker.fenced && message.metadataOffset >= epoch && !message.missesResponses) {
       this.#submitOnce(() => controller.submit({ kind: 'unfenceBroker', ...own }))
     }
     if (!this.#reader!.pump()) this.#sendHeartbeat()

@@ -84,6 +84,18 @@ describe('broker service', () => {
       expect(await states()).to.deep.equal(['1 active'])
     })
 
+    it('does not unfence a broker while it misses the responses', async () => {
+      await alone()
+      const broker = await bench.registered(1)
+      broker.heartbeatFields = { missesResponses: true }
+      broker.open()
+      await bench.time.advance(1_000)
+      expect(await states()).to.deep.equal(['1 fenced'])
+      broker.heartbeatFields = {}
+      await bench.time.advance(200)
+      expect(await states()).to.deep.equal(['1 active'])
+    })
+
     it('answers each heartbeat, with or without new metadata', async () => {
       await alone()
       const broker = await bench.broker(1)

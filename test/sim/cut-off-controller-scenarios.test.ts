@@ -50,7 +50,7 @@ describe('an active controller that brokers cannot reach', () => {
     expect(cluster.isWhole).to.equal(true)
   }))
 
-  it('is replaced when only its responses are lost, so that it unfences the brokers again and again', () => (
+  it('is replaced when only its responses are lost', () => (
     scenario(76, 2, async ({ cluster, world }) => {
       const old = cluster.activeController!
       cluster.split([old.name], cluster.brokers.map(({ name }) => name), 'out')
