@@ -213,6 +213,7 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const replicas: ReplicaManager = new ReplicaManager({
     brokerId, ports, config, logs, image, brokerEpoch, onUnreachable, recompress: options.recompress ?? recompressHere,
     proposeIsr: (partition, isr) => { isrUpdates.propose(partition, isr) },
+    lastControllerResponseMs: () => lifecycle.lastResponseMs,
     onReplicaFailed: (replica) => { failedReplicas.add(replica) }, isDisconnected: (id) => peers.disconnected.has(id),
     keepAlive: () => { lifecycle.keepAlive() }, onLead: (partition) => { coordinators.onLead(partition) }
   })

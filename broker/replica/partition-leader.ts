@@ -35,6 +35,8 @@ export interface PartitionLeaderNeeds {
   readonly lagMaxMs: number
   /** Epoch of the broker's registration; undefined when it is unregistered, fenced, draining or disconnected. */
   eligibleBrokerEpoch(brokerId: number): number | undefined
+  /** When the active controller last sent a message, on the monotonic clock. */
+  lastControllerResponseMs(): number
 }
 
 /** A follower's acknowledgement: everything before `offset` is safe there. */
@@ -271,9 +273,11 @@ export class PartitionLeader {
     if (this.#proposedIsr !== undefined) return
     this.advanceHighWatermark()
     const { image: { isr }, index, log, minIsr, topic } = this.#partition
+    // Lag counts only up to the controller's last response. To a leader that receives nothing every follower seems to
+    // lag, and it would remove the replicas that have to take over from it.
     const late = outOfSync({
       leaderId: this.#needs.brokerId, leaderEnd: log.logEndOffset, isr, followers: this.#followers,
-      nowMs: this.#needs.clock.monotonicMs(), lagMaxMs: this.#needs.lagMaxMs, minIsr })
+      nowMs: this.#needs.lastControllerResponseMs(), lagMaxMs: this.#needs.lagMaxMs, minIsr })
     if (late.length === 0) {
       this.#expandIsr()
       if (this.#isSettled) this.#needs.unsettled.delete(this)

@@ -36,6 +36,7 @@ export interface ReplicaManagerNeeds {
   /** The newest image; read at the moment of need. */
   image(): MetadataImage
   brokerEpoch(): number
+  lastControllerResponseMs: PartitionNeeds['lastControllerResponseMs']
   proposeIsr: PartitionNeeds['proposeIsr']
   readonly recompress: PartitionNeeds['recompress']
   /** A replica has begun to lead, in a new leader epoch. Its `watchers` tell when that is over. */
@@ -79,7 +80,7 @@ export class ReplicaManager {
     this.#partitionNeeds = {
       brokerId, recompress, clock, logger, unsettled: new Set(),
       waiterLimit: new WaiterLimit(config['max.parked.requests']), parkedMax: config['max.parked.requests'],
-      lagMaxMs: config['replica.lag.time.max.ms'],
+      lagMaxMs: config['replica.lag.time.max.ms'], lastControllerResponseMs: needs.lastControllerResponseMs,
       eligibleBrokerEpoch: (id) => {
         const broker = needs.image().brokers.get(id)
         return isActive(broker) && !needs.isDisconnected(id) ? broker.epoch : undefined

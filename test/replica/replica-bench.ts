@@ -56,7 +56,7 @@ export async function start(
     brokerId, ports, config, logs, image: () => image,
     brokerEpoch: () => image.brokers.get(brokerId)?.epoch ?? brokerId,
     proposeIsr: (_partition, isr) => { proposals.push(isr) },
-    isDisconnected: () => false,
+    isDisconnected: () => false, lastControllerResponseMs: () => time.monotonicMs(),
     onUnreachable: () => {}, onLead: () => {}, keepAlive: () => {}, onReplicaFailed: () => { faults++ } })
   return {
     ports: { ...ports, access: OPEN_ACCESS, quotas: new Quotas(time, () => new Map()) }, logs, replicas,

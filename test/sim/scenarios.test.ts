@@ -49,6 +49,19 @@ describe('scenarios', () => {
       expect((await readAll(weir)).filter((value) => value !== 'alone')).to.deep.equal(['before', 'safe'])
     }))
 
+  // Swarm seed 119: the leader received no acknowledgements, and the controller accepted an ISR of that leader alone.
+  it('a leader that can send but not receive keeps its followers in the ISR, and one takes over', () => scenario(14, 1,
+    async ({ world, cluster, weir, leader }) => {
+      const producer = weir.producer({ deliveryTimeoutMs: 8_000 })
+      await producer.send({ topic: 't', value: 'before' })
+      const old = leader()
+      cluster.split([old.name], cluster.nodes.map(({ name }) => name), 'in')
+      await producer.send({ topic: 't', value: 'during' })
+      await world.sleep(1_000)
+      expect(leader()).to.not.equal(old)
+      expect(await readAll(weir)).to.deep.equal(['before', 'during'])
+    }, 200))
+
   it('a topic is created once although the active controller is killed meanwhile', () => scenario(13, 1,
     async ({ world, cluster, weir }) => {
       const active = cluster.activeController!
