@@ -55,6 +55,16 @@ describe('the checker of progress during a fault', () => {
     expect(failures).to.deep.equal([])
   })
 
+  it('expects no write from a replica that a move has deleted, until it is in the ISR again', () => {
+    const movedBack = { replicas: ['b1', 'b2'], isr: ['b1'], minIsr: 1 }
+    progress.replicasChanged({ ...movedBack, replicas: ['b1'] })
+    progress.replicasChanged(movedBack)
+    failWrites(0, 2 * WITHIN_MS, topologyWith('b1'), movedBack)
+    expect(failures).to.deep.equal([])
+    failWrites(2 * WITHIN_MS, 4 * WITHIN_MS, topologyWith('b1'), { ...movedBack, isr: ['b1', 'b2'] })
+    expect(failures[0]).to.match(/^L6: .* b2 reach each other/)
+  })
+
   it('reports a cluster that is healthy after 5 s without a write', () => {
     failWrites(0, 5_000)
     report(5_000, true)

@@ -26,6 +26,8 @@ export class WriteProgress {
    * to the wrong side of a network partition.
    */
   #eligible: readonly string[] | undefined
+  /** Those of them whose replica a move has deleted since. They have the records only while they are in the ISR. */
+  readonly #deleted = new Set<string>()
   /** When the first of the current series of failed writes began, ms. */
   #failingSinceMs: number | undefined
   /** Since when writes have been failing although they are possible, ms. */
@@ -44,8 +46,14 @@ export class WriteProgress {
 
   needsHealthReport(nowMs: number): boolean { return nowMs - (this.#failingSinceMs ?? nowMs) >= HEALTH_WITHIN_MS }
 
+  /** Call it for every change of the replicas, since a later move may bring a broker back with an empty log. */
+  replicasChanged({ replicas }: PartitionState): void {
+    for (const broker of this.#eligible ?? []) if (!replicas.includes(broker)) this.#deleted.add(broker)
+  }
+
   succeeded({ isr }: PartitionState): void {
     this.#eligible = isr
+    this.#deleted.clear()
     this.#failingSinceMs = undefined
     this.#overdueSinceMs = undefined
     this.#healthyAtMs = undefined
@@ -57,7 +65,8 @@ export class WriteProgress {
     this.#failingSinceMs ??= write.beganMs
     this.#hasFailedSinceHealthy = write.beganMs >= (this.#healthyAtMs ?? Infinity)
     this.#eligible ??= state.isr
-    const able = promise && findWritableSet({ ...state, isr: this.#eligible }, promise.topology)
+    const isr = this.#eligible.filter((broker) => !this.#deleted.has(broker) || state.isr.includes(broker))
+    const able = promise && findWritableSet({ ...state, isr }, promise.topology)
     this.#overdueSinceMs = able && (this.#overdueSinceMs ?? write.beganMs)
     if (promise === undefined || able === undefined || write.endedMs - this.#overdueSinceMs! <= promise.withinMs) return
     this.#fail(`L6: writes do not resume during a fault: ${this.#name} took none for ${promise.withinMs} ms, although `

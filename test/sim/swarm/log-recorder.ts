@@ -23,6 +23,8 @@ export class LogRecorder {
   readonly topics = new Map<string, TopicImage>()
   /** By `topic-partition`: the highest offset that a trim has asked for. */
   readonly trimmed = new Map<string, number>()
+  /** Called after each change of the topics in the metadata. */
+  onTopicsChanged: (() => void) | undefined
   readonly #byTopicId = new Map<string, CommittedLog[]>()
   readonly #cluster: SimCluster
   readonly #plan: SwarmPlan
@@ -65,6 +67,7 @@ export class LogRecorder {
         this.logs.push(logs.at(-1)!)
       }
     }
+    this.onTopicsChanged?.()
   }
 
   #moveStart(log: CommittedLog, offset: number): void {

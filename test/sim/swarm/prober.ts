@@ -38,6 +38,12 @@ export class Prober {
   constructor(swarm: Swarm) {
     this.#swarm = swarm
     this.#withinMs = RESUME_WITHIN_MS + Number(swarm.plan.brokerConfig['replica.lag.time.max.ms'])
+    swarm.recorder.onTopicsChanged = () => {
+      for (const [log, progress] of this.#progress) {
+        const state = this.#stateOf(log)
+        if (state !== undefined) progress.replicasChanged(state)
+      }
+    }
   }
 
   /** True while a partition takes no writes although it could. */
