@@ -1,6 +1,6 @@
 // Who may import whom. Anything not listed is refused; test/layering.test.ts proves that every rule bites.
 
-const production = '^(src|controller|broker)/'
+const production = '^(src/(?!tools/)|controller/|broker/)'
 const ports = 'src/(ports|error-boundary)[.]ts$'
 /** The tables of configuration keys are pure, and typed configurations come from them. */
 const keys = 'src/config/(admin-)?keys[.]ts$'
@@ -29,11 +29,11 @@ const SHELL = ['src/os/', 'src/cli/', 'src/testing/']
 const HARMLESS = ['path', 'url', 'util', 'buffer', 'events']
 const NODE_HOMES = {
   'fs|fs/promises': ['src/rpc/proto-files[.]ts$', 'src/config/', 'src/records/zstd-package[.]ts$'],
-  'net|tls': ['src/rpc/dialling[.]ts$'],
-  'https?': ['src/console/', 'src/observe/endpoint[.]ts$'],
+  'net|tls': ['src/rpc/dial[.]ts$'],
+  'https?': ['src/observe/endpoint[.]ts$'],
   'zlib': ['src/records/compression[.]ts$'],
   // Loads what is heavy and seldom needed, at the moment of need.
-  'module': ['src/records/(native|zstd)-package[.]ts$', 'src/config/config-file[.]ts$', 'broker/topic-pattern[.]ts$']
+  'module': ['src/records/(native|zstd)-package[.]ts$', 'src/config/config-file[.]ts$', 'broker/wiring/topic-pattern[.]ts$']
 }
 
 // Every npm package has one home. A package without a row is refused in production code.
@@ -49,7 +49,7 @@ const NPM_HOMES = {
   'pino': ['src/observe/'],
   'prom-client': ['src/observe/'],
   'yaml': ['src/config/'],
-  're2js': ['broker/topic-pattern[.]ts$'],
+  're2js': ['broker/wiring/topic-pattern[.]ts$'],
   'commander': ['src/cli/'],
   'cli-progress': ['src/cli/'],
   '@peculiar/x509|reflect-metadata': ['src/cli/'],
@@ -65,7 +65,11 @@ module.exports = {
     { name: 'every-import-resolves', severity: 'error', from: {}, to: { couldNotResolve: true } },
     {
       name: 'production-ignores-test', severity: 'error',
-      from: { path: production }, to: { path: '^test/' }
+      from: { path: '^(src|controller|broker)/' }, to: { path: '^test/' }
+    },
+    {
+      name: 'production-ignores-build-tools', severity: 'error',
+      from: { path: production }, to: { path: '^src/tools/' }
     },
     { name: 'main-is-a-leaf', severity: 'error', from: { pathNot: '^test/' }, to: { path: '/main[.]ts$' } },
     {
@@ -85,10 +89,9 @@ module.exports = {
     only('src/metadata/', 'src/base/'),
     only('src/kafka/', 'src/base/'),
     only('src/access/', ports, 'src/(base|metadata)/'),
-    only('src/login/', ports, 'src/os/(scram|token-keys)[.]ts$', 'src/(access|base|metadata)/'),
+    only('src/authentication/', ports, 'src/os/(scram|token-keys)[.]ts$', 'src/(access|base|metadata)/'),
     only('src/rpc/', ports, sockets, 'src/os/thread[.]ts$', 'src/base/'),
     only('src/client/', ports, 'src/metadata/topic-name[.]ts$', 'src/(base|records|rpc|os)/'),
-    only('src/console/', ports, 'src/(base|client|observe|os)/'),
     only('src/cli/', 'src/', '(controller|broker)/program[.]ts$', 'controller/quorum-recovery[.]ts$'),
     only('src/node/', ports, 'src/(base|config|observe|os|rpc)/'),
     only('src/drill/', ports, 'src/(base|client)/'),
@@ -101,7 +104,7 @@ module.exports = {
     only('controller/service/', 'controller/[^/]+[.]ts$', 'controller/state/commands[.]ts$', ports, keys,
       'src/(access|base|metadata|rpc)/'),
     only('controller/', ports, checksum,
-      'src/(access|base|storage|metadata|login|rpc|config|observe|os|node)/'),
+      'src/(access|base|storage|metadata|authentication|rpc|config|observe|os|node)/'),
 
     only('broker/log/', ports, 'src/(base|records|storage)/'),
     only('broker/cluster/', ports, 'src/(access|base|metadata|rpc)/'),
@@ -114,8 +117,8 @@ module.exports = {
     only('broker/listener/grpc/', 'broker/(replica|group|transaction|coordinator|cluster)/', ports,
       'src/(access|base|records|metadata|rpc)/'),
     only('broker/listener/kafka/', 'broker/(replica|group|transaction|coordinator|cluster)/', ports, keys,
-      'src/config/kafka-broker-keys[.]ts$', 'src/(access|base|records|metadata|login|kafka|observe)/'),
-    only('broker/', ports, 'src/(access|base|storage|records|metadata|login|rpc|kafka|config|observe|os|node)/'),
+      'src/config/kafka-broker-keys[.]ts$', 'src/(access|base|records|metadata|authentication|kafka|observe)/'),
+    only('broker/', ports, 'src/(access|base|storage|records|metadata|authentication|rpc|kafka|config|observe|os|node)/'),
     {
       name: 'only programs run as processes', severity: 'error',
       from: { pathNot: '(/(main|program)[.]ts$|^src/(cli|node)/|^test/)' }, to: { path: '^src/node/' }
@@ -140,11 +143,11 @@ module.exports = {
       name: 'pure-rooms-know-no-machine', severity: 'error',
       from: {
         path: '^(src/(base|metadata|kafka)/|controller/(raft|state)/'
-          + '|broker/(group/|transaction/(transitions|records)[.]ts|log/retention[.]ts|replica/isr[.]ts))'
+          + '|broker/(group/|transaction/(transitions|transaction-records)[.]ts|log/retention[.]ts|replica/isr[.]ts))'
       },
       to: { path: ['node_modules/', nodePattern('[a-z_/]+')] }
     }
   ],
   // What clients from elsewhere need is never installed here.
-  options: { tsPreCompilationDeps: true, doNotFollow: { path: 'node_modules' }, exclude: { path: '^test/(clients|fixtures)/' } }
+  options: { tsPreCompilationDeps: true, doNotFollow: { path: 'node_modules' }, exclude: { path: '^test/(interop/clients|fixtures)/' } }
 }

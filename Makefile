@@ -46,7 +46,7 @@ node_modules/.package-lock.json: package-lock.json
 # Compiles, bundles the nodes, then drops the output of sources that are gone: a deleted test must not run on.
 build: node_modules/.package-lock.json
 	node_modules/.bin/tsc
-	@node dist/test/package/bundle/main.js
+	@node dist/src/tools/bundle/main.js
 	@chmod +x dist/src/cli/main.js
 	@find $(addprefix dist/,$(ROOMS)) -name '*.js' 2>/dev/null | while read -r file; do \
 		source=$${file#dist/}; [ -e "$${source%.js}.ts" ] || rm -f "$$file" "$$file.map" "$${file%.js}.d.ts"; \

@@ -3,8 +3,8 @@
 import { BROKER_KEYS } from '../src/config/keys.ts'
 import type { NodeProgram } from '../src/node/run.ts'
 import { findLocalHost } from '../src/os/local-host.ts'
-import { cleaningThread } from './cleaning-thread.ts'
-import { compressionThread } from './compression-thread.ts'
+import { cleaningThread } from './wiring/cleaning-thread.ts'
+import { compressionThread } from './wiring/compression-thread.ts'
 import { startBroker } from './server.ts'
 
 export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {

@@ -6,7 +6,7 @@ import { awaitsLogEnds } from '../src/metadata/recovered-partition.ts'
 import type { Logger } from '../src/ports.ts'
 import type { ReportLogEndsRequest } from '../src/rpc/messages.ts'
 import type { ActiveController } from './active-controller.ts'
-import type { ReportedLogEnd } from './state/quorum-recovery.ts'
+import type { ReportedLogEnd } from './state/recovered-metadata.ts'
 
 interface Reported { readonly topicId: string; readonly partition: number; readonly ends: Map<number, ReportedLogEnd> }
 

@@ -3,7 +3,7 @@
 
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Timer, Timers } from '../src/ports.ts'
-import type { DamagedReplica } from './state/damaged-replicas.ts'
+import type { DamagedReplica } from './state/corrupt-replicas.ts'
 
 /** Most leaderships moved by one command. The others follow at the next check. */
 const MOVES_MAX = 500

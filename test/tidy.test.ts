@@ -12,6 +12,7 @@ const COLUMNS = 120
 const ROOTS = [
   'controller/main.ts', 'broker/main.ts', 'src/cli/main.ts', 'src/cli/drill-member/main.ts', 'src/client/index.ts',
   'src/testing/cluster.ts',
+  'src/tools/bundle/main.ts', 'src/tools/commonjs/main.ts',
   // The bundles begin with these.
   'controller/program.ts', 'broker/program.ts'
 ]
@@ -114,7 +115,7 @@ describe('tidy', () => {
   }
 
   it('has no promise in a node that neither a caller nor an error boundary takes', () => {
-    const guarded = production.filter((file) => /^(broker|controller|src\/(access|login|observe|rpc))\//.test(file)
+    const guarded = production.filter((file) => /^(broker|controller|src\/(access|authentication|observe|rpc))\//.test(file)
       && !OUTSIDE_BOUNDARIES.some((pattern) => pattern.test(file)))
     expect(offences(guarded, 'void', /\bvoid [\w(]/)).to.deep.equal([])
   })

@@ -18,7 +18,7 @@ import { LatestRecords, type KeyedRecord } from './latest-records.ts'
 import type { LedPartition, RecordCodec, Shard, ShardContext, TransactionalProducer } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
 import { ShardTimers } from './shard-timers.ts'
-import type { Turns } from './turns.ts'
+import type { Turns } from './load-scheduler.ts'
 
 export interface CoordinatorNeeds<R, S extends Shard<R>> extends BoundaryNeeds {
   /** The internal topic. */

@@ -11,7 +11,7 @@ import { partitionOfId } from './partition-of-id.ts'
 import { LOADING, RunningShard, type CoordinatorNeeds } from './running-shard.ts'
 import type { LedPartition, Shard } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
-import { Turns } from './turns.ts'
+import { Turns } from './load-scheduler.ts'
 
 /** Longest wait for a shard that loads, ms. Clients that are sent away ask again after 100 ms at the soonest. */
 const LOADED_WITHIN_MS = 500

@@ -10,9 +10,9 @@ import type { Timers } from '../../src/ports.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import type { TransactionalProducer } from '../coordinator/shard.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
-import { refusedJoin } from './classic-join.ts'
+import { refusedJoin } from './classic/classic-join.ts'
 import type { GroupShard } from './group-shard.ts'
-import type { GroupRecord } from './records.ts'
+import type { GroupRecord } from './group-records.ts'
 import type {
   CommitAnswer, CommitRequest, ConsumerHeartbeat, ConsumerHeartbeatAnswer, FetchedOffset, GroupClient, GroupListing,
   JoinAnswer, JoinRequest, LeavingMember, LeftMember, MemberIdentity, OffsetFetchRequest, SyncAnswer, SyncRequest

@@ -8,18 +8,18 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { Shard, ShardContext, TransactionalProducer } from '../coordinator/shard.ts'
-import { ClassicGroup } from './classic-group.ts'
-import { STRING_BYTES_MAX } from './consumer-checks.ts'
-import { expiredOffsets } from './expiry.ts'
-import { Groups } from './groups.ts'
-import { Offsets, offsetTombstone, type StoredOffset } from './offsets.ts'
-import { PendingOffsets } from './pending-offsets.ts'
-import type { CommittedOffset, GroupRecord } from './records.ts'
+import { ClassicGroup } from './classic/classic-group.ts'
+import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
+import { expiredOffsets } from './offsets/offset-expiration.ts'
+import { Groups } from './group-registry.ts'
+import { Offsets, offsetTombstone, type StoredOffset } from './offsets/committed-offsets.ts'
+import { PendingOffsets } from './offsets/pending-offsets.ts'
+import type { CommittedOffset, GroupRecord } from './group-records.ts'
 import type {
   CommitAnswer, CommitRequest, FetchedOffset, GroupDescription, GroupListing, OffsetFetchRequest, OffsetToCommit
 } from './requests.ts'
-import type { GroupSettings } from './settings.ts'
-import type { TopicPattern } from './topic-expressions.ts'
+import type { GroupSettings } from './group-settings.ts'
+import type { TopicPattern } from './consumer/regex-subscriptions.ts'
 
 /** A commit with more offsets is searched for repeated partitions: encoding 200,000 records takes seconds. */
 const UNCHECKED_OFFSETS_MAX = 10_000

@@ -1,7 +1,7 @@
 // What the coordinator asks of every group, whichever protocol its members speak.
 
 import type { Fault } from '../../src/base/error-code.ts'
-import type { GroupRecord } from './records.ts'
+import type { GroupRecord } from './group-records.ts'
 import type { CommitRequest, GroupDescription, GroupState, GroupType, OffsetFetchRequest } from './requests.ts'
 
 export interface Group {

@@ -3,7 +3,7 @@
 import { AUTHENTICATION_ENDED } from '../../src/base/principal.ts'
 import type { Timer, Timers } from '../../src/ports.ts'
 import type { GroupClient, RebalanceCause } from './requests.ts'
-import type { GroupSettings } from './settings.ts'
+import type { GroupSettings } from './group-settings.ts'
 
 /** A new member that waits in its first JoinGroup cannot send heartbeats. It is given up after this long, ms. */
 const FIRST_JOIN_MAX_MS = 300_000

@@ -6,14 +6,14 @@ import {
   readConsumerAssignment, readConsumerSubscription, writeConsumerAssignment
 } from '../../src/kafka/consumer-protocol.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
-import type { ClassicGroup } from './classic-group.ts'
-import { metadataOf, type ClassicMember } from './classic-member.ts'
-import { commonProtocols } from './classic-member.ts'
-import { CONSUMER } from './classic-requests.ts'
-import type { ConsumerGroup } from './consumer-group.ts'
-import { toTopicIds, toTopicNames } from './consumer-view.ts'
-import { MemberState, type ClassicGroupRecord, type GroupRecord } from './records.ts'
-import type { GroupSettings } from './settings.ts'
+import type { ClassicGroup } from './classic/classic-group.ts'
+import { metadataOf, type ClassicMember } from './classic/classic-member.ts'
+import { commonProtocols } from './classic/classic-member.ts'
+import { CONSUMER } from './consumer/classic-member-requests.ts'
+import type { ConsumerGroup } from './consumer/consumer-group.ts'
+import { toTopicIds, toTopicNames } from './consumer/consumer-view.ts'
+import { MemberState, type ClassicGroupRecord, type GroupRecord } from './group-records.ts'
+import type { GroupSettings } from './group-settings.ts'
 
 // ---- upgrade ----------------------------------------------------------------------------------------------
 

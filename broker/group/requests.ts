@@ -3,7 +3,7 @@
 
 import type { Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
-import type { TopicPartitions } from './records.ts'
+import type { TopicPartitions } from './group-records.ts'
 
 /** Who asks, as far as a group keeps it. */
 export interface GroupClient {

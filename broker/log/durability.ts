@@ -3,11 +3,11 @@
 
 import { DiskError, type Disk, type Logger } from '../../src/ports.ts'
 import type { LogState } from './log-state.ts'
-import { removeSnapshots, saveProducers } from './producer-snapshots.ts'
-import type { ProducerState } from './producer-state.ts'
+import { removeSnapshots, saveProducers } from './producer/producer-snapshots.ts'
+import type { ProducerState } from './producer/producer-state.ts'
 import type { LoadedLog } from './recovery.ts'
-import type { SegmentList } from './segment-list.ts'
-import type { Segment } from './segment.ts'
+import type { SegmentList } from './segment/segment-list.ts'
+import type { Segment } from './segment/segment.ts'
 
 export interface DurabilityNeeds {
   readonly topic: string

@@ -1,6 +1,6 @@
 // Settings of a partition log, from its topic and its broker. -1 = no limit.
 
-import type { CompactionRules } from './cleanable.ts'
+import type { CompactionRules } from './compaction/cleanable.ts'
 
 export interface CompactionConfig extends CompactionRules {
   /** delete.retention.ms */

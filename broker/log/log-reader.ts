@@ -3,12 +3,12 @@
 import { DiskError, type Logger } from '../../src/ports.ts'
 import { baseOffset, batchBytes, maxTimestamp } from '../../src/records/batch.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
-import { DamageError, type KnownEpochs } from './damage.ts'
-import type { TimestampOffset } from './index-file.ts'
+import { DamageError, type KnownEpochs } from './segment/corruption.ts'
+import type { TimestampOffset } from './segment/index-file.ts'
 import type { LogState } from './log-state.ts'
-import type { SegmentList } from './segment-list.ts'
-import { SEARCH_BYTES, type SegmentRead, type SegmentReadRequest } from './segment-reader.ts'
-import type { Segment } from './segment.ts'
+import type { SegmentList } from './segment/segment-list.ts'
+import { SEARCH_BYTES, type SegmentRead, type SegmentReadRequest } from './segment/segment-reader.ts'
+import type { Segment } from './segment/segment.ts'
 import type { TailCache } from './tail-cache.ts'
 
 const NOTHING = new Uint8Array(0)

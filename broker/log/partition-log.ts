@@ -3,7 +3,7 @@
 //   logStartOffset <= highWatermark <= logEndOffset,  flushedOffset <= logEndOffset
 //
 // Its segments are in segment-list.ts, reads in log-reader.ts, syncs in durability.ts, compaction in log-compaction.ts,
-// scrub and repair in log-healing.ts, errors in log-state.ts.
+// scrub and repair in log-repair.ts, errors in log-state.ts.
 
 import { assert } from '../../src/base/assert.ts'
 import { noop, SerialQueue } from '../../src/base/async.ts'
@@ -15,30 +15,30 @@ import {
 } from '../../src/records/batch.ts'
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
-import type { Damage } from './damage.ts'
+import type { Damage } from './segment/corruption.ts'
 import { Durability, type DurabilityNeeds } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
 import { FlushSchedule } from './flush-schedule.ts'
 import type { Flusher } from './flusher.ts'
-import type { FreeSpace } from './free-space.ts'
+import type { FreeSpace } from './directory/free-space.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
-import { LogCompaction, type LogCompactionNeeds } from './log-compaction.ts'
+import { LogCompaction, type LogCompactionNeeds } from './compaction/log-compaction.ts'
 import type { LogConfig } from './log-config.ts'
-import { LogHealing } from './log-healing.ts'
+import { LogHealing } from './repair/log-repair.ts'
 import { largestTimestampOf, LogReader, type LogReaderNeeds } from './log-reader.ts'
 import { LogState } from './log-state.ts'
-import { removeOldSnapshots, removeSnapshots } from './producer-snapshots.ts'
-import type { AbortedTransactions } from './aborted-transactions.ts'
-import type { OpenTransactions } from './open-transactions.ts'
-import type { ActiveProducer, ProducerState, ProducerView } from './producer-state.ts'
-import { reloadProducers } from './producer-recovery.ts'
+import { removeOldSnapshots, removeSnapshots } from './producer/producer-snapshots.ts'
+import type { AbortedTransactions } from './producer/aborted-transactions.ts'
+import type { OpenTransactions } from './producer/open-transactions.ts'
+import type { ActiveProducer, ProducerState, ProducerView } from './producer/producer-state.ts'
+import { reloadProducers } from './producer/producer-recovery.ts'
 import { segmentPlace, type LoadedLog } from './recovery.ts'
 import { checkReplicated } from './replicated-batches.ts'
 import { segmentsToDelete } from './retention.ts'
-import { SegmentList } from './segment-list.ts'
-import type { SegmentRead, SegmentReadRequest } from './segment-reader.ts'
-import { mustRoll } from './segment-roll.ts'
-import { Segment } from './segment.ts'
+import { SegmentList } from './segment/segment-list.ts'
+import type { SegmentRead, SegmentReadRequest } from './segment/segment-reader.ts'
+import { mustRoll } from './segment/segment-roll.ts'
+import { Segment } from './segment/segment.ts'
 import { TailCache, type TailBudget } from './tail-cache.ts'
 
 /** After so many bytes a checkpoint saves the producers, too: recovery reads the batches after their snapshot. */

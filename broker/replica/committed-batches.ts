@@ -4,7 +4,7 @@
 import { baseOffset, batchBytes, recordCount } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
-import { AbortedBatches } from '../log/aborted-batches.ts'
+import { AbortedBatches } from '../log/compaction/aborted-batches.ts'
 
 /** `parts`: whole batches, in order. What is returned are views of them, without a copy. */
 export function withoutAborted(

@@ -1,7 +1,7 @@
 // What a reader is told about damaged records.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
-import type { DamageError } from '../log/damage.ts'
+import type { DamageError } from '../log/segment/corruption.ts'
 
 /** Clients retry the error that they get during a repair, and hand the other one to their application. */
 export function damageFault(topic: string, partition: number, { damage, message }: DamageError): Fault {

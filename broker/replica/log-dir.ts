@@ -4,7 +4,7 @@ import type { Access } from '../../src/access/authorizer.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import { DiskError, type Disk, type DiskSpace } from '../../src/ports.ts'
-import type { CompactionProgress } from '../log/log-compaction.ts'
+import type { CompactionProgress } from '../log/compaction/log-compaction.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
 export interface LogDirNeeds {

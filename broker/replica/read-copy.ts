@@ -2,9 +2,9 @@
 
 import { weirError } from '../../src/base/error-code.ts'
 import type { ReadCopyResponse } from '../../src/rpc/messages.ts'
-import { DamageError } from '../log/damage.ts'
+import { DamageError } from '../log/segment/corruption.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
-import type { CopyRequest } from '../log/segment-repair.ts'
+import type { CopyRequest } from '../log/repair/segment-repair.ts'
 
 const COPY_BYTES = 512 * 1024
 const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0) }

@@ -4,9 +4,9 @@
 import { WeirError } from '../../src/base/error-code.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../src/ports.ts'
 import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../src/rpc/messages.ts'
-import { DamageError, type Damage } from '../log/damage.ts'
+import { DamageError, type Damage } from '../log/segment/corruption.ts'
 import type { HostedLog } from '../log/hosted-log.ts'
-import type { CopyRequest } from '../log/segment-repair.ts'
+import type { CopyRequest } from '../log/repair/segment-repair.ts'
 
 const AGAIN_MS = 1_000
 /** How long readers wait for a replica that does not answer. Then they are told that there is no good copy. */

@@ -9,7 +9,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { MarkerQueue } from './marker-queue.ts'
-import type { TransactionPartitions } from './records.ts'
+import type { TransactionPartitions } from './transaction-records.ts'
 import type { Place } from './transitions.ts'
 
 export interface Marker {

@@ -8,7 +8,7 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
-import type { TransactionRecord, TransactionState } from './records.ts'
+import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import { unknownId, type TransactionListing, type TransactionShard } from './transaction-shard.ts'
 import type { End, Place, Producer } from './transitions.ts'
 

@@ -8,7 +8,7 @@ import type { Timer } from '../../src/ports.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import type { TransactionMarkers } from './markers.ts'
-import type { TransactionRecord, TransactionState } from './records.ts'
+import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import {
   aborted, completed, ended, ending, fenced, hasUsableEpoch, includes, initialized, isExhausted, joined, newState,
   producerOf, unknownProducer, type End, type Place, type Producer

@@ -4,7 +4,7 @@
 // raises it, so that nothing that was sent late can get into the next transaction.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
-import type { TransactionPartitions, TransactionState } from './records.ts'
+import type { TransactionPartitions, TransactionState } from './transaction-records.ts'
 
 /** The last one with which a producer may begin transactions; the next one ends what is open. */
 const EPOCH_MAX = 32_766

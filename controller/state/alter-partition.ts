@@ -8,7 +8,7 @@ import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { partitionChange } from './leadership.ts'
-import { completion } from './reassignment.ts'
+import { completion } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 export interface IsrMember { readonly brokerId: number; readonly brokerEpoch: number }

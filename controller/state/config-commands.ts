@@ -10,7 +10,7 @@ import {
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { ConfigRecord, ConfigScope, MetadataRecord } from '../../src/metadata/records.ts'
 import { electUncleanly } from './leadership.ts'
-import { compactionFault } from './internal-topics.ts'
+import { compactionFault } from './internal-topic-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 export interface ConfigAlteration {

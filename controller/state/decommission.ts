@@ -7,7 +7,7 @@ import type { MetadataRecord, PartitionChangeRecord } from '../../src/metadata/r
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { notRegistered } from './broker-epoch.ts'
 import { partitionChange } from './leadership.ts'
-import { beginReassignment } from './reassignment.ts'
+import { beginReassignment } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { Placement } from './placement.ts'
 

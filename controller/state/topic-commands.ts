@@ -11,7 +11,7 @@ import { isInternalTopic, TopicCollisions, topicNameFault } from '../../src/meta
 import { ReplicaCapacity, NO_LIMITS, type BrokerLimits } from './replica-capacity.ts'
 import { activeIn, type CanLead } from './election.ts'
 import { accept, type CommandResult } from './command-result.ts'
-import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topics.ts'
+import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { Placement, replicasFault } from './placement.ts'
 
 /** Most partitions of one topic, and most that one command may create: its Raft entry then has about 1 MiB. */

@@ -1,7 +1,7 @@
 // Every command of the command line. Each is a file in commands/, and only the one that is asked for is loaded: that
 // halves the time of most calls.
 
-import type { AddCommand } from './program.ts'
+import type { AddCommand } from './run-command-line.ts'
 
 const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   up: async () => (await import('./commands/up.ts')).addUp,

@@ -5,7 +5,7 @@ import { readConfigFile } from '../config/config-file.ts'
 import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, lookup, type KeyTable } from '../config/keys.ts'
 import type { CommandRun } from './command-run.ts'
 import { UsageError } from './parse.ts'
-import { table } from './table.ts'
+import { table } from './output/table.ts'
 
 const TABLES = { broker: BROKER_KEYS, controller: CONTROLLER_KEYS } as const satisfies Record<string, KeyTable>
 export type NodeKind = keyof typeof TABLES

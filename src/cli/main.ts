@@ -13,7 +13,7 @@ import { readArguments } from '../os/process.ts'
 import { commandsFor } from './command-list.ts'
 import { CommandLine } from './command-run.ts'
 import { processIo } from './process-io.ts'
-import { runCli } from './program.ts'
+import { runCli } from './run-command-line.ts'
 
 // Node.js 22.8 and later keep the compiled code of what is loaded from here on, in the directory for temporary files.
 const { enableCompileCache } = modules as { readonly enableCompileCache?: () => unknown }

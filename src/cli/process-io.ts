@@ -10,7 +10,7 @@ import { writeError } from '../os/error-output.ts'
 import { onParentGone, PARENT_PIPE_VARIABLE } from '../os/parent-pipe.ts'
 import { onEndSignals, writeOut } from '../os/process.ts'
 import type { ProcessIo } from './command-run.ts'
-import { whyUnreachable } from './listening.ts'
+import { whyUnreachable } from './local/listening.ts'
 
 const INTERRUPTED = 130
 

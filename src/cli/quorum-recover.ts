@@ -10,7 +10,7 @@ import { readEnv } from '../os/process.ts'
 import { systemRandom, systemTimers } from '../os/system.ts'
 import type { CommandRun } from './command-run.ts'
 import { UsageError } from './parse.ts'
-import { facts } from './table.ts'
+import { facts } from './output/table.ts'
 
 const TOPICS_SHOWN = 20
 const MAY_BE_LOST = [

@@ -10,10 +10,10 @@ import { benchRawProduce } from '../bench/raw-produce.ts'
 import type { BenchContext, Load } from '../bench/context.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
-import { startProgress } from './progress.ts'
+import { startProgress } from './output/progress-bar.ts'
 import { scrape } from './scrape.ts'
 import type { CommandRun } from './command-run.ts'
-import { facts } from './table.ts'
+import { facts } from './output/table.ts'
 
 /** Shortest deadline: a loaded cluster answers slowly, and so does one with thousands of partitions. */
 const TIMEOUT_MS_MIN = 60_000

@@ -1,15 +1,15 @@
 // The `Weir` that `connect` returns: creates producers and consumers, and closes them with itself.
 
 import { weirError } from '../base/error-code.ts'
-import { WeirAdmin } from './admin.ts'
-import { withArgumentChecks } from './admin-arguments.ts'
-import { checkConsumerOptions, checkProducerOptions } from './arguments.ts'
-import { WeirConsumer } from './consumer.ts'
-import { WeirGroupConsumer } from './group-consumer.ts'
-import { integerOption, TIMEOUT_MS } from './options.ts'
-import { WeirProducer } from './producer.ts'
-import { ClusterClient } from './cluster-client.ts'
-import { WeirTransactionalProducer } from './transactional-producer.ts'
+import { WeirAdmin } from './admin/admin.ts'
+import { withArgumentChecks } from './admin/admin-arguments.ts'
+import { checkConsumerOptions, checkProducerOptions } from './arguments/arguments.ts'
+import { WeirConsumer } from './consumer/consumer.ts'
+import { WeirGroupConsumer } from './group/group-consumer.ts'
+import { integerOption, TIMEOUT_MS } from './arguments/numeric-options.ts'
+import { WeirProducer } from './producer/producer.ts'
+import { ClusterClient } from './cluster/cluster-client.ts'
+import { WeirTransactionalProducer } from './transaction/transactional-producer.ts'
 import type {
   Admin, ClientPorts, ConnectOptions, Consumer, ConsumerOptions, GroupConsumer, GroupConsumerOptions, Producer,
   ProducerOptions, TransactionalProducer, TransactionalProducerOptions, Weir

@@ -6,27 +6,27 @@
 import type { WeirError } from '../base/error-code.ts'
 import type { ClientTls } from '../os/client-file.ts'
 import type { Clock, Network, Random, Timers } from '../ports.ts'
-import type { AccessAdmin } from './access-types.ts'
+import type { AccessAdmin } from './admin/access-types.ts'
 import type {
   Consumer, ConsumerOptions, GroupConsumer, GroupConsumerOptions, Position
-} from './consumer-types.ts'
-import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, ResetTarget } from './group-types.ts'
-import type { ClusterDescription, QuorumDescription } from './cluster-types.ts'
-import type { HealthReport } from './health-types.ts'
-import type { Producer, ProducerOptions } from './producer-types.ts'
+} from './consumer/consumer-types.ts'
+import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, ResetTarget } from './group/group-types.ts'
+import type { ClusterDescription, QuorumDescription } from './admin/cluster-types.ts'
+import type { HealthReport } from './admin/health-types.ts'
+import type { Producer, ProducerOptions } from './producer/producer-types.ts'
 import type { TopicPartition } from './topic-partition.ts'
 import type {
   TransactionalProducer, TransactionalProducerOptions, TransactionDescription, TransactionListing
-} from './transaction-types.ts'
+} from './transaction/transaction-types.ts'
 
-export type * from './access-types.ts'
-export type * from './cluster-types.ts'
-export type * from './consumer-types.ts'
-export type * from './group-types.ts'
-export type * from './health-types.ts'
-export type * from './producer-types.ts'
+export type * from './admin/access-types.ts'
+export type * from './admin/cluster-types.ts'
+export type * from './consumer/consumer-types.ts'
+export type * from './group/group-types.ts'
+export type * from './admin/health-types.ts'
+export type * from './producer/producer-types.ts'
 export type * from './topic-partition.ts'
-export type * from './transaction-types.ts'
+export type * from './transaction/transaction-types.ts'
 export type { ClientTls } from '../os/client-file.ts'
 
 // ---- connection -----------------------------------------------------------------------------------------

@@ -1,5 +1,5 @@
 // Accepts TCP connections for every protocol that a node serves: Kafka, gRPC and direct connections, with TLS or
-// without. The counterpart that dials is src/rpc/dialling.ts.
+// without. The counterpart that dials is src/rpc/dial.ts.
 
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 

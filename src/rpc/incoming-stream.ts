@@ -9,7 +9,7 @@ import { CallStream, type StreamTransport } from './call-stream.ts'
 import type { LimitedConnection } from './connection-limits.ts'
 import type { DecodeQueue } from './decode-queue.ts'
 import type { IncomingCall } from './incoming-call.ts'
-import type { ErrorResponses } from './error-responses.ts'
+import type { ErrorResponses } from './call-errors.ts'
 
 export type StreamHandler = Handler & { readonly kind: 'stream' }
 

@@ -4,7 +4,7 @@ import { status, type Server, type ServerDuplexStream } from '@grpc/grpc-js'
 
 import { noop, SerialQueue } from '../base/async.ts'
 import { asBuffer } from './call-stream.ts'
-import type { ErrorResponses } from './error-responses.ts'
+import type { ErrorResponses } from './call-errors.ts'
 import { reflect } from './reflection-thread.ts'
 
 /** Tools use one or the other version. */

@@ -14,7 +14,7 @@ import { IncomingStream } from './incoming-stream.ts'
 import { frameKind } from './direct-frames.ts'
 import type { DirectMethods } from './direct-methods.ts'
 import { INFLIGHT_BYTES_MAX, DirectConnection } from './direct-connection.ts'
-import type { ErrorResponses } from './error-responses.ts'
+import type { ErrorResponses } from './call-errors.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
 import { statusToText, type PartialStatus } from './grpc-status.ts'
 

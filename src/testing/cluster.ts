@@ -3,16 +3,16 @@
 
 import { noop, sleep } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'
-import { applyRule, INTEGER, required, STRING } from '../client/argument-rules.ts'
+import { applyRule, INTEGER, required, STRING } from '../client/arguments/argument-rules.ts'
 import { connect, type NewTopic, type Weir } from '../client/index.ts'
 import { PortReservations } from '../os/port-reservations.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
-import { checkClusterOptions, type ClusterOptions } from './options.ts'
+import { checkClusterOptions, type ClusterOptions } from './cluster-options.ts'
 import { remindToClose } from './reminder.ts'
 import { storedClusterId } from './stored-cluster.ts'
 import { TestNode, type Shape } from './test-node.ts'
 
-export type { ClusterOptions } from './options.ts'
+export type { ClusterOptions } from './cluster-options.ts'
 export type { NodeState, TestNode } from './test-node.ts'
 
 const READY_TIMEOUT_MS = 60_000

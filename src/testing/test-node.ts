@@ -26,7 +26,7 @@ import { nodeTls, type TlsConfig } from '../rpc/node-tls.ts'
 import { MemoryDisk } from './memory-disk.ts'
 import { memoryStores } from './memory-kv.ts'
 import { nodePorts, type NodeControl } from './node-ports.ts'
-import type { ClusterOptions } from './options.ts'
+import type { ClusterOptions } from './cluster-options.ts'
 
 export type NodeState = 'running' | 'killed' | 'stopped'
 

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 
-import type { LocalCluster } from '../../src/cli/local-cluster.ts'
+import type { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { readClientFile } from '../../src/client/index.ts'
 import { apiVersions, saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
 import { Certificates } from '../../src/os/certificates.ts'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { cleaningThread } from '../../broker/cleaning-thread.ts'
+import { cleaningThread } from '../../broker/wiring/cleaning-thread.ts'
 import { benchLatency } from '../../src/bench/latency.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { buildBatch } from '../../src/records/builder.ts'

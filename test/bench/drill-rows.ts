@@ -1,7 +1,7 @@
 // Measures faults: how long nothing is acknowledged after a node is killed or stopped.
 
 import { connect } from '../../src/client/index.ts'
-import { runDrill, type DrillReport } from '../../src/drill/run.ts'
+import { runDrill, type DrillReport } from '../../src/drill/drill-runner.ts'
 import { DRILLS } from '../../src/drill/scripts.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'

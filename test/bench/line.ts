@@ -1,6 +1,6 @@
 // One result of `make bench` with its references, and the table of all results.
 
-import { table } from '../../src/cli/table.ts'
+import { table } from '../../src/cli/output/table.ts'
 
 export interface Line {
   readonly figure: string

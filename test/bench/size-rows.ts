@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { fetch } from '../../src/kafka/messages/record-messages.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'

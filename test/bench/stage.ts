@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from 'node:fs'
 
 import type { BenchContext } from '../../src/bench/context.ts'
 import { ownCpuSeconds } from '../../src/cli/run-bench.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { scrape } from '../../src/cli/scrape.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Weir } from '../../src/client/types.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { weirError } from '../../src/base/error-code.ts'
 import { addCluster } from '../../src/cli/commands/cluster.ts'
-import { assessHealth } from '../../src/client/health.ts'
+import { assessHealth } from '../../src/client/admin/health-assessment.ts'
 import type { ClusterObservation } from '../../src/client/types.ts'
 import { observation } from '../client/observations.ts'
 import { FakeWeir, run } from './fake-process.ts'

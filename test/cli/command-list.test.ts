@@ -6,7 +6,7 @@ import { Command } from 'commander'
 import { allCommands, commandsFor } from '../../src/cli/command-list.ts'
 import { CommandLine } from '../../src/cli/command-run.ts'
 import { processIo } from '../../src/cli/process-io.ts'
-import type { AddCommand } from '../../src/cli/program.ts'
+import type { AddCommand } from '../../src/cli/run-command-line.ts'
 
 function namesOf(commands: readonly AddCommand[]): readonly string[] {
   const program = new Command()

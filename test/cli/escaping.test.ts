@@ -10,8 +10,8 @@ import { weirError } from '../../src/base/error-code.ts'
 import type { CommandRun } from '../../src/cli/command-run.ts'
 import { addConsume } from '../../src/cli/commands/consume.ts'
 import { addGroup } from '../../src/cli/commands/group.ts'
-import type { AddCommand } from '../../src/cli/program.ts'
-import { table } from '../../src/cli/table.ts'
+import type { AddCommand } from '../../src/cli/run-command-line.ts'
+import { table } from '../../src/cli/output/table.ts'
 import { createMetrics } from '../../src/observe/metrics.ts'
 import { repoPath, sourceFiles } from '../support/paths.ts'
 import { FakeWeir, run } from './fake-process.ts'
@@ -76,7 +76,7 @@ describe('control characters in the output of the command line', () => {
     const writers = sourceFiles().filter((file) => file.startsWith('src/cli/')
       && /process\.std(out|err)|console\.|\bwrite(Out|Error)\b.* from '/.test(readFileSync(repoPath(file), 'utf8')))
     // The progress bar moves the cursor itself; a drill's member writes to a pipe of its parent.
-    expect(writers).to.have.members(['src/cli/process-io.ts', 'src/cli/progress.ts', 'src/cli/drill-member/main.ts'])
+    expect(writers).to.have.members(['src/cli/process-io.ts', 'src/cli/output/progress-bar.ts', 'src/cli/drill-member/main.ts'])
   })
 })
 

@@ -1,14 +1,14 @@
 // Runs command lines in this process, with made-up streams, terminal and cluster.
 
-import { runCli, type AddCommand } from '../../src/cli/program.ts'
+import { runCli, type AddCommand } from '../../src/cli/run-command-line.ts'
 import { CommandLine, type ProcessIo } from '../../src/cli/command-run.ts'
 import type {
   Admin, ConnectOptions, ConsumedRecord, ConsumerOptions, GroupConsumer, OutgoingRecord, Position, ProducerOptions,
   TopicDescription, Weir
 } from '../../src/client/types.ts'
-import type { WeirConsumer } from '../../src/client/consumer.ts'
+import type { WeirConsumer } from '../../src/client/consumer/consumer.ts'
 import { weirError, type WeirError } from '../../src/base/error-code.ts'
-import type { RecordGroup } from '../../src/client/batches.ts'
+import type { RecordGroup } from '../../src/client/producer/batches.ts'
 import { recordsIn } from '../../src/records/record.ts'
 
 export interface Ran {

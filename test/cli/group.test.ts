@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { weirError } from '../../src/base/error-code.ts'
 import { addGroup } from '../../src/cli/commands/group.ts'
-import { durationText } from '../../src/cli/group-text.ts'
+import { durationText } from '../../src/cli/output/group-text.ts'
 import type { GroupDescription, GroupLag, GroupMember } from '../../src/client/types.ts'
 import { FakeWeir, run } from './fake-process.ts'
 

@@ -5,8 +5,8 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 
-import { fixedPorts } from '../../src/cli/local-ports.ts'
-import { listenerOn, whyUnreachable } from '../../src/cli/listening.ts'
+import { fixedPorts } from '../../src/cli/local/local-ports.ts'
+import { listenerOn, whyUnreachable } from '../../src/cli/local/listening.ts'
 import { failureOf } from '../support/failures.ts'
 
 /** No node listens there: port 1 is not for us. */

@@ -8,8 +8,8 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
-import { freePorts } from '../../src/cli/local-ports.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
+import { freePorts } from '../../src/cli/local/local-ports.ts'
 import { connect } from '../../src/client/index.ts'
 import { NODE_FLAGS } from '../../src/node/flags.ts'
 import { failureOf } from '../support/failures.ts'

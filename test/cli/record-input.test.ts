@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { UsageError } from '../../src/cli/parse.ts'
-import { RecordInput, type InputOptions } from '../../src/cli/record-input.ts'
-import type { RecordLine } from '../../src/cli/record-json.ts'
-import { parseEncoding } from '../../src/cli/text-encoding.ts'
+import { RecordInput, type InputOptions } from '../../src/cli/records/record-input.ts'
+import type { RecordLine } from '../../src/cli/records/record-json.ts'
+import { parseEncoding } from '../../src/cli/records/text-encoding.ts'
 import { failureOf } from '../support/failures.ts'
 import { chunksOf } from './fake-process.ts'
 

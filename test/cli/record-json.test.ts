@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { bytesOfJson, jsonOfBytes, lineOfRecord, recordOfLine, SourceError } from '../../src/cli/record-json.ts'
+import { bytesOfJson, jsonOfBytes, lineOfRecord, recordOfLine, SourceError } from '../../src/cli/records/record-json.ts'
 import { UsageError } from '../../src/cli/parse.ts'
 import type { ConsumedRecord } from '../../src/client/types.ts'
 import { seeded } from '../support/numbers.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { signsOf, STALL_MS, StartProgress } from '../../src/cli/start-progress.ts'
+import { signsOf, STALL_MS, StartProgress } from '../../src/cli/local/start-progress.ts'
 import { createLogger } from '../../src/observe/logger.ts'
 import { scratch } from '../support/scratch.ts'
 

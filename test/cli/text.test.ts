@@ -2,12 +2,12 @@
 
 import { expect } from 'chai'
 
-import { LineSplitter } from '../../src/cli/lines.ts'
-import { OutputBuffer } from '../../src/cli/output-buffer.ts'
+import { LineSplitter } from '../../src/cli/records/lines.ts'
+import { OutputBuffer } from '../../src/cli/records/output-buffer.ts'
 import { UsageError } from '../../src/cli/parse.ts'
-import { parsePrintFormat } from '../../src/cli/print-format.ts'
-import { bytesText, startProgress } from '../../src/cli/progress.ts'
-import { facts, table } from '../../src/cli/table.ts'
+import { parsePrintFormat } from '../../src/cli/records/print-format.ts'
+import { bytesText, startProgress } from '../../src/cli/output/progress-bar.ts'
+import { facts, table } from '../../src/cli/output/table.ts'
 import type { ConsumedRecord } from '../../src/client/types.ts'
 import { seeded } from '../support/numbers.ts'
 

@@ -2,10 +2,10 @@
 
 import { expect } from 'chai'
 
-import { ClusterView } from '../../src/client/cluster-view.ts'
+import { ClusterView } from '../../src/client/cluster/cluster-view.ts'
 import { openConnection } from '../../src/client/connection.ts'
 import type { WeirError } from '../../src/client/index.ts'
-import { ClusterClient } from '../../src/client/cluster-client.ts'
+import { ClusterClient } from '../../src/client/cluster/cluster-client.ts'
 import type { GetMetadataResponse } from '../../src/rpc/messages.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { FakeCluster, addController, statusOf } from './fake-cluster.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { openConnection } from '../../src/client/connection.ts'
-import type { WeirConsumer } from '../../src/client/consumer.ts'
+import type { WeirConsumer } from '../../src/client/consumer/consumer.ts'
 import type { ConsumedRecord, Consumer, ConsumerOptions, Weir, WeirError } from '../../src/client/index.ts'
 import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { codecByName } from '../../src/records/compression.ts'

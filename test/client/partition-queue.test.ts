@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { Batch } from '../../src/client/batches.ts'
+import { Batch } from '../../src/client/producer/batches.ts'
 import { sequenceAfter } from '../../src/records/batch.ts'
-import { PartitionQueue } from '../../src/client/partition-queue.ts'
+import { PartitionQueue } from '../../src/client/producer/partition-queue.ts'
 import { fault, type ErrorName } from '../../src/base/error-code.ts'
 import { baseSequence, checkBatch, producerId } from '../../src/records/batch.ts'
 import { codecByName } from '../../src/records/compression.ts'

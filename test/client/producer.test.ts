@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { openConnection } from '../../src/client/connection.ts'
 import type { Delivery, OutgoingRecord, Producer, ProducerOptions, Weir, WeirError } from '../../src/client/index.ts'
-import type { WeirProducer } from '../../src/client/producer.ts'
+import type { WeirProducer } from '../../src/client/producer/producer.ts'
 import { baseSequence, producerId, recordCount } from '../../src/records/batch.ts'
 import { BatchBuilder } from '../../src/records/builder.ts'
 import { seeded } from '../support/numbers.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { advertisedAddresses } from '../../broker/advertised-addresses.ts'
+import { advertisedAddresses } from '../../broker/wiring/advertised-addresses.ts'
 import { failureOf } from '../support/failures.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 

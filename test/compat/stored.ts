@@ -1,7 +1,7 @@
 // What a cluster has stored, as lines of text: two clusters store the same when they give the same lines.
 
 import type { Weir } from '../../src/client/types.ts'
-import { lineOfRecord } from '../../src/cli/record-json.ts'
+import { lineOfRecord } from '../../src/cli/records/record-json.ts'
 import { systemClock } from '../../src/os/system.ts'
 import {
   baseOffset, baseSequence, batchBytes, codecOf, partitionLeaderEpoch, producerEpoch, producerId, recordCount,

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
-import { transactionCodec } from '../../broker/transaction/record-codec.ts'
-import type { TransactionRecord } from '../../broker/transaction/records.ts'
+import { transactionCodec } from '../../broker/transaction/transaction-record-codec.ts'
+import type { TransactionRecord } from '../../broker/transaction/transaction-records.ts'
 import { TransactionCoordinator } from '../../broker/transaction/transaction-coordinator.ts'
 import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
 import { newState, type Producer } from '../../broker/transaction/transitions.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { Turns } from '../../broker/coordinator/turns.ts'
+import { Turns } from '../../broker/coordinator/load-scheduler.ts'
 import type { Timers } from '../../src/ports.ts'
 
 describe('turns', () => {

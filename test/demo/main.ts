@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 import type { CodecName, ConsumedRecord, Weir } from '../../src/client/types.ts'
 import { connect } from '../../src/client/index.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
-import { startProgress, type Progress } from '../../src/cli/progress.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
+import { startProgress, type Progress } from '../../src/cli/output/progress-bar.ts'
 import { dateMs, delays, flights, hashOf, type Flight } from './flights.ts'
 
 const FEED_RATE = 4_000

@@ -3,7 +3,7 @@
 
 import { once } from 'node:events'
 
-import { startProgress } from '../../src/cli/progress.ts'
+import { startProgress } from '../../src/cli/output/progress-bar.ts'
 import { startKafka, startWeir } from './brokers.ts'
 import type { Divergence } from './compare.ts'
 import { covering, readCorpus, writeCorpus } from './corpus.ts'

@@ -5,7 +5,7 @@ import type { Argument, Command, Option } from 'commander'
 import { allCommands } from '../../src/cli/command-list.ts'
 import { CommandLine } from '../../src/cli/command-run.ts'
 import { processIo } from '../../src/cli/process-io.ts'
-import { commandTree } from '../../src/cli/program.ts'
+import { commandTree } from '../../src/cli/run-command-line.ts'
 import { code, table } from './markdown.ts'
 
 const silent = () => { /* nobody reads it */ }

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { freePorts } from '../../src/cli/local-ports.ts'
+import { freePorts } from '../../src/cli/local/local-ports.ts'
 import { BROKER_KEYS } from '../../src/config/keys.ts'
 import { repoPath } from '../support/paths.ts'
 import { scratch } from '../support/scratch.ts'

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 
 import { ACTIONS, type Action } from '../../src/access/actions.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { consumerGroupHeartbeat, offsetCommit } from '../../src/kafka/messages/group-messages.ts'
 import { Callers, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect } from '../../src/client/index.ts'
 
 const BLOCK_MS = 23_000

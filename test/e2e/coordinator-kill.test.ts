@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import { percentile } from '../../src/base/percentile.ts'
-import { LocalCluster, type LocalNode } from '../../src/cli/local-cluster.ts'
+import { LocalCluster, type LocalNode } from '../../src/cli/local/local-cluster.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { findCoordinator, offsetCommit, offsetFetch } from '../../src/kafka/messages/group-messages.ts'
 import { createTopics } from '../../src/kafka/messages/topic-messages.ts'

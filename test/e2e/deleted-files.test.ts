@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { LocalCluster, type LocalNode } from '../../src/cli/local-cluster.ts'
+import { LocalCluster, type LocalNode } from '../../src/cli/local/local-cluster.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { until } from '../support/ledger.ts'

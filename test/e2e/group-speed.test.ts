@@ -6,7 +6,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 
 import { sleep } from '../../src/base/async.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { systemTimers } from '../../src/os/system.ts'
 import { builtPath } from '../support/paths.ts'

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { readFileSync } from 'node:fs'
 
 import type { WeirError } from '../../src/base/error-code.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { writeTxnMarkers } from '../../src/kafka/messages/transaction-messages.ts'
 import { KafkaClient } from '../support/kafka-client.ts'

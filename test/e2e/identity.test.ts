@@ -10,10 +10,10 @@ import { pathToFileURL } from 'node:url'
 
 import { expect } from 'chai'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile } from '../../src/client/index.ts'
 import { metadata, saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
-import { AUDIENCE, identityProvider, ISSUER } from '../login/identity-provider.ts'
+import { AUDIENCE, identityProvider, ISSUER } from '../authentication/identity-provider.ts'
 import { customCertificate } from '../support/custom-certificate.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { scratch } from '../support/scratch.ts'

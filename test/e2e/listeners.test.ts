@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
-import { freePorts } from '../../src/cli/local-ports.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
+import { freePorts } from '../../src/cli/local/local-ports.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { metadata, saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
 import { KafkaClient } from '../support/kafka-client.ts'

@@ -9,7 +9,7 @@ import { expect } from 'chai'
 
 import { parseAddress } from '../../src/base/address.ts'
 import { withTimeout } from '../../src/base/async.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile } from '../../src/client/index.ts'
 import { metadata, saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
 import { systemTimers } from '../../src/os/system.ts'

@@ -7,7 +7,7 @@ import { expect } from 'chai'
 
 import { ACTIONS, actionsOf, FREE_REQUESTS, type Action, type ActionName } from '../../src/access/actions.ts'
 import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { findCoordinator } from '../../src/kafka/messages/group-messages.ts'
 import { initProducerId } from '../../src/kafka/messages/record-messages.ts'

@@ -7,11 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { Kafka, logLevel } from 'kafkajs'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { metadata, saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'
 import { within } from '../interop/within.ts'
-import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from '../login/identity-provider.ts'
+import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from '../authentication/identity-provider.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { scratch } from '../support/scratch.ts'
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { ErrorCode } from '../../src/base/error-code.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { writeConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
 import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../src/kafka/messages/group-messages.ts'

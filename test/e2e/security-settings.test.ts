@@ -6,8 +6,8 @@ import { join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
-import { secureClient, secureNodes } from '../../src/cli/secure-files.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
+import { secureClient, secureNodes } from '../../src/cli/secure/secure-files.ts'
 import { connect, readClientFile, type ConnectOptions } from '../../src/client/index.ts'
 import { apiVersions } from '../../src/kafka/messages/cluster-messages.ts'
 import { KafkaClient } from '../support/kafka-client.ts'

@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type ConsumedRecord, type Weir, type WeirError } from '../../src/client/index.ts'
 import { untilMarked } from '../../src/drill/copiers.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'

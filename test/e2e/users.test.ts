@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import { Kafka, logLevel, type SASLOptions } from 'kafkajs'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
-import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from '../login/identity-provider.ts'
+import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from '../authentication/identity-provider.ts'
 import { scratch } from '../support/scratch.ts'
 
 const SETTINGS = {

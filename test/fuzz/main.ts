@@ -2,7 +2,7 @@
 // LISTENER=a,b (all), DURATION=seconds for each (60) or RUNS=conversations, SEED=first seed (1), SIZES=small,
 // SHRINK=seconds for each finding (20), FORMAT=json.
 
-import { startProgress } from '../../src/cli/progress.ts'
+import { startProgress } from '../../src/cli/output/progress-bar.ts'
 import { Fuzzer, type Finding, type ListenerReport } from './fuzzer.ts'
 import { LISTENERS, type Listener } from './listeners.ts'
 

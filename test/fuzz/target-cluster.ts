@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url'
 
 import { parseAddress } from '../../src/base/address.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { FAIL_FAST_VARIABLE } from '../../src/observe/internal-errors.ts'
 import { builtPath, makeTempDir } from '../support/paths.ts'

@@ -62,7 +62,7 @@ globalThis.Set = class<T> extends Set<T> {
     return super[Symbol.iterator]()
   }
 }
-const { ASSIGNORS } = await import('../../broker/group/assignors.ts')
+const { ASSIGNORS } = await import('../../broker/group/consumer/assignor-registry.ts')
 const { settleMembers, TestMember } = await import('./consumer-bench.ts')
 const { CoordinatorBench } = await import('./coordinator-bench.ts')
 

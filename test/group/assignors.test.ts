@@ -3,9 +3,9 @@
 import { expect } from 'chai'
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
-import type { AssignorMember } from '../../broker/group/assignor.ts'
-import { ASSIGNORS } from '../../broker/group/assignors.ts'
-import { countOf, intersection, type Partitions } from '../../broker/group/partitions.ts'
+import type { AssignorMember } from '../../broker/group/consumer/assignor.ts'
+import { ASSIGNORS } from '../../broker/group/consumer/assignor-registry.ts'
+import { countOf, intersection, type Partitions } from '../../broker/group/consumer/partition-sets.ts'
 
 function member(id: string, topicIds: readonly string[], previous: Partitions = []): AssignorMember {
   return { id, instanceId: null, topicIds, previous }

@@ -8,7 +8,7 @@ import { expect } from 'chai'
 import { ErrorCode, type Fault, type Result } from '../../src/base/error-code.ts'
 import { writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
 import type { JoinAnswer } from '../../broker/group/requests.ts'
-import type { GroupSettings } from '../../broker/group/settings.ts'
+import type { GroupSettings } from '../../broker/group/group-settings.ts'
 import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
 import { ClassicTestMember, gather } from './classic-bench.ts'
 

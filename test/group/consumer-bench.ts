@@ -2,7 +2,7 @@
 // assigned, and say so.
 
 import type { Result } from '../../src/base/error-code.ts'
-import type { TopicPartitions } from '../../broker/group/records.ts'
+import type { TopicPartitions } from '../../broker/group/group-records.ts'
 import type { ConsumerHeartbeat, ConsumerHeartbeatAnswer } from '../../broker/group/requests.ts'
 import { TestClient, type CoordinatorBench } from './coordinator-bench.ts'
 

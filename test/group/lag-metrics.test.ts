@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { ok } from '../../src/base/error-code.ts'
 import { createMetrics } from '../../src/observe/metrics.ts'
-import { GroupLagMetrics } from '../../broker/group-lag.ts'
+import { GroupLagMetrics } from '../../broker/wiring/group-lag.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 const NONE = { code: 0, name: 'NONE', message: '', hint: '', leader: null, retriable: false }

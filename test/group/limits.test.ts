@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { ErrorCode } from '../../src/base/error-code.ts'
-import { compileTopicPattern } from '../../broker/topic-pattern.ts'
+import { compileTopicPattern } from '../../broker/wiring/topic-pattern.ts'
 import { ClassicTestMember, gather } from './classic-bench.ts'
 import { TestMember } from './consumer-bench.ts'
 import { CoordinatorBench } from './coordinator-bench.ts'

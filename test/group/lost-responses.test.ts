@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
-import { countOf, intersection, samePartitions, type Partitions } from '../../broker/group/partitions.ts'
+import { countOf, intersection, samePartitions, type Partitions } from '../../broker/group/consumer/partition-sets.ts'
 import { heartbeatOf } from './consumer-bench.ts'
 import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
 

@@ -3,8 +3,8 @@
 
 import { expect } from 'chai'
 
-import { recordCodec } from '../../broker/group/record-codec.ts'
-import type { GroupRecord } from '../../broker/group/records.ts'
+import { recordCodec } from '../../broker/group/group-record-codec.ts'
+import type { GroupRecord } from '../../broker/group/group-records.ts'
 import { goldenMessages, type GoldenMessage } from '../kafka/golden.ts'
 import { completed } from '../kafka/samples.ts'
 

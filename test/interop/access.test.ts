@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { repoPath } from '../support/paths.ts'
 import { isSelected } from './clients.ts'
@@ -38,10 +38,10 @@ describe('interop: ACLs and the audit log', function () {
   })
 
   it('a regex subscription of librdkafka gets a topic once its user may describe it', async function () {
-    const python = await installPython('test/clients/confluent-kafka/requirements.txt')
+    const python = await installPython('test/interop/clients/confluent-kafka/requirements.txt')
     if ('missing' in python) return skip(this, python.missing)
     const member = new LineProcess(join(python.directory, 'bin', 'python'), [
-      repoPath('test/clients/confluent-kafka/regex_member.py'), cluster.kafkaBootstrap[0]!, JSON.stringify({
+      repoPath('test/interop/clients/confluent-kafka/regex_member.py'), cluster.kafkaBootstrap[0]!, JSON.stringify({
         'group.id': 'g', 'security.protocol': 'SASL_SSL', 'sasl.mechanism': 'PLAIN', 'sasl.username': 'alice',
         'sasl.password': PASSWORD, 'ssl.ca.location': readClientFile(cluster.clientFile!).tls!.ca })])
     try {

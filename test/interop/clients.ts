@@ -26,7 +26,7 @@ export type Ability = 'administer' | 'set timestamps' | 'write null headers' | '
   | 'transactions in the new protocol'
   | 'static members' | 'cooperative rebalances' | 'commit by hand' | 'commit metadata'
 
-/** `env` has what a client needs for a secure cluster: see test/clients/README.md. */
+/** `env` has what a client needs for a secure cluster: see test/interop/clients/README.md. */
 type Start = (bootstrap: string, env?: Environment) => Program
 type Environment = Readonly<Record<string, string>>
 export type Found = { readonly start: Start } | { readonly missing: string }
@@ -40,7 +40,7 @@ export interface Client {
   readonly find: () => Promise<Found>
 }
 
-const folder = (name: string) => `test/clients/${name}`
+const folder = (name: string) => `test/interop/clients/${name}`
 
 function found(
   installed: Installed, start: (directory: string, bootstrap: string, env?: Environment) => Program): Found {

@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import { partitionOfId } from '../../broker/coordinator/partition-of-id.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { pause } from '../support/ledger.ts'
@@ -71,7 +71,7 @@ describe('interop: copiers in transactions', function () {
     const installed = await installPythonStubs()
     if ('missing' in installed) return skip(this, installed.missing)
     const turns = {
-      python: (from: string, to: string) => run(installed.python, ['-B', repoPath('test/clients/python/copier.py'),
+      python: (from: string, to: string) => run(installed.python, ['-B', repoPath('test/interop/clients/python/copier.py'),
         cluster.bootstrap.join(','), installed.stubs, to, from, to, String(PER_TURN)], { timeoutMs: STEP_MS }),
       java: (from: string, to: string) => (
         run('java', javaCopier(from, to, 10, '--max-messages', String(PER_TURN)), { timeoutMs: STEP_MS })) }

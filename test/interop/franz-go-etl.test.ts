@@ -21,7 +21,7 @@ describe('interop: franz-go\'s own tests', function () {
 
   before(async function () {
     this.timeout(600_000)
-    const built = await buildGoTests('test/clients/franz-go', 'github.com/twmb/franz-go/pkg/kgo')
+    const built = await buildGoTests('test/interop/clients/franz-go', 'github.com/twmb/franz-go/pkg/kgo')
     if ('missing' in built) return skip(this, built.missing)
     program = join(built.directory, 'program')
   })

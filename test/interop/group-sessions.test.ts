@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'chai'
 import { Kafka, logLevel, type Consumer } from 'kafkajs'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { readResponse } from '../../src/kafka/api.ts'
 import { consumerGroupHeartbeat } from '../../src/kafka/messages/group-messages.ts'

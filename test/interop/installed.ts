@@ -71,7 +71,7 @@ export function installNode(folder: string): Promise<Installed> {
 /** The program of a folder that is a Go module, as `program`. */
 export function buildGo(folder: string): Promise<Installed> {
   const sources = readdirSync(repoPath(folder)).map((name) => `${folder}/${name}`)
-  return compileGo(folder, ['build'], '.', [...sources, 'test/clients/contract/contract.go'])
+  return compileGo(folder, ['build'], '.', [...sources, 'test/interop/clients/contract/contract.go'])
 }
 
 /** The tests of a package that the Go module in the folder uses, as `program`. */

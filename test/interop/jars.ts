@@ -5,7 +5,7 @@ import { installOnce } from './installed.ts'
 import { run, versionOf } from './external-program.ts'
 
 /** What Kafka Streams and Kafka Connect need. */
-export const APPS_POM = 'test/clients/java-apps/pom.xml'
+export const APPS_POM = 'test/interop/clients/java-apps/pom.xml'
 
 const JAVA_MIN = 17
 const INSTALL_MS = 300_000

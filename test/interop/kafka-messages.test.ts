@@ -63,7 +63,7 @@ describe('interop: Kafka\'s message classes', function () {
     const file = join(newDir(), 'messages')
     writeFileSync(file, messages.map(({ key, part, version, hex }) => (
       `${key} ${part} ${version} ${hex}\n`)).join(''))
-    const source = repoPath('test/clients/java-tools/Messages.java')
+    const source = repoPath('test/interop/clients/java-tools/Messages.java')
     const ended = await run('java', ['-Xmx256m', '-cp', kafka.classpath, source, file], { timeoutMs: JAVA_MS })
     expect(ended.code, tailOf(ended)).to.equal(0)
     const lines = ended.out.trimEnd().split('\n')

@@ -13,7 +13,7 @@ import { installOnce } from './installed.ts'
 import { APPS_POM, findJars } from './jars.ts'
 import { within } from './within.ts'
 
-const SOURCE = 'test/clients/java-apps/WordCount.java'
+const SOURCE = 'test/interop/clients/java-apps/WordCount.java'
 const COMPILE_MS = 120_000
 const PARTITIONS = 3
 const COUNT_MS = 120_000

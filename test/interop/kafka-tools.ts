@@ -8,8 +8,8 @@ import { installOnce } from './installed.ts'
 import { findJars, type Found } from './jars.ts'
 import { LineProcess } from './line-process.ts'
 
-const POM = 'test/clients/java-tools/pom.xml'
-const SOURCE = 'test/clients/java-tools/Tools.java'
+const POM = 'test/interop/clients/java-tools/pom.xml'
+const SOURCE = 'test/interop/clients/java-tools/Tools.java'
 const COMPILE_MS = 120_000
 const TOOL_MS = 120_000
 const PACKAGE = 'org.apache.kafka.tools'

@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 import { isRunning, killChild, startChild } from './child-processes.ts'

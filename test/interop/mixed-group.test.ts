@@ -13,7 +13,7 @@ import { isSelected } from './clients.ts'
 import { skip } from './external-program.ts'
 import { installPythonStubs } from './python-stubs.ts'
 
-const MEMBER = 'test/clients/python/member.py'
+const MEMBER = 'test/interop/clients/python/member.py'
 const TOPIC = 'flights'
 const GROUP = 'mixed'
 const PARTITIONS = 6

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 import { join } from 'node:path'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile } from '../../src/client/index.ts'
 import { repoPath } from '../support/paths.ts'
 import { isSelected, java } from './clients.ts'
@@ -11,7 +11,7 @@ import { ClusterUnderTest } from './cluster-under-test.ts'
 import { run, skip, tailOf } from './external-program.ts'
 import { installPython } from './installed.ts'
 
-const PYTHON = 'test/clients/kafka-python-2.0'
+const PYTHON = 'test/interop/clients/kafka-python-2.0'
 const PASSWORD = 'correct horse battery'
 const RECORDS = [{ key: null, value: btoa('one'), headers: [], time: 1_700_000_000_000 }]
 

@@ -5,7 +5,7 @@ import { Kafka, logLevel, Partitioners, type Producer } from 'kafkajs'
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect } from '../../src/client/index.ts'
 import { findCoordinator } from '../../src/kafka/messages/group-messages.ts'
 import { KafkaClient } from '../support/kafka-client.ts'

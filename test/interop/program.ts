@@ -1,4 +1,4 @@
-// Runs a client program that implements test/clients/README.md: it reads one command per line and answers with one
+// Runs a client program that implements test/interop/clients/README.md: it reads one command per line and answers with one
 // line.
 
 import { errorName, type ErrorName } from '../../src/base/error-code.ts'

@@ -9,7 +9,7 @@ import { isSelected } from './clients.ts'
 import { run, skip, tailOf } from './external-program.ts'
 import { installPythonStubs } from './python-stubs.ts'
 
-const CLIENT = 'test/clients/python/client.py'
+const CLIENT = 'test/interop/clients/python/client.py'
 const CLIENT_MS = 120_000
 
 describe('interop: a Python client made from proto/', function () {

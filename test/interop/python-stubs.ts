@@ -12,7 +12,7 @@ const COMPILE_MS = 120_000
 export type PythonStubs = { readonly python: string; readonly stubs: string } | { readonly missing: string }
 
 export async function installPythonStubs(): Promise<PythonStubs> {
-  const environment = await installPython('test/clients/python/requirements.txt')
+  const environment = await installPython('test/interop/clients/python/requirements.txt')
   if ('missing' in environment) return environment
   const python = join(environment.directory, 'bin', 'python')
   const protos = readdirSync(repoPath('proto')).filter((name) => name.endsWith('.proto')).sort()

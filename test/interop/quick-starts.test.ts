@@ -20,7 +20,7 @@ const START_MS = 60_000
 const RUN_MS = 90_000
 const COMPILE_MS = 60_000
 const MAIN = builtPath('src/cli/main.ts')
-const SPRING = 'test/clients/java-spring'
+const SPRING = 'test/interop/clients/java-spring'
 
 describe('interop: quick starts with `weir up`', function () {
   if (!isSelected('quick-starts')) return

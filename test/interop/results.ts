@@ -1,6 +1,6 @@
 // What became of each test, as a table with a row for each client.
 
-import { table } from '../../src/cli/table.ts'
+import { table } from '../../src/cli/output/table.ts'
 import { SELECTED } from './clients.ts'
 
 const MARKS = { passed: '+', failed: 'FAILED', pending: 'skipped', none: '' } as const

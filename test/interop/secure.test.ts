@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseEnv } from 'node:util'
 
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { builtPath } from '../support/paths.ts'
 import { isSelected, SELECTED as clients, type Client, type Found } from './clients.ts'

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 
 import type { Call } from '../../broker/listener/kafka/dispatch.ts'
 import { offsetHandlers } from '../../broker/listener/kafka/offset-apis.ts'
-import { pacer } from '../../broker/listener/kafka/pacer.ts'
+import { pacer } from '../../broker/listener/kafka/paced-handler.ts'
 import { reducePartitions } from '../../broker/listener/kafka/reduced-partitions.ts'
 import { OPEN_ACCESS, type Access } from '../../src/access/authorizer.ts'
 import { ErrorCode, fault } from '../../src/base/error-code.ts'

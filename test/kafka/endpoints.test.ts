@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { advertisedAddresses } from '../../broker/advertised-addresses.ts'
+import { advertisedAddresses } from '../../broker/wiring/advertised-addresses.ts'
 import { brokerEndpoints } from '../../broker/listener/kafka/endpoints.ts'
 import { writeListeners } from '../../src/base/listeners.ts'
 import { EMPTY_IMAGE, type BrokerImage } from '../../src/metadata/image.ts'

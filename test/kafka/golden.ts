@@ -4,7 +4,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 
-import { RECORD_FORMATS } from '../../broker/group/record-codec.ts'
+import { RECORD_FORMATS } from '../../broker/group/group-record-codec.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { compile, type Codec } from '../../src/kafka/message-codec.ts'
 import { PartsWriter } from '../../src/kafka/parts-writer.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { pacer } from '../../broker/listener/kafka/pacer.ts'
+import { pacer } from '../../broker/listener/kafka/paced-handler.ts'
 import { sortedNames } from '../../src/base/pacer.ts'
 import { sleep } from '../../src/base/async.ts'
 import { FakeTime } from '../support/fake-time.ts'

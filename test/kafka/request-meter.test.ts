@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { Dispatch, type Client, type Frame } from '../../broker/listener/kafka/dispatch.ts'
-import { pacedHandler } from '../../broker/listener/kafka/pacer.ts'
+import { pacedHandler } from '../../broker/listener/kafka/paced-handler.ts'
 import { Quotas } from '../../src/access/quotas.ts'
 import { noop } from '../../src/base/async.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { connect as connectTls } from 'node:tls'
 
 import { parseAddress } from '../../src/base/address.ts'
-import { LocalCluster } from '../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile } from '../../src/client/index.ts'
 import { readResponse, writeRequest } from '../../src/kafka/api.ts'
 import { metadata, saslHandshake } from '../../src/kafka/messages/cluster-messages.ts'

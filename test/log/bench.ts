@@ -1,13 +1,13 @@
 // A partition log, or a whole data directory of them, on a disk in memory, and what their raw files say.
 
-import { FilePool } from '../../broker/log/file-pool.ts'
+import { FilePool } from '../../broker/log/segment/file-pool.ts'
 import { Flusher } from '../../broker/log/flusher.ts'
 import { LeaderEpochs } from '../../broker/log/leader-epochs.ts'
 import type { LogConfig } from '../../broker/log/log-config.ts'
 import { LogManager, type LogManagerOptions } from '../../broker/log/log-manager.ts'
 import { PartitionLog, type LogRead, type PartitionLogNeeds } from '../../broker/log/partition-log.ts'
 import { loadLog, type LoadHints } from '../../broker/log/recovery.ts'
-import { SegmentCleaner, type CleaningPorts } from '../../broker/log/segment-cleaner.ts'
+import { SegmentCleaner, type CleaningPorts } from '../../broker/log/compaction/segment-cleaner.ts'
 import { TailBudget } from '../../broker/log/tail-cache.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { baseOffset, batchBytes, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'

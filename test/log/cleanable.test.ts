@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { cleanableRange, groupSegments, type CompactionRules, type SealedSegment } from '../../broker/log/cleanable.ts'
+import { cleanableRange, groupSegments, type CompactionRules, type SealedSegment } from '../../broker/log/compaction/cleanable.ts'
 
 const RULES: CompactionRules = { minDirtyRatio: 0.5, minLagMs: 0, maxLagMs: Infinity }
 

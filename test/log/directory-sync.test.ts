@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { DirectorySync } from '../../broker/log/directory-sync.ts'
+import { DirectorySync } from '../../broker/log/directory/directory-sync.ts'
 import { deferred, type Deferred } from '../../src/base/async.ts'
 import { DiskError } from '../../src/ports.ts'
 import { failureOf } from '../support/failures.ts'

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { connectionsWithin, segmentFilesWithin } from '../../broker/log/file-budget.ts'
-import { FilePool } from '../../broker/log/file-pool.ts'
+import { connectionsWithin, segmentFilesWithin } from '../../broker/log/directory/file-budget.ts'
+import { FilePool } from '../../broker/log/segment/file-pool.ts'
 import { logBench, quickDisk, readAll, split } from './bench.ts'
 import { batch, DIR, diskWithDir } from './samples.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { FreeSpace } from '../../broker/log/free-space.ts'
+import { FreeSpace } from '../../broker/log/directory/free-space.ts'
 import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { quickDisk } from './bench.ts'
 

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { FilePool } from '../../broker/log/file-pool.ts'
-import { OffsetIndex, TimeIndex } from '../../broker/log/index-file.ts'
+import { FilePool } from '../../broker/log/segment/file-pool.ts'
+import { OffsetIndex, TimeIndex } from '../../broker/log/segment/index-file.ts'
 import { AssertionError } from '../../src/base/assert.ts'
 import { writeInt32, writeInt64 } from '../../src/base/int64.ts'
 import { DIR, diskWithDir } from './samples.ts'

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 import { statSync, utimesSync } from 'node:fs'
 
-import { FilePool } from '../../broker/log/file-pool.ts'
+import { FilePool } from '../../broker/log/segment/file-pool.ts'
 import type { LogConfig } from '../../broker/log/log-config.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { hashKey } from '../../broker/log/key-hash.ts'
-import { OffsetMap } from '../../broker/log/offset-map.ts'
+import { hashKey } from '../../broker/log/compaction/key-hash.ts'
+import { OffsetMap } from '../../broker/log/compaction/offset-map.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { seeded } from '../support/numbers.ts'
 

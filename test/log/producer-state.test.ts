@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { ProducerState } from '../../broker/log/producer-state.ts'
+import { ProducerState } from '../../broker/log/producer/producer-state.ts'
 import { ErrorCode, errorName, ok } from '../../src/base/error-code.ts'
 import { writeInt32 } from '../../src/base/int64.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'

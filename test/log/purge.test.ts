@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { DamageError } from '../../broker/log/damage.ts'
+import { DamageError } from '../../broker/log/segment/corruption.ts'
 import type { PartitionLog, PartitionLogNeeds } from '../../broker/log/partition-log.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
 import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'

@@ -7,7 +7,7 @@ import { LeaderEpochs } from '../../broker/log/leader-epochs.ts'
 import type { LogConfig } from '../../broker/log/log-config.ts'
 import type { LogManager } from '../../broker/log/log-manager.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
-import { ProducerState } from '../../broker/log/producer-state.ts'
+import { ProducerState } from '../../broker/log/producer/producer-state.ts'
 import {
   baseOffset, baseSequence, isControl, isTransactional, lastOffset, partitionLeaderEpoch, producerId
 } from '../../src/records/batch.ts'

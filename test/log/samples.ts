@@ -1,7 +1,7 @@
 // Batches and a segment that several tests of this room use.
 
-import { FilePool } from '../../broker/log/file-pool.ts'
-import { Segment, type SegmentPlace } from '../../broker/log/segment.ts'
+import { FilePool } from '../../broker/log/segment/file-pool.ts'
+import { Segment, type SegmentPlace } from '../../broker/log/segment/segment.ts'
 import { buildBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { emptiedBatch } from '../../src/records/filter-batch.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { DamageError } from '../../broker/log/damage.ts'
-import { Segment } from '../../broker/log/segment.ts'
-import type { SegmentRead, SegmentReadRequest } from '../../broker/log/segment-reader.ts'
+import { DamageError } from '../../broker/log/segment/corruption.ts'
+import { Segment } from '../../broker/log/segment/segment.ts'
+import type { SegmentRead, SegmentReadRequest } from '../../broker/log/segment/segment-reader.ts'
 import { AssertionError } from '../../src/base/assert.ts'
 import { DiskError } from '../../src/ports.ts'
 import { setLogAppendTime } from '../../src/records/batch.ts'

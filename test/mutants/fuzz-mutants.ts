@@ -11,12 +11,12 @@ export const FUZZ_MUTANTS: readonly Mutant[] = [
   }, {
     id: 301, title: 'the client id of a group member may be too long to store', breaks: 'no internal error',
     tool: 'fuzz', budget: 40,
-    edits: [{ file: 'broker/group/consumer-checks.ts', find: "'client id': [clientId], ", replace: '' }]
+    edits: [{ file: 'broker/group/consumer/consumer-checks.ts', find: "'client id': [clientId], ", replace: '' }]
   }, {
     id: 302, title: 'SCRAM-SHA-512 compares with a key of the wrong size for an unknown user',
     breaks: 'no internal error', tool: 'fuzz', budget: 20,
     edits: [{
-      file: 'src/login/logins.ts', find: 'decoyCredential(mechanism, ', replace: "decoyCredential('SCRAM-SHA-256', "
+      file: 'src/authentication/authenticator.ts', find: 'decoyCredential(mechanism, ', replace: "decoyCredential('SCRAM-SHA-256', "
     }, {
       file: 'src/os/scram.ts', find: 'return isSameKey(hash(', replace: 'return timingSafeEqual(hash(' }]
   }, {

@@ -137,7 +137,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
   }, {
     id: 19, title: 'recovery keeps a torn last batch', breaks: 'P14, S2', tool: 'cluster', budget: 50,
     edits: [{
-      file: 'broker/log/batch-scan.ts', find: ': checkBatch(buffer, at, got) ?? offsetFault',
+      file: 'broker/log/segment/batch-scan.ts', find: ': checkBatch(buffer, at, got) ?? offsetFault',
       replace: ': (batchBytes(buffer, at) >= left || buffer[at + batchBytes(buffer, at) + 16] !== 2 ?'
         + ' undefined : checkBatch(buffer, at, got)) ?? offsetFault' }]
   }, {
@@ -163,16 +163,16 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     id: 23, title: 'an offset commit of a former generation is accepted', breaks: 'G2, G3', tool: 'cluster',
     budget: 200,
     edits: [{
-      file: 'broker/group/classic-group.ts', find: 'const found = this.#findInGeneration({ ...request, generationId })',
+      file: 'broker/group/classic/classic-group.ts', find: 'const found = this.#findInGeneration({ ...request, generationId })',
       replace: 'const found = this.members.find(request)' }]
   }, {
     id: 24, title: 'only the last batch of a producer is known when it comes again', breaks: 'I3, I1',
     tool: 'cluster', budget: 50,
-    edits: [{ file: 'broker/log/producer-state.ts', find: 'const WINDOW = 5', replace: 'const WINDOW = 1' }]
+    edits: [{ file: 'broker/log/producer/producer-state.ts', find: 'const WINDOW = 5', replace: 'const WINDOW = 1' }]
   }, {
     id: 25, title: 'compaction drops deletions at once', breaks: 'K2', tool: 'cluster', budget: 100,
     edits: [{
-      file: 'broker/log/batch-retention.ts',
+      file: 'broker/log/compaction/batch-retention.ts',
       find: 'if (hasValue || !this.#canPurge) return true', replace: 'if (hasValue) return true' }]
   }, {
     id: 26, title: 'compaction goes beyond the high watermark', breaks: 'K3, K1', tool: 'cluster', budget: 50,
@@ -183,7 +183,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     id: 27, title: 'a compacted segment takes the place of others before it is on disk', breaks: 'K1, P14',
     tool: 'cluster', budget: 100,
     edits: [{
-      file: 'broker/log/cleaned-segment.ts', find: 'await this.#segment.seal()', replace: 'this.#segment.sealIndexes()'
+      file: 'broker/log/compaction/cleaned-segment.ts', find: 'await this.#segment.seal()', replace: 'this.#segment.sealIndexes()'
     }]
   }, {
     id: 28, title: 'records get into a partition that the transaction does not know of', breaks: 'T10',

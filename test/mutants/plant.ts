@@ -41,7 +41,7 @@ export function plant(mutant: Mutant): string {
     writeFileSync(target, compiled(source, file))
   }
   // The fuzzer starts nodes as processes, which run the bundles.
-  if (mutant.tool === 'fuzz') execFileSync(process.execPath, ['dist/test/package/bundle/main.js'], { cwd: tree })
+  if (mutant.tool === 'fuzz') execFileSync(process.execPath, ['dist/src/tools/bundle/main.js'], { cwd: tree })
   // A build that cannot even be loaded would count as killed by every seed.
   const entries = ['broker/server.js', 'controller/server.js', 'src/client/index.js']
   execFileSync(process.execPath, ['--input-type=module', '--eval',

@@ -7,7 +7,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     id: 100, title: 'compaction removes an abort marker, but fetches still list its transaction', breaks: 'W4',
     tool: 'swarm', budget: 200,
     edits: [{
-      file: 'broker/log/aborted-transactions.ts', find: '.filter(({ lastOffset }) => markers.has(lastOffset))',
+      file: 'broker/log/producer/aborted-transactions.ts', find: '.filter(({ lastOffset }) => markers.has(lastOffset))',
       replace: '' }, {
       file: 'broker/replica/committed-batches.ts', find: 'return [...found]', replace: 'return aborted' }]
   }, {
@@ -18,7 +18,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     id: 102, title: 'the SDK commits a transaction without the offsets of a revoked partition', breaks: 'W6',
     tool: 'swarm', budget: 200,
     edits: [{
-      file: 'src/client/transaction-offsets.ts',
+      file: 'src/client/transaction/transaction-offsets.ts',
       find: 'if (this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition',
       replace: 'if (this.#isLeaving && this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition' }]
   }, {
@@ -31,7 +31,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     id: 104, title: 'an SDK consumer without a group keeps its position in a re-created topic', breaks: 'W4',
     tool: 'swarm', budget: 200,
     edits: [{
-      file: 'src/client/consumer.ts', find: 'replacement.paused = deleted.paused',
+      file: 'src/client/consumer/consumer.ts', find: 'replacement.paused = deleted.paused',
       replace: 'replacement.moveTo(deleted.position)' }]
   }, {
     id: 105, title: 'a leader that its followers cannot reach stays the leader', breaks: 'L6', tool: 'swarm',
@@ -43,7 +43,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
   }, {
     id: 106, title: 'health is good while a hung disk stalls a partition', breaks: 'L8', tool: 'swarm', budget: 300,
     edits: [{
-      file: 'src/client/health.ts', find: 'node !== undefined && node.stalledPartitions > 0', replace: 'false' }]
+      file: 'src/client/admin/health-assessment.ts', find: 'node !== undefined && node.stalledPartitions > 0', replace: 'false' }]
   }, {
     id: 107, title: 'a replica that was away past delete.retention.ms is not rebuilt', breaks: 'K4, W3', tool: 'swarm',
     budget: 200,

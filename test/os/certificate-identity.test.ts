@@ -7,7 +7,7 @@ import { expect } from 'chai'
 
 import { readSubject } from '../../src/base/distinguished-name.ts'
 import { parsePrincipalMapping } from '../../src/base/principal-mapping.ts'
-import { secureNodes } from '../../src/cli/secure-files.ts'
+import { secureNodes } from '../../src/cli/secure/secure-files.ts'
 import { certificateUser } from '../../src/os/certificate-identity.ts'
 import { customCertificate } from '../support/custom-certificate.ts'
 import { scratch } from '../support/scratch.ts'

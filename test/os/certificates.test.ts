@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 import { expect } from 'chai'
 
-import { secureNodes } from '../../src/cli/secure-files.ts'
+import { secureNodes } from '../../src/cli/secure/secure-files.ts'
 import { Certificates, nodeOfCertificate, nodeUri } from '../../src/os/certificates.ts'
 import { scratch } from '../support/scratch.ts'
 

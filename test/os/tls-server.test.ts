@@ -9,7 +9,7 @@ import { connect, type TLSSocket } from 'node:tls'
 import { expect } from 'chai'
 
 import { noop } from '../../src/base/async.ts'
-import { secureClient, secureNodes } from '../../src/cli/secure-files.ts'
+import { secureClient, secureNodes } from '../../src/cli/secure/secure-files.ts'
 import { Certificates } from '../../src/os/certificates.ts'
 import { acceptTls, verifiedName } from '../../src/os/tls-server.ts'
 import { scratch } from '../support/scratch.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { compressionThread, recompressHere } from '../../broker/compression-thread.ts'
+import { compressionThread, recompressHere } from '../../broker/wiring/compression-thread.ts'
 import { BatchRecompression } from '../../broker/replica/batch-recompression.ts'
 import * as batch from '../../src/records/batch.ts'
 import { buildBatch } from '../../src/records/builder.ts'

@@ -2,9 +2,9 @@
 
 import { expect } from 'chai'
 
-import { recompressHere } from '../../broker/compression-thread.ts'
+import { recompressHere } from '../../broker/wiring/compression-thread.ts'
 import { dataService } from '../../broker/listener/grpc/data-service.ts'
-import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream.ts'
+import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream-handler.ts'
 import { DecodeScheduler } from '../../broker/replica/decode-scheduler.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import type { Caller, StreamHandlers } from '../../src/ports.ts'

@@ -3,8 +3,8 @@
 
 import { expect } from 'chai'
 
-import { recompressHere } from '../../broker/compression-thread.ts'
-import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream.ts'
+import { recompressHere } from '../../broker/wiring/compression-thread.ts'
+import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream-handler.ts'
 import { DecodeScheduler } from '../../broker/replica/decode-scheduler.ts'
 import { RecordDecoder, type DecodedRecords } from '../../broker/replica/record-decoder.ts'
 import { errorName } from '../../src/base/error-code.ts'

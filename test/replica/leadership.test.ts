@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { Leadership } from '../../broker/replica/leadership.ts'
+import { Leadership } from '../../broker/replica/leadership-check.ts'
 import type { Partition } from '../../broker/replica/partition.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'

@@ -2,7 +2,7 @@
 
 import { Quotas } from '../../src/access/quotas.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { recompressHere } from '../../broker/compression-thread.ts'
+import { recompressHere } from '../../broker/wiring/compression-thread.ts'
 import { LogManager } from '../../broker/log/log-manager.ts'
 import { ReplicaManager } from '../../broker/replica/replica-manager.ts'
 import { loadConfig } from '../../src/config/config.ts'

@@ -9,7 +9,7 @@ import { expect } from 'chai'
 
 import { parseAddress } from '../../src/base/address.ts'
 import { deferred, noop, withTimeout } from '../../src/base/async.ts'
-import { secureNodes } from '../../src/cli/secure-files.ts'
+import { secureNodes } from '../../src/cli/secure/secure-files.ts'
 import { startEndpoint } from '../../src/observe/endpoint.ts'
 import { Certificates } from '../../src/os/certificates.ts'
 import { systemTimers } from '../../src/os/system.ts'

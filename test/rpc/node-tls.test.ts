@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { secureNodes } from '../../src/cli/secure-files.ts'
+import { secureNodes } from '../../src/cli/secure/secure-files.ts'
 import { nodeTls, type TlsConfig } from '../../src/rpc/node-tls.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'

@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { expect } from 'chai'
 import protobuf from 'protobufjs'
 
-import { ErrorResponses } from '../../src/rpc/error-responses.ts'
+import { ErrorResponses } from '../../src/rpc/call-errors.ts'
 import { addReflection } from '../../src/rpc/reflection.ts'
 import { failOnInternalError } from '../support/fake-ports.ts'
 import { until } from '../support/ledger.ts'

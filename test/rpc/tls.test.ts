@@ -7,7 +7,7 @@ import { connect } from 'node:tls'
 import { expect } from 'chai'
 
 import { deferred } from '../../src/base/async.ts'
-import { secureClient, secureNodes } from '../../src/cli/secure-files.ts'
+import { secureClient, secureNodes } from '../../src/cli/secure/secure-files.ts'
 import { Certificates } from '../../src/os/certificates.ts'
 import { readClientFile } from '../../src/os/client-file.ts'
 import { stream, unary, type Listener, type MessageStream } from '../../src/ports.ts'

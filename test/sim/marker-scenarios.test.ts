@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { coordinatorPartition } from '../../broker/coordinator/coordinator-place.ts'
+import { coordinatorPartition } from '../../broker/coordinator/coordinator-location.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { scenario } from './scenario.ts'

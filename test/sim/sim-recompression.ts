@@ -1,6 +1,6 @@
 // The compression thread of a simulated broker. It takes virtual time, in which other requests overtake the batch.
 
-import { recompressHere } from '../../broker/compression-thread.ts'
+import { recompressHere } from '../../broker/wiring/compression-thread.ts'
 import type { RecompressBatch } from '../../broker/replica/batch-recompression.ts'
 import type { Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 
 import { WeirError } from '../../src/base/error-code.ts'
-import { table } from '../../src/cli/table.ts'
+import { table } from '../../src/cli/output/table.ts'
 import { change, contentOf, entries, entry, hard, levelBench, snapshot, type Bench } from './bench.ts'
 
 const PLACES = Number(process.env['PLACES'] ?? 5)

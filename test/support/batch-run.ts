@@ -1,6 +1,6 @@
 // Runs many tasks on a worker pool, and shows on stderr how many are done and how long the rest will take.
 
-import { startProgress } from '../../src/cli/progress.ts'
+import { startProgress } from '../../src/cli/output/progress-bar.ts'
 import type { Answer, WorkerPool } from './worker-pool.ts'
 
 export interface BatchRun<Task, Result> {

@@ -2,27 +2,15 @@
 
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 
-/** The compiled tree this very test runs from (`dist`, or another outDir beside it). */
-const builtRoot = fileURLToPath(new URL('../../', import.meta.url))
+import { repoPath } from '../../src/tools/paths.ts'
 
-export const repoRoot = resolve(builtRoot, '..')
-
-/** A path from the root of the repository: `repoPath('test/fixtures/frames')`. */
-export function repoPath(...parts: readonly string[]): string {
-  return join(repoRoot, ...parts)
-}
-
-/** The compiled form of a source path: `builtPath('src/cli/main.ts')` is …/dist/src/cli/main.js. */
-export function builtPath(source: string): string {
-  return join(builtRoot, source.replace(/\.ts$/, '.js'))
-}
+export { builtPath, repoPath, repoRoot } from '../../src/tools/paths.ts'
 
 /** Every TypeScript file we write (not what is generated), as sorted paths from the root, with `/`. */
 export function sourceFiles(): string[] {
-  const notOurs = /^(src\/rpc\/generated|test\/fixtures|test\/clients)\//
+  const notOurs = /^(src\/rpc\/generated|test\/fixtures|test\/interop\/clients)\//
   return ['src', 'controller', 'broker', 'test']
     .flatMap((room) => readdirSync(repoPath(room), { recursive: true, encoding: 'utf8' })
       .map((name) => `${room}/${name.replaceAll('\\', '/')}`))

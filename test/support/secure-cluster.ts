@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 
-import { secureClient, secureNodes } from '../../src/cli/secure-files.ts'
+import { secureClient, secureNodes } from '../../src/cli/secure/secure-files.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { until } from './ledger.ts'

@@ -7,8 +7,8 @@ import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Clock, Method, Random, Timers } from '../../../src/ports.ts'
 import type { BrokerCalls, CallFor } from '../../cluster/broker-calls.ts'
-import type { InternalTopics } from '../../cluster/internal-topics.ts'
-import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
+import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
+import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 
 const RETRY_FIRST_MS = 5
 const RETRY_MAX_MS = 100

@@ -2,7 +2,7 @@
 // give one up before somebody else may have it.
 
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { TopicPartitions } from '../../group/records.ts'
+import type { TopicPartitions } from '../../group/group-records.ts'
 
 export interface GroupPartition {
   readonly topic: string

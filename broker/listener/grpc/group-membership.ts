@@ -12,7 +12,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Clock, MessageStream, Timers } from '../../../src/ports.ts'
 import type { AssignedPartition, JoinGroup, JoinRequest, JoinResponse } from '../../../src/rpc/messages.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
-import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../../group/consumer-checks.ts'
+import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../../group/consumer/consumer-checks.ts'
 import type { CommitTransaction, GroupCoordinator } from '../../group/group-coordinator.ts'
 import type {
   CommitAnswer, ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient, OffsetToCommit

@@ -14,7 +14,7 @@ import { errorOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { MarkerNeeds } from '../../replica/write-marker.ts'
 import { abortHangingTransaction, type HangingTransaction } from '../../replica/hanging-transaction.ts'
-import type { TransactionState } from '../../transaction/records.ts'
+import type { TransactionState } from '../../transaction/transaction-records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { CoordinatorRouting, type CoordinatorRoutingNeeds } from './coordinator-routing.ts'
 

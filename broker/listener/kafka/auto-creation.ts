@@ -5,7 +5,7 @@ import type { Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { createMissingTopics, type TopicCreationNeeds } from '../../cluster/topic-creation.ts'
-import type { MapPaced } from './pacer.ts'
+import type { MapPaced } from './paced-handler.ts'
 
 const TOPICS_MAX = 100
 

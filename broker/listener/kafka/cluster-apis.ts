@@ -15,7 +15,7 @@ import type { AutoCreation } from './auto-creation.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { brokerEndpoints } from './endpoints.ts'
 import { faultResponse } from './error-responses.ts'
-import { pacedHandler, type MapPaced } from './pacer.ts'
+import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 type MetadataRequest = Received<typeof metadata.request>
 type Wanted = Pick<NonNullable<MetadataRequest['topics']>[number], 'name' | 'topicId'>

@@ -12,7 +12,7 @@ import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import type { Client, Handler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
-import { pacedHandler, type MapPaced } from './pacer.ts'
+import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 type Described = Awaited<ReturnType<AdminCalls['describeConfigs']>>['resources'][number]
 type ConfigValue = Described['values'][number]

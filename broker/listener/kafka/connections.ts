@@ -8,8 +8,8 @@ import type { Quotas } from '../../../src/access/quotas.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
 import { AUTHENTICATION_ENDED, userPrincipal, type Principal } from '../../../src/base/principal.ts'
 import { ErrorBoundary, type BoundaryNeeds } from '../../../src/error-boundary.ts'
-import type { Login } from '../../../src/login/logins.ts'
-import type { SaslExchange } from '../../../src/login/sasl.ts'
+import type { Login } from '../../../src/authentication/authenticator.ts'
+import type { SaslExchange } from '../../../src/authentication/sasl.ts'
 import type {
   Clock, Connection, ConnectionHandlers, LogFields, Logger, Metrics, Protection, Tcp, TcpListener, Timer
 } from '../../../src/ports.ts'

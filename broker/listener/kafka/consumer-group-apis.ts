@@ -13,7 +13,7 @@ import { errorFields } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
 import { groupClient, NOT_ASKED } from './group-apis.ts'
 import { distinctNames } from './paced-lists.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler } from './paced-handler.ts'
 
 export interface ConsumerGroupNeeds {
   readonly access: Access

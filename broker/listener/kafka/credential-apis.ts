@@ -5,13 +5,13 @@ import { fault } from '../../../src/base/error-code.ts'
 import {
   alterUserScramCredentials, describeUserScramCredentials
 } from '../../../src/kafka/messages/access-messages.ts'
-import { scramKeys } from '../../../src/login/scram-keys.ts'
+import { scramKeys } from '../../../src/authentication/scram-keys.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
 import { faultResponse } from './error-responses.ts'
 import { distinctNames } from './paced-lists.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler } from './paced-handler.ts'
 
 type UserAlteration = Parameters<AdminCalls['alterUsers']>[0]['users'][number]
 

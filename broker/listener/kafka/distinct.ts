@@ -2,7 +2,7 @@
 // response of gigabytes. Clients look up the entries of these responses by name, not by position.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
-import type { MapPaced } from './pacer.ts'
+import type { MapPaced } from './paced-handler.ts'
 
 /** The partitions that a request names, by topic, however many entries a topic has. */
 export async function partitionsByTopic<T>(

@@ -18,7 +18,7 @@ import {
   isFullRequest, neverSent, NOT_SENT, type FetchSessions, type SessionPartition, type SessionRequest,
   type WantedPartition
 } from './fetch-sessions.ts'
-import { pacer } from './pacer.ts'
+import { pacer } from './paced-handler.ts'
 
 type FetchRequest = Received<typeof fetchApi.request>
 type FetchResponse = Sent<typeof fetchApi.response>

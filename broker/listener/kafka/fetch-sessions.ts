@@ -3,7 +3,7 @@
 
 import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
 import type { Clock, Random } from '../../../src/ports.ts'
-import type { MapPaced } from './pacer.ts'
+import type { MapPaced } from './paced-handler.ts'
 
 export interface SessionPartition {
   /** Name of the topic up to v12, id from v13 on. */

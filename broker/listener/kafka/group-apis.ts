@@ -11,8 +11,8 @@ import {
 } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { InternalTopics } from '../../cluster/internal-topics.ts'
-import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
+import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
+import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { GroupClient, GroupDescription, LeftMember } from '../../group/requests.ts'
 import { errorFields } from './admin-requests.ts'
@@ -20,7 +20,7 @@ import { handler, type Call, type Handler } from './dispatch.ts'
 import { brokerEndpoints, type Endpoint } from './endpoints.ts'
 import { offsetHandlers } from './offset-apis.ts'
 import { distinctNames } from './paced-lists.ts'
-import { pacedHandler, type MapPaced } from './pacer.ts'
+import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 export interface GroupNeeds {
   readonly groups: GroupCoordinator

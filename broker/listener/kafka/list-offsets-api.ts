@@ -8,7 +8,7 @@ import { EARLIEST, LATEST, MAX_TIMESTAMP, offsetFor, type OffsetAnswer } from '.
 import { findLeader, type LookupNeeds, type Wanted } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import type { Handler } from './dispatch.ts'
-import { pacedHandler, type MapPaced } from './pacer.ts'
+import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 /** Special timestamps, each with the first version that knows it. */
 const EARLIEST_LOCAL = -4

@@ -8,7 +8,7 @@ import { findReplica, type LookupNeeds } from '../../replica/lookup.ts'
 import { byTopic, errorFields } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler } from './paced-handler.ts'
 
 export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[] {
   return [

@@ -14,7 +14,7 @@ import { commitErrors, partitionError } from './commit-errors.ts'
 import type { Call, Handler } from './dispatch.ts'
 import { OffsetResets } from './offset-resets.ts'
 import { groupByTopic, mapPartitions } from './paced-lists.ts'
-import { pacedHandler, type MapPaced } from './pacer.ts'
+import { pacedHandler, type MapPaced } from './paced-handler.ts'
 import { reducePartitions } from './reduced-partitions.ts'
 
 export interface OffsetNeeds {

@@ -2,7 +2,7 @@
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
-import type { MapPaced } from './pacer.ts'
+import type { MapPaced } from './paced-handler.ts'
 
 /** One result for each partition of each topic, in order. */
 export function mapPartitions<T, P, Out>(

@@ -12,7 +12,7 @@ import type { Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
 import { groupByTopic, mapPartitions } from './paced-lists.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler } from './paced-handler.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1

@@ -19,7 +19,7 @@ import { adminTimeoutMs, messageOf } from './admin-requests.ts'
 import { CloseConnection, handler, NO_RESPONSE, type Handler } from './dispatch.ts'
 import { leaderEndpoints } from './endpoints.ts'
 import { mapPartitions } from './paced-lists.ts'
-import { pacer } from './pacer.ts'
+import { pacer } from './paced-handler.ts'
 
 type ProduceRequest = Received<typeof produceApi.request>
 

@@ -5,7 +5,7 @@ import { adminCaller, byTopic, errorFields, resultOf, type AdminNeeds } from './
 import { handler, type Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler } from './paced-handler.ts'
 
 /** No broker has this id, so the controller refuses the assignment. */
 const NOBODY = -1

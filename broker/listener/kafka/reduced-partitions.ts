@@ -2,7 +2,7 @@
 // partitions is reduced to those that can have different outcomes: at most the partitions that exist.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
-import type { MapPaced } from './pacer.ts'
+import type { MapPaced } from './paced-handler.ts'
 
 const UNREDUCED_MAX = 1_000
 /** Unknown or forbidden topics that the coordinator gets by name: more than the audit log has lines for. */

@@ -3,8 +3,8 @@
 import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import { apiVersions, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
-import type { Logins } from '../../../src/login/logins.ts'
-import { saslExchange, type Mechanism } from '../../../src/login/sasl.ts'
+import type { Logins } from '../../../src/authentication/authenticator.ts'
+import { saslExchange, type Mechanism } from '../../../src/authentication/sasl.ts'
 import type { Random } from '../../../src/ports.ts'
 import { CloseConnection, handler, NO_RESPONSE, type Client, type DispatchResult, type Handler } from './dispatch.ts'
 

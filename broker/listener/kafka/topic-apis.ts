@@ -11,7 +11,7 @@ import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-req
 import { configEntries } from './config-apis.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
-import { pacedHandler, type MapPaced } from './pacer.ts'
+import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 type NewTopic = Received<typeof createTopics.request>['topics'][number]
 type Created = Sent<typeof createTopics.response>['topics'][number]

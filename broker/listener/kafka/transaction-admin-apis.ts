@@ -4,11 +4,11 @@ import {
   describeTransactions, listTransactions, writeTxnMarkers
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import { writeMarker, type MarkerNeeds } from '../../replica/write-marker.ts'
-import { STATUSES } from '../../transaction/records.ts'
+import { STATUSES } from '../../transaction/transaction-records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import type { Handler } from './dispatch.ts'
 import { distinctNames, groupByTopic, mapPartitions } from './paced-lists.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler } from './paced-handler.ts'
 
 export interface TransactionAdminNeeds extends MarkerNeeds { readonly transactions: TransactionCoordinator }
 

@@ -7,14 +7,14 @@ import {
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
-import type { InternalTopics } from '../../cluster/internal-topics.ts'
-import { coordinatorPartition } from '../../coordinator/coordinator-place.ts'
+import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
+import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { commitErrors, partitionError } from './commit-errors.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { groupByTopic, mapPartitions } from './paced-lists.ts'
-import { pacedHandler } from './pacer.ts'
+import { pacedHandler } from './paced-handler.ts'
 import { reducePartitions } from './reduced-partitions.ts'
 
 export interface TransactionApiNeeds {

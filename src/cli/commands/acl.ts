@@ -2,10 +2,10 @@
 
 import type { Command } from 'commander'
 
-import type { Acl, AclFilter, NewAcl } from '../../client/access-types.ts'
+import type { Acl, AclFilter, NewAcl } from '../../client/admin/access-types.ts'
 import type { CommandLine, CommandRun } from '../command-run.ts'
 import { quoted, UsageError } from '../parse.ts'
-import { table } from '../table.ts'
+import { table } from '../output/table.ts'
 
 const CLUSTER = 'kafka-cluster'
 /** How people name the types of resources. */

@@ -5,9 +5,9 @@ import type { Command } from 'commander'
 import { WeirError, weirError } from '../../base/error-code.ts'
 import type { Admin, HealthReport } from '../../client/types.ts'
 import { EXIT, failureOf, option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
-import { healthDocument, healthText } from '../health-output.ts'
+import { healthDocument, healthText } from '../output/health-output.ts'
 import { parseDuration } from '../parse.ts'
-import { facts, table } from '../table.ts'
+import { facts, table } from '../output/table.ts'
 
 const WAIT_POLL_MS = 500
 

@@ -5,10 +5,10 @@ import type { Command } from 'commander'
 
 import { BROKER_KEYS, CONTROLLER_KEYS, formatValue, TOPIC_KEYS, type Key, type KeyTable } from '../../config/keys.ts'
 import { collectPair, collectText, oneOf, UsageError } from '../parse.ts'
-import { alterSettings, type SettingChanges } from '../settings.ts'
+import { alterSettings, type SettingChanges } from '../alter-settings.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import type { NodeKind } from '../config-check.ts'
-import { table } from '../table.ts'
+import { table } from '../output/table.ts'
 
 const TABLES = { broker: BROKER_KEYS, controller: CONTROLLER_KEYS, topic: TOPIC_KEYS } as const
 const KINDS = ['broker', 'controller', 'topic'] as const

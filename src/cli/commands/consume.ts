@@ -3,13 +3,13 @@
 import type { Command } from 'commander'
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
-import type { WeirConsumer } from '../../client/consumer.ts'
+import type { WeirConsumer } from '../../client/consumer/consumer.ts'
 import type { ConsumedRecord, Consumer, GroupConsumer, Position } from '../../client/types.ts'
 import { integer, oneOf, parseEndPosition, parsePosition, unescaped } from '../parse.ts'
-import { OutputBuffer } from '../output-buffer.ts'
-import { parsePrintFormat, type PrintRecord } from '../print-format.ts'
-import { selectRecords, type Selection } from '../record-selection.ts'
-import { printJson } from '../record-json.ts'
+import { OutputBuffer } from '../records/output-buffer.ts'
+import { parsePrintFormat, type PrintRecord } from '../records/print-format.ts'
+import { selectRecords, type Selection } from '../records/record-selection.ts'
+import { printJson } from '../records/record-json.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 
 const POLL_MS = 200

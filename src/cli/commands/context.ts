@@ -8,8 +8,8 @@ import { contextsFile, readContexts, writeContexts } from '../../os/contexts.ts'
 import type { ClientFile, ClientTls } from '../../os/client-file.ts'
 import type { CommandLine, CommandRun } from '../command-run.ts'
 import { quoted, UsageError } from '../parse.ts'
-import { readPassword } from '../password-file.ts'
-import { table } from '../table.ts'
+import { readPassword } from '../secure/password-file.ts'
+import { table } from '../output/table.ts'
 
 const NAME = /^[A-Za-z0-9._-]{1,64}$/
 

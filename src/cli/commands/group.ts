@@ -4,9 +4,9 @@ import type { Command } from 'commander'
 
 import type { GroupReset, ResetTarget } from '../../client/types.ts'
 import { errorDocument, failureOf, option, type CommandLine, type CommandRun } from '../command-run.ts'
-import { groupText, lagState } from '../group-text.ts'
+import { groupText, lagState } from '../output/group-text.ts'
 import { collectText, parseResetTarget, parseTopicPartition } from '../parse.ts'
-import { table } from '../table.ts'
+import { table } from '../output/table.ts'
 
 interface ResetOptions {
   readonly to: ResetTarget

@@ -5,12 +5,12 @@ import { statSync } from 'node:fs'
 import type { Command } from 'commander'
 
 import { printable } from '../../base/printable.ts'
-import type { DumpEntry } from '../log-dump.ts'
-import type { PartitionVerdict } from '../log-verify.ts'
+import type { DumpEntry } from '../log/log-dump.ts'
+import type { PartitionVerdict } from '../log/log-verify.ts'
 import { fileError, UsageError } from '../parse.ts'
-import { bytesText } from '../progress.ts'
+import { bytesText } from '../output/progress-bar.ts'
 import { EXIT, type ExitCode, type CommandRun, type CommandLine } from '../command-run.ts'
-import { table } from '../table.ts'
+import { table } from '../output/table.ts'
 
 const CHUNK_ENTRIES = 500
 
@@ -26,7 +26,7 @@ export function addLog(program: Command, cli: CommandLine): void {
 
 async function dump(
   run: CommandRun, files: readonly string[], options: { readonly records?: boolean }): Promise<void> {
-  const [{ dumpFile }, { fileKind }] = await Promise.all([import('../log-dump.ts'), import('../log-files.ts')])
+  const [{ dumpFile }, { fileKind }] = await Promise.all([import('../log/log-dump.ts'), import('../log/log-files.ts')])
   const kinds = files.map((file) => {
     const kind = fileKind(file)
     if (kind !== undefined) return [file, kind] as const
@@ -58,7 +58,7 @@ function textOf({ kind, ...fields }: DumpEntry): string {
 }
 
 async function verify(run: CommandRun, dir: string): Promise<ExitCode> {
-  const { partitionDirs, verifyPartition } = await import('../log-verify.ts')
+  const { partitionDirs, verifyPartition } = await import('../log/log-verify.ts')
   let partitions: readonly PartitionVerdict[]
   try {
     if (!statSync(dir).isDirectory()) throw new UsageError(`${dir} is no directory`, '`weir log dump` shows one file')

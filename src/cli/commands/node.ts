@@ -5,9 +5,9 @@ import type { Command } from 'commander'
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import type { Decommission, TopicPartition } from '../../client/types.ts'
 import { integer } from '../parse.ts'
-import { bytesText, startProgress } from '../progress.ts'
+import { bytesText, startProgress } from '../output/progress-bar.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
-import { facts, table } from '../table.ts'
+import { facts, table } from '../output/table.ts'
 
 const POLL_MS = 100
 /** Most partitions that an error names. */

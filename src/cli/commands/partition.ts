@@ -6,8 +6,8 @@ import { weirError, WeirError } from '../../base/error-code.ts'
 import type { Admin, CompactionProgress, PartitionListing } from '../../client/types.ts'
 import { collectText, parseIds, parseTopicPartition, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
-import { bytesText } from '../progress.ts'
-import { table } from '../table.ts'
+import { bytesText } from '../output/progress-bar.ts'
+import { table } from '../output/table.ts'
 
 const POLL_MS = 100
 

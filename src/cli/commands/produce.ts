@@ -8,16 +8,16 @@ import { noop } from '../../base/async.ts'
 import { WeirError } from '../../base/error-code.ts'
 import type { CodecName, Producer, ProducerOptions } from '../../client/types.ts'
 import { EXIT, option, type ExitCode, type CommandRun, type CommandLine } from '../command-run.ts'
-import { fileChunks } from '../file-chunks.ts'
+import { fileChunks } from '../records/file-chunks.ts'
 import {
   collectHeader, fileError, integer, oneOf, unescaped, UsageError, type HeaderText
 } from '../parse.ts'
-import { reportStop, summaryText } from '../produce-report.ts'
-import { bytesText, startProgress, type Progress } from '../progress.ts'
-import { RecordInput, type InputOptions, type RecordSink } from '../record-input.ts'
-import { RecordSender, type GroupProducer } from '../record-sender.ts'
-import { BINARY, parseEncoding } from '../text-encoding.ts'
-import { RecordChecker, topicRules, type Additions } from '../topic-rules.ts'
+import { reportStop, summaryText } from '../records/produce-report.ts'
+import { bytesText, startProgress, type Progress } from '../output/progress-bar.ts'
+import { RecordInput, type InputOptions, type RecordSink } from '../records/record-input.ts'
+import { RecordSender, type GroupProducer } from '../records/record-sender.ts'
+import { BINARY, parseEncoding } from '../records/text-encoding.ts'
+import { RecordChecker, topicRules, type Additions } from '../records/topic-rules.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const satisfies readonly CodecName[]
 const REQUEST_TIMEOUT_MS_MAX = 300_000

@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { integer } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import type { RecoverOptions } from '../quorum-recover.ts'
-import { facts, table } from '../table.ts'
+import { facts, table } from '../output/table.ts'
 
 export function addQuorum(program: Command, cli: CommandLine): void {
   const quorum = program.command('quorum').description('controllers')

@@ -2,10 +2,10 @@
 
 import type { Command } from 'commander'
 
-import type { QuotaEntity } from '../../client/access-types.ts'
+import type { QuotaEntity } from '../../client/admin/access-types.ts'
 import type { CommandLine, CommandRun } from '../command-run.ts'
 import { UsageError } from '../parse.ts'
-import { table } from '../table.ts'
+import { table } from '../output/table.ts'
 
 interface SetOptions extends QuotaEntity {
   readonly produce?: string

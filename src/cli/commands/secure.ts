@@ -11,8 +11,8 @@ import { BROKER_KEYS, CONTROLLER_KEYS } from '../../config/keys.ts'
 import { readClientFile } from '../../os/client-file.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { integer, parseAddresses, parseDirectory, parseInteger, quoted, UsageError } from '../parse.ts'
-import type { NodeSettings, SecuredNode } from '../secure-files.ts'
-import { facts } from '../table.ts'
+import type { NodeSettings, SecuredNode } from '../secure/secure-files.ts'
+import { facts } from '../output/table.ts'
 
 const DAYS = 365
 const DAYS_MAX = 3_650
@@ -63,7 +63,7 @@ export function addSecure(program: Command, cli: CommandLine): void {
 }
 
 async function init(run: CommandRun, dir: string, options: InitOptions): Promise<void> {
-  const { secureClient, secureNodes } = await import('../secure-files.ts')
+  const { secureClient, secureNodes } = await import('../secure/secure-files.ts')
   let note = ''
   const settings = await secureNodes(dir, options.clusterId, nodesOf(options), options.days, (caFile) => {
     note = `Added a key identifier to ${caFile}. It is the same CA; only strict clients need the new copy\n`
@@ -93,7 +93,7 @@ function nodesOf({ brokers, controllers, kafka = [] }: InitOptions): SecuredNode
 async function node(
   run: CommandRun, dir: string, which: Omit<SecuredNode, 'hosts'>, { clusterId, days, hosts }: NodeOptions
 ): Promise<void> {
-  const { secureNode } = await import('../secure-files.ts')
+  const { secureNode } = await import('../secure/secure-files.ts')
   const settings = await secureNode(dir, clusterId, { ...which, hosts }, days)
   await run.print({ nodes: Object.fromEntries(settings) }, () => settingsText(settings))
 }
@@ -107,7 +107,7 @@ async function client(run: CommandRun, dir: string, name: string, { days }: { re
   if (!NAME.test(name)) throw new UsageError(`${name}: a name has up to 64 of [A-Za-z0-9._-]`)
   const admin = join(dir, 'clients', 'admin.json')
   if (!existsSync(admin)) throw new UsageError(`${dir} has no certificates yet`, '`weir secure init` makes them')
-  const { secureClient } = await import('../secure-files.ts')
+  const { secureClient } = await import('../secure/secure-files.ts')
   const kafka = /^bootstrap\.servers=(.*)$/m.exec(readFileSync(join(dir, 'clients', 'admin.properties'), 'utf8'))?.[1]
   const file = await secureClient(dir, name, {
     bootstrap: readClientFile(admin).bootstrap, kafkaBootstrap: (kafka ?? '').split(',') }, days)

@@ -5,10 +5,10 @@ import type { Command } from 'commander'
 import type { Admin, CreatedTopic, Position, TopicDescription } from '../../client/types.ts'
 import { collectPair, collectText, integer, parseEndPosition } from '../parse.ts'
 import { option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
-import { durationText } from '../group-text.ts'
-import { openTransactions } from '../open-transactions.ts'
-import { alterSettings, type SettingChanges } from '../settings.ts'
-import { facts, table } from '../table.ts'
+import { durationText } from '../output/group-text.ts'
+import { openTransactions } from '../records/blocking-transactions.ts'
+import { alterSettings, type SettingChanges } from '../alter-settings.ts'
+import { facts, table } from '../output/table.ts'
 
 interface CreateOptions {
   readonly partitions?: number

@@ -4,9 +4,9 @@ import type { Command } from 'commander'
 
 import type { TopicPartition, TransactionListing } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
-import { durationText } from '../group-text.ts'
+import { durationText } from '../output/group-text.ts'
 import { parseInteger, parseTopicPartition } from '../parse.ts'
-import { facts, table } from '../table.ts'
+import { facts, table } from '../output/table.ts'
 
 interface AbortOptions { readonly yes?: boolean; readonly partition?: TopicPartition }
 

@@ -4,11 +4,11 @@ import { dirname } from 'node:path'
 
 import type { Command } from 'commander'
 
-import { BASE_MAX, NODES_MAX } from '../local-ports.ts'
+import { BASE_MAX, NODES_MAX } from '../local/local-ports.ts'
 import { integer, parseDirectory, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
-import { facts, table } from '../table.ts'
-import type { LocalCluster, LocalNode } from '../local-cluster.ts'
+import { facts, table } from '../output/table.ts'
+import type { LocalCluster, LocalNode } from '../local/local-cluster.ts'
 
 const BASE_MIN = 1_024
 
@@ -43,7 +43,7 @@ async function up(run: CommandRun, options: Options): Promise<void> {
   const stop = new AbortController()
   const ended = new Promise<void>((resolve) => { stop.signal.addEventListener('abort', () => { resolve() }) })
   const forget = run.io.onInterrupt(() => { stop.abort() }, 'withParent')
-  const { LocalCluster } = await import('../local-cluster.ts')
+  const { LocalCluster } = await import('../local/local-cluster.ts')
   try {
     const cluster = await LocalCluster.start({
       controllers: options.controllers, brokers: options.brokers, port: options.port,

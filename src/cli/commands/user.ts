@@ -4,11 +4,11 @@ import { randomBytes } from 'node:crypto'
 
 import type { Command } from 'commander'
 
-import { checkFitsFiles, writeClientFiles } from '../client-files.ts'
+import { checkFitsFiles, writeClientFiles } from '../secure/client-files.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { parseDirectory, UsageError } from '../parse.ts'
-import { readPassword } from '../password-file.ts'
-import { facts, table } from '../table.ts'
+import { readPassword } from '../secure/password-file.ts'
+import { facts, table } from '../output/table.ts'
 
 const PASSWORD_BYTES = 18
 

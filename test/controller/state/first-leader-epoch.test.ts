@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { recoveredImage } from '../../../controller/state/quorum-recovery.ts'
+import { recoveredImage } from '../../../controller/state/recovered-metadata.ts'
 import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import { imageHash } from '../../../src/metadata/image.ts'
 import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { recoveredImage, type ReportedLogEnd } from '../../../controller/state/quorum-recovery.ts'
+import { recoveredImage, type ReportedLogEnd } from '../../../controller/state/recovered-metadata.ts'
 import { RECOVERY_GAP } from '../../../src/metadata/recovered-partition.ts'
 import { StateCluster } from './cluster.ts'
 

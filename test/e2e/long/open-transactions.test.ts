@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { LocalCluster } from '../../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../../src/client/index.ts'
 import { initProducerId, produce } from '../../../src/kafka/messages/record-messages.ts'
 import { buildBatch } from '../../../src/records/builder.ts'

@@ -1,7 +1,7 @@
 // Reads the log of every leader as it grows, for the checkers of producers and transactions.
 
 import type { Partition } from '../../../broker/replica/partition.ts'
-import { transactionCodec } from '../../../broker/transaction/record-codec.ts'
+import { transactionCodec } from '../../../broker/transaction/transaction-record-codec.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { baseSequence, isControl, isTransactional, producerEpoch, producerId } from '../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../src/records/record.ts'

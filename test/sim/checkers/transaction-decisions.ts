@@ -1,6 +1,6 @@
 // Compares what partitions have of transactions with the replicated records of their coordinators.
 
-import type { TransactionState } from '../../../broker/transaction/records.ts'
+import type { TransactionState } from '../../../broker/transaction/transaction-records.ts'
 import type { ProducerBatch } from './producer-fold.ts'
 
 const nameOf = (producerId: number, epoch: number) => `producer ${producerId} in epoch ${epoch}`

@@ -6,9 +6,9 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 
-import { LocalCluster } from '../../../../src/cli/local-cluster.ts'
-import { secureNodes } from '../../../../src/cli/secure-files.ts'
-import { table } from '../../../../src/cli/table.ts'
+import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
+import { secureNodes } from '../../../../src/cli/secure/secure-files.ts'
+import { table } from '../../../../src/cli/output/table.ts'
 import { connect } from '../../../../src/client/index.ts'
 import { findJars } from '../../../interop/jars.ts'
 import { repoPath } from '../../../support/paths.ts'

@@ -5,7 +5,7 @@
 
 import { mkdtempSync } from 'node:fs'
 
-import { LocalCluster } from '../../../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { pidsOf, startAll, stopAll } from '../../stage.ts'
 import { KafkaCluster } from './kafka-cluster.ts'
 

@@ -1,6 +1,6 @@
 // One of the two compared clusters: its topics, its processes, and which of them to kill.
 
-import { LocalCluster } from '../../../../src/cli/local-cluster.ts'
+import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../../src/client/index.ts'
 import { repoPath } from '../../../support/paths.ts'
 import { cpuSeconds } from '../../process-figures.ts'

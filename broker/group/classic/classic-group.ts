@@ -1,0 +1,487 @@
+// A group of the classic protocol: its members choose a leader among them, which assigns the partitions.
+//
+//   Empty -> PreparingRebalance -> CompletingRebalance -> Stable -> PreparingRebalance …
+//
+// In PreparingRebalance JoinGroup requests wait until all members have sent one; in CompletingRebalance SyncGroup
+// requests wait for the leader's assignment, which is replicated before anybody gets it. Each round is a generation:
+// requests of older ones are refused.
+
+import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
+import type { Timer } from '../../../src/ports.ts'
+import type { ShardContext } from '../../coordinator/shard.ts'
+import { checkClassicJoin, refusedJoin } from './classic-join.ts'
+import {
+  chosenProtocol, metadataOf, newMember, newMemberId, sameProtocols, savedMember, type ClassicMember
+} from './classic-member.ts'
+import { ClassicMembers } from './member-registry.ts'
+import {
+  classicGroupRecord, describeClassicGroup, hasSameTopics, subscribedTopics, type ClassicGroupView
+} from './classic-view.ts'
+import type { Group } from '../group.ts'
+import { MemberSessions } from '../member-sessions.ts'
+import { RebalanceHistory } from '../rebalance-history.ts'
+import type { ClassicGroupRecord, GroupRecord } from '../group-records.ts'
+import type {
+  CommitRequest, GroupClient, GroupDescription, GroupState, JoinAnswer, JoinRequest, LeavingMember, LeftMember,
+  MemberIdentity, RebalanceCause, SyncAnswer, SyncRequest
+} from '../requests.ts'
+import type { GroupSettings } from '../group-settings.ts'
+
+const NO_BYTES = new Uint8Array(0)
+/** How long a rebalance waits for new members that were given an id and did not join with it yet. */
+const LAST_CALL_MS = 500
+const GENERATION_MAX = 2 ** 31 - 1
+
+export interface ClassicGroupNeeds {
+  readonly context: ShardContext<GroupRecord>
+  readonly settings: GroupSettings
+}
+
+export class ClassicGroup implements Group, ClassicGroupView {
+  readonly id: string
+  readonly type = 'classic'
+  readonly members: ClassicMembers
+  readonly #needs: ClassicGroupNeeds
+  readonly #sessions: MemberSessions<ClassicMember>
+  readonly #history: RebalanceHistory
+  /** Members that have not sent SyncGroup in this generation. */
+  readonly #unsynced = new StringMap<true>()
+  #state: GroupState = 'Empty'
+  #stateSinceMs: number
+  #generation = 0
+  /** Empty until a member joins: a group that only commits offsets has none. */
+  #protocolType = ''
+  #protocol: string | null = null
+  #leader: string | null = null
+  #emptySinceMs: number | undefined
+  /** Whether the group has a record, which a tombstone must remove. */
+  #isSaved = false
+  /** Ends the wait for JoinGroup, or for SyncGroup. */
+  #deadline: Timer | undefined
+  /** Set while an empty group waits for more members: for how long it still may, and whether one came. */
+  #gathering: { leftMs: number; hasNews: boolean } | undefined
+  /** Whether all members have joined, and only new ones are awaited. */
+  #isLastCall = false
+  /** Generation whose assignment is being replicated; -1 = none. */
+  #saving = -1
+
+  constructor(needs: ClassicGroupNeeds, id: string) {
+    const { context, settings } = needs
+    const { clock, timers } = context
+    this.id = id
+    this.#needs = needs
+    this.members = new ClassicMembers(timers)
+    this.#history = new RebalanceHistory(context)
+    this.#stateSinceMs = clock.wallMs()
+    this.#sessions = new MemberSessions({
+      timers, connectionLossGraceMs: settings.connectionLossGraceMs,
+      isWaiting: ({ join, sync }) => (join ?? sync) !== undefined,
+      onGone: (member, cause) => {
+        if (this.members.has(member)) this.#remove(member, cause)
+      }
+    })
+  }
+
+  /** Goes on where the group's former coordinator stopped: its members keep generation and partitions. */
+  static restore(needs: ClassicGroupNeeds, id: string, saved: ClassicGroupRecord): ClassicGroup {
+    const group = new ClassicGroup(needs, id)
+    group.#isSaved = true
+    group.#generation = saved.generation
+    group.#protocolType = saved.protocolType
+    group.#protocol = saved.protocol
+    group.#leader = saved.leader
+    if (saved.currentStateTimestamp >= 0) group.#stateSinceMs = saved.currentStateTimestamp
+    for (const from of saved.members) {
+      const member = savedMember(from, saved.protocol)
+      group.members.add(member)
+      group.#sessions.renew(member)
+    }
+    if (saved.members.length > 0) group.#state = 'Stable'
+    else group.#emptySinceMs = group.#stateSinceMs
+    return group
+  }
+
+  get state(): GroupState { return this.#state }
+  get stateSinceMs(): number { return this.#stateSinceMs }
+  get emptySinceMs(): number | undefined { return this.#emptySinceMs }
+  get generation(): number { return this.#generation }
+  get protocolType(): string { return this.#protocolType }
+  get protocol(): string | null { return this.#protocol }
+  get leader(): string | null { return this.#leader }
+
+  // ---- join -------------------------------------------------------------------------------------------------
+
+  join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+    const { memberId } = request
+    const refused = checkClassicJoin(this, this.#needs.settings, request)
+    if (refused !== undefined) return Promise.resolve(refusedJoin(refused, memberId))
+    if (memberId === '') return this.#joinNew(request, client)
+    if (this.members.takeGivenId(memberId)) return this.#add(memberId, request, client)
+    const found = this.members.find(request)
+    return found.ok ? this.#rejoin(found.value, request, client) : Promise.resolve(refusedJoin(found.fault, memberId))
+  }
+
+  #joinNew(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+    const { groupInstanceId } = request
+    const memberId = newMemberId(groupInstanceId ?? client.clientId, this.#needs.context.random)
+    const known = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
+    if (known !== undefined) return this.#replace(known, memberId, request, client)
+    if (groupInstanceId !== null || !request.requiresKnownMemberId) return this.#add(memberId, request, client)
+    this.members.giveId(memberId, request.sessionTimeoutMs)
+    const first = fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer')
+    return Promise.resolve(refusedJoin(first, memberId))
+  }
+
+  #add(memberId: string, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+    const member = newMember(memberId, request, client)
+    if (this.members.size === 0) this.#protocolType = request.protocolType
+    this.members.add(member)
+    this.#leader ??= memberId
+    if (this.#gathering !== undefined) this.#gathering.hasNews = true
+    this.#sessions.firstJoin(member, client)
+    const answer = joinOf(member)
+    this.#rebalance('joined', memberId)
+    return answer
+  }
+
+  #rejoin(member: ClassicMember, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+    const isUnchanged = sameProtocols(member.protocols, request.protocols)
+    this.#sessions.heard(member, client)
+    if (isUnchanged && (
+      this.#state === 'CompletingRebalance' || (this.#state === 'Stable' && member.id !== this.#leader))) {
+      // The client did not get the answer of this generation.
+      return Promise.resolve(this.#joined(member))
+    }
+    member.protocols = request.protocols
+    member.rebalanceTimeoutMs = request.rebalanceTimeoutMs
+    member.sessionTimeoutMs = request.sessionTimeoutMs
+    member.clientId = client.clientId
+    member.clientHost = client.host
+    const answer = joinOf(member)
+    this.#rebalance(isUnchanged ? 'joined' : 'subscription changed', member.id)
+    return answer
+  }
+
+  /** A static member is back under a new id. With the same topics and protocol it needs no rebalance. */
+  #replace(
+    old: ClassicMember, memberId: string, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+    const leaderBefore = this.#leader
+    this.#forget(old, fault('FENCED_INSTANCE_ID', `${old.instanceId} has joined again from ${client.host}`))
+    const member = { ...newMember(memberId, request, client), assignment: old.assignment }
+    this.members.add(member)
+    this.#leader = leaderBefore === old.id ? memberId : leaderBefore
+    this.#sessions.heard(member, client)
+    const isSameSubscription = hasSameTopics(this, old, member)
+    if (this.#state === 'Stable' && isSameSubscription && chosenProtocol(this.members.all) === this.#protocol) {
+      return this.#saveReplaced(member, request.supportsSkippingAssignment ? this.#leader : leaderBefore)
+    }
+    const answer = joinOf(member)
+    this.#rebalance(isSameSubscription ? 'restarted' : 'subscription changed', memberId)
+    return answer
+  }
+
+  /** `leader`: an old client that finds itself leader would assign, so it is told the former id. */
+  async #saveReplaced(member: ClassicMember, leader: string | null): Promise<JoinAnswer> {
+    const saved = await this.#save()
+    if (!saved.ok) return refusedJoin(saved.fault, member.id)
+    const joined = this.#joined(member)
+    const isLeader = leader === member.id
+    return { ...joined, leader: leader ?? '', skipAssignment: isLeader, members: isLeader ? joined.members : [] }
+  }
+
+  #joined(member: ClassicMember): JoinAnswer {
+    const isLeader = member.id === this.#leader
+    return {
+      fault: undefined, memberId: member.id, generationId: this.#generation, protocolType: this.#protocolType,
+      protocolName: this.#protocol, leader: this.#leader ?? '', skipAssignment: false,
+      members: !isLeader ? [] : this.members.all.map((one) => (
+        { memberId: one.id, groupInstanceId: one.instanceId, metadata: metadataOf(one, this.#protocol) }))
+    }
+  }
+
+  // ---- rebalance --------------------------------------------------------------------------------------------
+
+  /** Asks all members to join again. */
+  requestRebalance(cause: RebalanceCause): void {
+    if (this.members.size > 0) this.#rebalance(cause, '')
+  }
+
+  #rebalance(cause: RebalanceCause, memberId: string): void {
+    if (this.#state !== 'PreparingRebalance') {
+      this.#history.begin(cause, memberId)
+      if (this.#state === 'CompletingRebalance') {
+        for (const member of this.members.all) {
+          member.clearedAssignment ??= member.assignment
+          member.assignment = NO_BYTES
+        }
+        this.#answerSyncs(refuse('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances again`))
+      }
+      const isFirst = this.#state === 'Empty'
+      this.#enter('PreparingRebalance')
+      if (isFirst) return this.#gather()
+      this.#awaitUntil(this.members.rebalanceTimeoutMs, () => { this.#completeJoin() })
+    }
+    this.#completeJoinIfAll()
+  }
+
+  /** The first members of a group seldom come alone: waits for others, up to the rebalance time-out. */
+  #gather(): void {
+    const delayMs = this.#needs.settings.initialRebalanceDelayMs
+    const gathering = { leftMs: Math.max(this.members.rebalanceTimeoutMs - delayMs, 0), hasNews: false }
+    const next = () => {
+      if (!gathering.hasNews || gathering.leftMs === 0) return this.#completeJoin()
+      gathering.hasNews = false
+      const waitMs = Math.min(delayMs, gathering.leftMs)
+      gathering.leftMs -= waitMs
+      this.#awaitUntil(waitMs, next)
+    }
+    this.#gathering = gathering
+    this.#awaitUntil(delayMs, next)
+  }
+
+  #completeJoinIfAll(): void {
+    if (this.#state !== 'PreparingRebalance' || this.#gathering !== undefined) return
+    if (!this.members.all.every(({ join }) => join !== undefined)) return
+    if (this.members.expected === 0) return this.#completeJoin()
+    if (this.#isLastCall) return
+    // Another rebalance is saved when a new member is between its two requests. It may also never come.
+    this.#isLastCall = true
+    this.#awaitUntil(LAST_CALL_MS, () => { this.#completeJoin() })
+  }
+
+  /** Static members that did not join again may be restarting: they stay until their session ends. */
+  #completeJoin(): void {
+    for (const member of this.members.all) {
+      if (member.join === undefined && member.instanceId === null) {
+        this.#forget(member, fault('UNKNOWN_MEMBER_ID', 'the member did not join in time'))
+      }
+    }
+    const joined = this.members.all.filter(({ join }) => join !== undefined)
+    if (joined.length === 0 && this.members.size > 0) {
+      this.#gathering = undefined
+      return this.#awaitUntil(this.members.rebalanceTimeoutMs, () => { this.#completeJoin() })
+    }
+    this.#generation = this.#generation === GENERATION_MAX ? 1 : this.#generation + 1
+    if (joined.length === 0) return this.#becomeEmpty()
+    if (!joined.some(({ id }) => id === this.#leader)) this.#leader = joined[0]!.id
+    this.#protocol = chosenProtocol(this.members.all)
+    this.#enter('CompletingRebalance')
+    for (const member of this.members.all) {
+      this.#unsynced.set(member.id, true)
+      member.join?.(this.#joined(member))
+      member.join = undefined
+      this.#sessions.renew(member)
+    }
+    this.#awaitUntil(this.members.rebalanceTimeoutMs, () => { this.#dropUnsynced() })
+  }
+
+  #becomeEmpty(): void {
+    this.#protocol = null
+    this.#leader = null
+    this.#enter('Empty')
+    this.#emptySinceMs = this.#stateSinceMs
+    this.#history.end(this.#generation, 0)
+    if (this.#isSaved) this.#needs.context.spawn(this.#save())
+  }
+
+  #enter(state: GroupState): void {
+    this.#cancelDeadline()
+    this.#gathering = undefined
+    this.#isLastCall = false
+    this.#unsynced.clear()
+    this.#state = state
+    this.#stateSinceMs = this.#needs.context.clock.wallMs()
+    this.#emptySinceMs = undefined
+  }
+
+  #awaitUntil(delayMs: number, then: () => void): void {
+    this.#cancelDeadline()
+    this.#deadline = this.#needs.context.timers.after(delayMs, then)
+  }
+
+  #cancelDeadline(): void {
+    if (this.#deadline !== undefined) this.#needs.context.timers.cancel(this.#deadline)
+    this.#deadline = undefined
+  }
+
+  /** A member that joins and never syncs would hold the group up for ever (KAFKA-12890). */
+  #dropUnsynced(): void {
+    const late = this.members.all.filter(({ id }) => this.#unsynced.has(id))
+    for (const member of late) this.#forget(member, fault('UNKNOWN_MEMBER_ID', 'the member did not sync in time'))
+    if (late.length > 0) this.#rebalance('timed out', late[0]!.id)
+  }
+
+  // ---- sync -------------------------------------------------------------------------------------------------
+
+  sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
+    const found = this.#findInGeneration(request)
+    if (!found.ok) return Promise.resolve(found)
+    const wrong = this.#checkProtocol(request)
+    if (wrong !== undefined) return Promise.resolve(refuseWith(wrong))
+    const member = found.value
+    this.#sessions.heard(member, client)
+    if (this.#state === 'PreparingRebalance') return Promise.resolve(refuse('REBALANCE_IN_PROGRESS', 'join again'))
+    this.#unsynced.delete(member.id)
+    if (this.#state === 'Stable') {
+      if (this.#unsynced.size === 0) this.#cancelDeadline()
+      return Promise.resolve(ok(this.#assignmentOf(member)))
+    }
+    member.sync?.(refuse('REBALANCE_IN_PROGRESS', 'the member has sent another SyncGroup'))
+    const answer = new Promise<Result<SyncAnswer>>((resolve) => { member.sync = resolve })
+    if (member.id === this.#leader && this.#saving !== this.#generation) {
+      this.#needs.context.spawn(this.#assign(request))
+    }
+    return answer
+  }
+
+  #checkProtocol({ protocolName, protocolType }: SyncRequest): Fault | undefined {
+    const isSame = (protocolType ?? this.#protocolType) === this.#protocolType
+      && (protocolName ?? this.#protocol) === this.#protocol
+    return isSame ? undefined
+      : fault('INCONSISTENT_GROUP_PROTOCOL', `group ${this.id} uses ${this.#protocolType}/${this.#protocol}`)
+  }
+
+  async #assign({ assignments }: SyncRequest): Promise<void> {
+    const generation = this.#generation
+    const byMember = new StringMap(assignments.map(({ memberId, assignment }) => [memberId, assignment]))
+    this.#saving = generation
+    const saved = await this.#save((member) => byMember.get(member.id) ?? NO_BYTES)
+    if (this.#saving === generation) this.#saving = -1
+    if (this.#state !== 'CompletingRebalance' || this.#generation !== generation) return
+    if (!saved.ok) {
+      this.#answerSyncs(saved)
+      return this.#rebalance('restarted', '')
+    }
+    for (const member of this.members.all) {
+      member.assignment = byMember.get(member.id) ?? NO_BYTES
+      member.clearedAssignment = undefined
+    }
+    this.#state = 'Stable'
+    this.#stateSinceMs = this.#needs.context.clock.wallMs()
+    this.#history.end(generation, this.members.size)
+    if (this.#unsynced.size === 0) this.#cancelDeadline()
+    for (const member of this.members.all) {
+      member.sync?.(ok(this.#assignmentOf(member)))
+      member.sync = undefined
+    }
+  }
+
+  #answerSyncs(answer: Result<SyncAnswer>): void {
+    for (const member of this.members.all) {
+      member.sync?.(answer)
+      member.sync = undefined
+    }
+  }
+
+  #assignmentOf({ assignment }: ClassicMember): SyncAnswer {
+    return { protocolType: this.#protocolType, protocolName: this.#protocol, assignment }
+  }
+
+  /** Resolves when the group is replicated, with the assignment that `assigned` names for each member. */
+  #save(assigned = ({ assignment }: ClassicMember): Uint8Array => assignment): Promise<Result<undefined>> {
+    this.#isSaved = true
+    return this.#needs.context.write([
+      { kind: 'classicGroup', group: this.id, value: classicGroupRecord(this, assigned) }])
+  }
+
+  // ---- members ----------------------------------------------------------------------------------------------
+
+  heartbeat(request: MemberIdentity, client: GroupClient): Fault | undefined {
+    const found = this.#findInGeneration(request)
+    if (!found.ok) return found.fault
+    this.#sessions.heard(found.value, client)
+    return this.#state === 'PreparingRebalance'
+      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances: join again`) : undefined
+  }
+
+  /** As in Kafka, a rebalance begins or completes only after all of them have left. */
+  leave(leaving: readonly LeavingMember[]): LeftMember[] {
+    let firstId: string | undefined
+    const left = leaving.map(({ groupInstanceId, memberId }): LeftMember => {
+      if (this.members.takeGivenId(memberId)) return { memberId, groupInstanceId, fault: undefined }
+      // An admin removes a static member by its instance id alone.
+      const holder = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
+      const found = this.members.find({ groupInstanceId, memberId: memberId === '' ? holder?.id ?? '' : memberId })
+      if (!found.ok) return { memberId, groupInstanceId, fault: found.fault }
+      this.#forget(found.value, this.#goneFault('left'))
+      firstId ??= found.value.id
+      return { memberId, groupInstanceId, fault: undefined }
+    })
+    if (firstId !== undefined) this.#continueWithout(firstId, 'left')
+    else if (left.some((one) => one.fault === undefined)) this.#completeJoinIfAll()
+    return left
+  }
+
+  #remove(member: ClassicMember, cause: RebalanceCause): void {
+    this.#forget(member, this.#goneFault(cause))
+    this.#continueWithout(member.id, cause)
+  }
+
+  #goneFault(cause: RebalanceCause): Fault {
+    return fault('UNKNOWN_MEMBER_ID', `the member is no longer in group ${this.id}: ${cause}`)
+  }
+
+  #continueWithout(memberId: string, cause: RebalanceCause): void {
+    if (this.#state === 'Stable' || this.#state === 'CompletingRebalance') this.#rebalance(cause, memberId)
+    else this.#completeJoinIfAll()
+  }
+
+  /** Takes the member off the list. Its waiting requests get `reason`. */
+  #forget(member: ClassicMember, reason: Fault): void {
+    this.#sessions.end(member)
+    this.members.delete(member)
+    this.#unsynced.delete(member.id)
+    if (this.#leader === member.id) this.#leader = this.members.first?.id ?? null
+    member.join?.(refusedJoin(reason, reason.code === ErrorCode.UNKNOWN_MEMBER_ID ? '' : member.id))
+    member.sync?.(refuseWith(reason))
+  }
+
+  #findInGeneration(request: MemberIdentity): Result<ClassicMember> {
+    const found = this.members.find(request)
+    if (!found.ok || request.generationId === this.#generation) return found
+    return refuse('ILLEGAL_GENERATION',
+      `group ${this.id} is in generation ${this.#generation}, the request in ${request.generationId}`)
+  }
+
+  // ---- for offsets and administration -----------------------------------------------------------------------
+
+  subscribedTopics(): ReadonlySet<string> | undefined { return subscribedTopics(this) }
+
+  checkCommit(request: Omit<CommitRequest, 'offsets'>): Fault | undefined {
+    const { generationIdOrMemberEpoch: generationId, groupInstanceId, memberId } = request
+    const isMember = generationId >= 0 || memberId !== '' || groupInstanceId !== null
+    if (this.#state === 'Empty' && generationId < 0) return undefined
+    if (!isMember) {
+      return fault('UNKNOWN_MEMBER_ID', `group ${this.id} has members: only they commit offsets`,
+        'stop them, or commit as one of them')
+    }
+    const found = this.#findInGeneration({ ...request, generationId })
+    if (!found.ok) return found.fault
+    this.#sessions.renew(found.value)
+    return this.#state === 'CompletingRebalance' && request.isTxnOffsetCommit !== true
+      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} waits for its assignment`) : undefined
+  }
+
+  checkFetch(): undefined { return undefined }
+
+  describe(): GroupDescription {
+    return describeClassicGroup(this, this.#history.list(this.#generation, this.members.size))
+  }
+
+  tombstones(): readonly GroupRecord[] {
+    return this.#isSaved ? [{ kind: 'classicGroup', group: this.id, value: null }] : []
+  }
+
+  stop(reason: Fault): void {
+    this.members.clearGivenIds()
+    for (const member of this.members.all) this.#forget(member, reason)
+    this.#enter('Dead')
+  }
+}
+
+/** The answer to the JoinGroup that waits from now on; one that waited before is given up. */
+function joinOf(member: ClassicMember): Promise<JoinAnswer> {
+  member.join?.(refusedJoin(fault('REBALANCE_IN_PROGRESS', 'the member has joined again'), member.id))
+  return new Promise((resolve) => { member.join = resolve })
+}

@@ -1,0 +1,75 @@
+// What others see of a classic group: its record, its description, the topics that its members read.
+
+import { readConsumerAssignment, readSubscribedTopics } from '../../../src/kafka/consumer-protocol.ts'
+import { metadataOf, type ClassicMember } from './classic-member.ts'
+import type { ClassicMembers } from './member-registry.ts'
+import type { ClassicGroupRecord } from '../group-records.ts'
+import type { GroupDescription, GroupState, MemberDescription, Rebalance } from '../requests.ts'
+
+/** Protocol type of groups whose members read topics. The bytes of other types are not ours to read. */
+const CONSUMER = 'consumer'
+
+export interface ClassicGroupView {
+  readonly id: string
+  readonly state: GroupState
+  /** Wall clock. */
+  readonly stateSinceMs: number
+  readonly generation: number
+  readonly protocolType: string
+  readonly protocol: string | null
+  readonly leader: string | null
+  readonly members: ClassicMembers
+}
+
+export function classicGroupRecord(
+  group: ClassicGroupView, assigned: (member: ClassicMember) => Uint8Array): ClassicGroupRecord {
+  const { generation, leader, members, protocol, protocolType, stateSinceMs } = group
+  return {
+    protocolType, generation, protocol, leader, currentStateTimestamp: stateSinceMs,
+    members: members.all.map((member) => ({
+      memberId: member.id, groupInstanceId: member.instanceId, clientId: member.clientId,
+      clientHost: member.clientHost, rebalanceTimeout: member.rebalanceTimeoutMs,
+      sessionTimeout: member.sessionTimeoutMs, subscription: metadataOf(member, protocol),
+      assignment: assigned(member) }))
+  }
+}
+
+/** Undefined when nobody but the members knows what they read. */
+export function subscribedTopics(group: ClassicGroupView): ReadonlySet<string> | undefined {
+  const { members, protocolType } = group
+  if (members.size === 0) return new Set()
+  if (protocolType !== CONSUMER) return undefined
+  const subscriptions = members.all.map((member) => topicsOf(group, member))
+  return subscriptions.includes(undefined) ? undefined : new Set(subscriptions.flatMap((topics) => topics ?? []))
+}
+
+/** Compares only the topics: the rest of a subscription, such as the owned partitions, changes with every restart. */
+export function hasSameTopics(group: ClassicGroupView, one: ClassicMember, other: ClassicMember): boolean {
+  if (group.protocolType !== CONSUMER) return true
+  const [topics, otherTopics] = [new Set(topicsOf(group, one)), new Set(topicsOf(group, other))]
+  return topics.size === otherTopics.size && [...topics].every((topic) => otherTopics.has(topic))
+}
+
+function topicsOf({ protocol }: ClassicGroupView, member: ClassicMember): readonly string[] | undefined {
+  const metadata = protocol === null ? member.protocols[0]?.metadata : metadataOf(member, protocol)
+  return metadata === undefined ? undefined : readSubscribedTopics(metadata)
+}
+
+export function describeClassicGroup(group: ClassicGroupView, rebalances: readonly Rebalance[]): GroupDescription {
+  const { generation, id, members, protocol, protocolType, state } = group
+  return {
+    groupId: id, protocolType, groupState: state, groupType: 'classic', epoch: generation, assignmentEpoch: -1,
+    assignor: protocol ?? '', rebalances, members: members.all.map((member) => describeMember(group, member)) }
+}
+
+function describeMember(group: ClassicGroupView, member: ClassicMember): MemberDescription {
+  const { assignment: bytes, clientHost, clientId, id, instanceId } = member
+  const read = group.protocolType === CONSUMER && bytes.length > 0 ? readConsumerAssignment(bytes) : undefined
+  const assignment = read?.ok === true ? read.value.assignedPartitions : []
+  return {
+    memberId: id, instanceId, clientId, clientHost, memberEpoch: -1, rackId: null,
+    subscribedTopicNames: topicsOf(group, member) ?? [], subscribedTopicRegex: null, assignment,
+    targetAssignment: assignment, classic: { metadata: metadataOf(member, group.protocol), assignment: bytes },
+    isClassic: true
+  }
+}

@@ -1,0 +1,37 @@
+// Whether a member of the new protocol has received its assignment.
+//
+// Kafka sends an assignment once, and expects a full heartbeat from a client that missed a response. librdkafka sends
+// none after a request timeout, and would never learn of the change. So an assignment is repeated until the member has
+// shown that it has it. Clients ignore an assignment that they already have.
+
+import { samePartitions, type Partitions } from './partition-sets.ts'
+import type { CurrentAssignment } from '../group-records.ts'
+
+/**
+ * - `confirmed`: the member has reported the assignment, or got it with an epoch that it must use from now on.
+ * - `sent`: the assignment has changed within the member's epoch, and the member has reported nothing since.
+ * - `unconfirmed`: the member has reported other partitions, or this coordinator has no report from it.
+ */
+export type AssignmentDelivery = 'confirmed' | 'sent' | 'unconfirmed'
+
+export interface DeliveryStep {
+  /** The member's state before and after its request. */
+  readonly before: CurrentAssignment
+  readonly after: CurrentAssignment
+  /** The partitions that the request reports; null = it reports none. */
+  readonly owned: Partitions | null
+}
+
+/** Whether the response has to include the assignment. `delivery` is the state before the step. */
+export function mustSendAssignment(delivery: AssignmentDelivery, { after, before, owned }: DeliveryStep): boolean {
+  if (!samePartitions(before.assignedPartitions, after.assignedPartitions)) return true
+  return owned === null ? delivery !== 'confirmed' : !samePartitions(owned, after.assignedPartitions)
+}
+
+export function deliveryAfter(delivery: AssignmentDelivery, step: DeliveryStep): AssignmentDelivery {
+  const { after, before, owned } = step
+  if (after.memberEpoch !== before.memberEpoch) return 'confirmed'
+  if (owned !== null && samePartitions(owned, after.assignedPartitions)) return 'confirmed'
+  if (!samePartitions(before.assignedPartitions, after.assignedPartitions)) return 'sent'
+  return owned === null ? delivery : 'unconfirmed'
+}

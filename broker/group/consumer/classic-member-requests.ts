@@ -1,0 +1,179 @@
+// Requests of members that still speak the classic protocol in a group of the new one, as in Kafka while a group
+// migrates. To such a client the group looks classic, with another member as the leader: it joins, syncs to get its
+// partitions, and is told to join again whenever there is a step for it.
+
+import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
+import {
+  readConsumerSubscription, writeConsumerAssignment, type ConsumerSubscription
+} from '../../../src/kafka/consumer-protocol.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { Random } from '../../../src/ports.ts'
+import { refusedJoin } from '../classic/classic-join.ts'
+import { commonProtocols } from '../classic/classic-member.ts'
+import { NO_EXPRESSIONS, type ConsumerGroup, type MemberStep } from './consumer-group.ts'
+import { findMember } from './consumer-heartbeats.ts'
+import { unknownMember, type ConsumerMember } from './consumer-state.ts'
+import { toTopicIds, toTopicNames } from './consumer-view.ts'
+import { UNASSIGNED } from './reconciliation.ts'
+import { MemberState, type ConsumerMemberRecord } from '../group-records.ts'
+import type {
+  GroupClient, JoinAnswer, JoinRequest, LeavingMember, LeftMember, MemberIdentity, SyncAnswer, SyncRequest
+} from '../requests.ts'
+import type { GroupSettings } from '../group-settings.ts'
+
+export const CONSUMER = 'consumer'
+
+export interface ClassicRequestNeeds {
+  readonly random: Random
+  readonly settings: GroupSettings
+  image(): MetadataImage
+}
+
+// ---- join -------------------------------------------------------------------------------------------------
+
+export async function joinConsumerGroup(
+  needs: ClassicRequestNeeds, group: ConsumerGroup, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  const { memberId, protocols } = request
+  const subscription = readSubscription(group, request)
+  if (!subscription.ok) return refusedJoin(subscription.fault, '')
+  const found = findJoining(needs, group, request)
+  if (!found.ok) return refusedJoin(found.fault, '')
+  const { member } = found.value
+  if (memberId === '' && request.groupInstanceId === null && request.requiresKnownMemberId) {
+    return refusedJoin(fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer'), member.id)
+  }
+  const { current, written } = group.advance({
+    ...found.value, metadata: metadataOf(request, subscription.value, client), expressions: NO_EXPRESSIONS,
+    owned: toTopicIds(subscription.value.ownedPartitions, needs.image()) }, client)
+  awaitNext(group, member.id)
+  const replicated = await written
+  return !replicated.ok ? refusedJoin(replicated.fault, member.id) : {
+    fault: undefined, memberId: member.id, generationId: current.memberEpoch, protocolType: CONSUMER,
+    protocolName: protocols[0]!.name, leader: '', skipAssignment: false, members: [] }
+}
+
+/** The member owes a SyncGroup now, from which its time counts anew. */
+function awaitNext(group: ConsumerGroup, memberId: string): void {
+  const member = group.members.get(memberId)
+  if (member === undefined) return
+  group.hasActed(member)
+  group.mustAct(member)
+}
+
+function findJoining(
+  { random, settings }: ClassicRequestNeeds, group: ConsumerGroup, request: JoinRequest
+): Result<Pick<MemberStep, 'member' | 'replaced'>> {
+  const { groupInstanceId: instanceId, memberId } = request
+  const holder = instanceId === null ? group.members.get(memberId) : group.ofInstance(instanceId)
+  if (holder !== undefined && instanceId !== null && memberId === '') {
+    return ok({ member: { ...holder, id: random.id(), current: UNASSIGNED }, replaced: holder })
+  }
+  if (holder !== undefined || (instanceId !== null && memberId !== '')) {
+    const found = findMember(group, { instanceId, memberId })
+    return found.ok ? ok({ member: found.value }) : found
+  }
+  const { membersMax } = settings
+  return group.members.size < membersMax ? ok({ member: unknownMember(memberId === '' ? random.id() : memberId) })
+    : refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has group.max.size=${membersMax} members`)
+}
+
+function readSubscription(
+  group: ConsumerGroup, { protocolType, protocols }: JoinRequest): Result<ConsumerSubscription> {
+  const [first] = protocols
+  const read = protocolType === CONSUMER && first !== undefined ? readConsumerSubscription(first.metadata) : undefined
+  if (read?.ok === true && sharesProtocol(group, protocols)) return read
+  return refuse('INCONSISTENT_GROUP_PROTOCOL',
+    `group ${group.id} has members of the new protocol: only consumers that share an assignor may join`)
+}
+
+/** Whether all classic members could go on without the others: they need one assignor that all of them know. */
+function sharesProtocol(group: ConsumerGroup, protocols: JoinRequest['protocols']): boolean {
+  const others = [...group.members.values()].flatMap(({ metadata: { classicMemberMetadata: classic } }) => (
+    classic === null ? [] : [{ protocols: classic.supportedProtocols }]))
+  return commonProtocols([{ protocols }, ...others]).length > 0
+}
+
+function metadataOf(
+  { groupInstanceId, protocols, rebalanceTimeoutMs, sessionTimeoutMs }: JoinRequest,
+  { rackId, topics }: ConsumerSubscription, client: GroupClient
+): ConsumerMemberRecord {
+  return {
+    instanceId: groupInstanceId, rackId, clientId: client.clientId, clientHost: client.host,
+    subscribedTopicNames: [...new Set(topics)].sort(), subscribedTopicRegex: null, rebalanceTimeoutMs,
+    serverAssignor: null, classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols }
+  }
+}
+
+// ---- after joining ----------------------------------------------------------------------------------------
+
+export function syncWithConsumerGroup(
+  needs: ClassicRequestNeeds, group: ConsumerGroup, request: SyncRequest, client: GroupClient): Result<SyncAnswer> {
+  const found = findClassic(group, request)
+  if (!found.ok) return found
+  const member = found.value
+  const { assignedPartitions, memberEpoch, state } = member.current
+  const [protocol] = member.metadata.classicMemberMetadata!.supportedProtocols
+  if ((request.protocolType ?? CONSUMER) !== CONSUMER || (request.protocolName ?? protocol!.name) !== protocol!.name) {
+    return refuse('INCONSISTENT_GROUP_PROTOCOL', `the member has joined with ${CONSUMER}/${protocol!.name}`)
+  }
+  group.heard(member, client)
+  const isRevoking = state === MemberState.unrevokedPartitions
+  if (group.epoch > memberEpoch && !isRevoking) return refuseWith(rebalancing(group, member))
+  if (!isRevoking) group.hasActed(member)
+  const named = { assignedPartitions: toTopicNames(assignedPartitions, needs.image()), userData: null }
+  const assignment = writeConsumerAssignment(named, versionOf(protocol!.metadata))
+  return ok({ protocolType: CONSUMER, protocolName: protocol!.name, assignment })
+}
+
+export function heartbeatToConsumerGroup(
+  group: ConsumerGroup, request: MemberIdentity, client: GroupClient): Fault | undefined {
+  const found = findClassic(group, request)
+  if (!found.ok) return found.fault
+  const member = found.value
+  group.heard(member, client)
+  const { memberEpoch, state } = member.current
+  const mustJoin = memberEpoch < group.epoch || state === MemberState.unrevokedPartitions || group.canComplete(member)
+  return mustJoin ? rebalancing(group, member) : undefined
+}
+
+function findLeaving(
+  group: ConsumerGroup, { groupInstanceId, memberId }: LeavingMember): Result<ConsumerMember> {
+  // An admin removes a static member by its instance id alone.
+  const holder = memberId === '' && groupInstanceId !== null ? group.ofInstance(groupInstanceId) : undefined
+  return findMember(group, { instanceId: groupInstanceId, memberId: holder?.id ?? memberId })
+}
+
+export function leaveConsumerGroup(group: ConsumerGroup, leaving: readonly LeavingMember[]): LeftMember[] {
+  // As in Kafka, each entry is checked before any member leaves, so a repeated one succeeds too.
+  const found = leaving.map((one) => findLeaving(group, one))
+  const members = new Set(found.flatMap((one) => (one.ok ? [one.value] : [])))
+  group.expel([...members].map(({ id }) => id), 'left')
+  const notWritten = fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${group.id} now`, 'retry')
+  return leaving.map(({ groupInstanceId, memberId }, index) => {
+    const one = found[index]!
+    const refused = !one.ok ? one.fault : group.members.has(one.value.id) ? notWritten : undefined
+    return { memberId, groupInstanceId, fault: refused }
+  })
+}
+
+function rebalancing(group: ConsumerGroup, member: ConsumerMember): Fault {
+  group.mustAct(member)
+  return fault('REBALANCE_IN_PROGRESS', `group ${group.id} rebalances: join again`)
+}
+
+function findClassic(
+  group: ConsumerGroup, { generationId, groupInstanceId, memberId }: MemberIdentity): Result<ConsumerMember> {
+  const found = findMember(group, { instanceId: groupInstanceId, memberId })
+  if (!found.ok) return found
+  const { current: { memberEpoch }, metadata } = found.value
+  if (metadata.classicMemberMetadata === null) {
+    return refuse('UNKNOWN_MEMBER_ID', `${memberId} speaks the new protocol`, 'join again')
+  }
+  return generationId === memberEpoch ? found
+    : refuse('ILLEGAL_GENERATION', `the member is in generation ${memberEpoch}, the request in ${generationId}`)
+}
+
+/** Version of the consumer protocol in which the client has written `metadata`. */
+function versionOf(metadata: Uint8Array): number {
+  return Math.min((metadata[0]! << 8) | metadata[1]!, 3)
+}

@@ -1,0 +1,419 @@
+// A group of the new protocol (KIP-848): the coordinator assigns the partitions, and leads each member to its own.
+//
+// A member that joins, leaves or wants other topics raises the group epoch, and all get a new target in the same write.
+// Each member then goes towards its target on its own, one step with each request (reconciliation.ts), and has the
+// group's epoch when it has arrived. `consumer-heartbeats.ts` serves members of the new protocol, `classic-requests.ts`
+// those that still speak the classic one.
+
+import { fault, type Fault, type Result } from '../../../src/base/error-code.ts'
+import type { Timer } from '../../../src/ports.ts'
+import { checkPartitionExists } from '../../coordinator/partition-check.ts'
+import type { ShardContext } from '../../coordinator/shard.ts'
+import { deliveryAfter, mustSendAssignment } from './assignment-delivery.ts'
+import { ConsumerMembers } from './consumer-members.ts'
+import {
+  ConsumerDraft, ConsumerState, memberTombstones, type ConsumerMember, type ConsumerRecord
+} from './consumer-state.ts'
+import { describeConsumerGroup, wantsSame } from './consumer-view.ts'
+import type { Group } from '../group.ts'
+import { PartitionOwners } from './partition-owners.ts'
+import { includedIn, samePartitions, union, type Partitions } from './partition-sets.ts'
+import { RebalanceHistory } from '../rebalance-history.ts'
+import { isReconciled, reconcile, UNASSIGNED } from './reconciliation.ts'
+import { MemberState, type ConsumerMemberRecord, type CurrentAssignment, type GroupRecord } from '../group-records.ts'
+import type { RegexPermissions } from './regex-permissions.ts'
+import type {
+  CommitRequest, GroupClient, GroupDescription, GroupState, OffsetFetchRequest, RebalanceCause
+} from '../requests.ts'
+import type { GroupSettings } from '../group-settings.ts'
+import { assignPartitions, subscribedTopics, subscriptionHash } from './target-assignment.ts'
+
+/**
+ * An assignment takes time for each member. Hundreds that come at once get one together: between two there is this much
+ * time for each member, ms.
+ */
+const WAIT_PER_MEMBER_MS = 0.2
+const WAIT_MIN_MS = 20
+/** After an assignment that could not be written. */
+const RETRY_MS = 1_000
+/** Of the ids in one write that removes members. With three tombstones for each, it stays well below 1 MiB. */
+const REMOVAL_CHARACTERS_MAX = 32_000
+const RECORD_OVERHEAD_BYTES = 20
+
+export interface ConsumerGroupNeeds {
+  readonly context: ShardContext<GroupRecord>
+  readonly settings: GroupSettings
+  readonly permissions: RegexPermissions
+  /** Only members of the classic protocol are left. */
+  onOnlyClassic(group: ConsumerGroup): void
+}
+
+/** The topics that match regular expressions, by expression. */
+export type MatchingTopics = ReadonlyMap<string, readonly string[]>
+export const NO_EXPRESSIONS: MatchingTopics = new Map()
+
+/** What a member asks for with one request. */
+export interface MemberStep {
+  /** As it is now, or as it begins. */
+  readonly member: ConsumerMember
+  /** The static member in whose place it comes. */
+  readonly replaced?: ConsumerMember
+  /** What it tells about itself now. */
+  readonly metadata: ConsumerMemberRecord
+  /** Null = it does not say. */
+  readonly owned: Partitions | null
+  readonly expressions: MatchingTopics
+}
+
+export interface StepResult {
+  /** Valid once `written` has resolved. */
+  readonly current: CurrentAssignment
+  /** Whether the member may not know `current.assignedPartitions`. */
+  readonly mustSend: boolean
+  readonly written: Promise<Result<undefined>>
+}
+
+export class ConsumerGroup implements Group {
+  readonly id: string
+  readonly type = 'consumer'
+  readonly protocolType = 'consumer'
+  readonly #needs: ConsumerGroupNeeds
+  readonly #state = new ConsumerState()
+  readonly #owners = new PartitionOwners()
+  readonly #live: ConsumerMembers
+  readonly #history: RebalanceHistory
+  #emptySinceMs: number | undefined
+  /** Set while a change of topics could not be written. */
+  #outdated: MatchingTopics | undefined
+  /** When partitions were last assigned, monotonic. */
+  #assignedMs = -Infinity
+  /** Assigns them the next time. */
+  #assignment: Timer | undefined
+
+  constructor(needs: ConsumerGroupNeeds, id: string) {
+    const { context, settings } = needs
+    this.id = id
+    this.#needs = needs
+    this.#history = new RebalanceHistory(context)
+    this.#live = new ConsumerMembers({
+      timers: context.timers, settings, onGone: (memberId, cause) => { this.expel([memberId], cause) },
+      hasNews: (memberId) => this.hasNews(memberId) })
+  }
+
+  replay(record: ConsumerRecord): void {
+    const memberId = 'memberId' in record ? record.memberId : undefined
+    const before = memberId === undefined ? undefined : this.#state.members.get(memberId)
+    this.#state.replay(record)
+    if (memberId !== undefined) {
+      this.#owners.update(memberId, before?.current, this.#state.members.get(memberId)?.current)
+    }
+  }
+
+  /** All records are replayed: members have a whole session to be heard of. */
+  start(): void {
+    for (const member of this.#state.members.values()) this.#live.restore(member)
+    // Nobody knows when the last one left. Its offsets are kept rather too long than too short.
+    if (this.#state.members.size === 0) this.#emptySinceMs = this.#needs.context.clock.wallMs()
+    else if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(0)
+  }
+
+  /** Whether a record of this group has ever been written. */
+  get exists(): boolean { return this.#state.epoch > 0 }
+  get epoch(): number { return this.#state.epoch }
+  get members(): ReadonlyMap<string, ConsumerMember> { return this.#state.members }
+  get expressions(): Iterable<string> { return this.#state.expressions.keys() }
+  get emptySinceMs(): number | undefined { return this.#emptySinceMs }
+
+  get state(): GroupState {
+    const { assignmentEpoch, epoch, members } = this.#state
+    if (members.size === 0) return 'Empty'
+    if (epoch > assignmentEpoch) return 'Assigning'
+    for (const { current } of members.values()) if (!isReconciled(current, assignmentEpoch)) return 'Reconciling'
+    return 'Stable'
+  }
+
+  ofInstance(instanceId: string): ConsumerMember | undefined { return this.#state.ofInstance(instanceId) }
+
+  // ---- members ----------------------------------------------------------------------------------------------
+
+  /** Applies the member's request and runs one reconciliation step. The records in `before` are written first. */
+  advance(step: MemberStep, client: GroupClient, before: readonly GroupRecord[] = []): StepResult {
+    const { member, owned, replaced } = step
+    const draft = this.#draftAfter(step)
+    const state = draft ?? this.#state
+    const next = this.#next(state, { ...member, target: state.members.get(member.id)!.target }, owned)
+    const delivery = this.#live.deliveryOf(member.id)
+    // A member that never learned of a partition would not acknowledge its revocation, so that has to wait.
+    const isPostponed = delivery === 'sent' && owned === null && next.state === MemberState.unrevokedPartitions
+    const current = isPostponed ? member.current : next
+    const records = [...before, ...draft?.records ?? []]
+    if (current !== member.current) records.push(this.#currentRecord(member.id, current))
+    const { epoch } = this.#state
+    const written = this.#write(records)
+    if (this.#state.epoch > epoch) this.#beginRebalance(causeOf(step), member.id)
+    if (replaced !== undefined && !this.#state.members.has(replaced.id)) this.#live.end(replaced.id)
+    const after = this.#state.members.get(member.id)
+    if (after !== undefined) {
+      this.#live.heard(after, client)
+      this.#live.setDelivery(after, deliveryAfter(delivery, { before: member.current, after: after.current, owned }))
+      if (current !== member.current) this.#live.hasActed(after.id)
+      if (next.state === MemberState.unrevokedPartitions) this.#live.mustAct(after)
+    }
+    const mustSend = mustSendAssignment(delivery, { before: member.current, after: current, owned })
+    return { current, mustSend, written }
+  }
+
+  /** The group after what the member says about itself; undefined when nothing changes. */
+  #draftAfter({ expressions, member, metadata, replaced }: MemberStep): ConsumerDraft | undefined {
+    const { id: memberId } = member
+    const group = this.id
+    const isNew = replaced === undefined && !this.#state.members.has(memberId)
+    const isSame = metadata === member.metadata && replaced === undefined && !isNew
+    if (isSame && this.#outdated === undefined) return undefined
+    const draft = new ConsumerDraft(this.#state)
+    if (replaced !== undefined) {
+      for (const record of memberTombstones(group, replaced.id)) draft.add(record)
+      draft.add({ kind: 'targetAssignment', group, memberId, value: { topicPartitions: member.target } })
+    }
+    if (!isSame) draft.add({ kind: 'member', group, memberId, value: metadata })
+    if (isNew || this.#outdated !== undefined || !wantsSame(metadata, member.metadata)) this.#assign(draft, expressions)
+    return draft
+  }
+
+  #next(state: ConsumerState, { current, id, target }: ConsumerMember, owned: Partitions | null): CurrentAssignment {
+    return reconcile({
+      current, target, assignmentEpoch: state.assignmentEpoch, owned, isFree: this.#owners.freeFor(id, state.members) })
+  }
+
+  /** A static member goes, and keeps its partitions until it is back or its session ends. */
+  leaveForNow({ current, id }: ConsumerMember, memberEpoch: number): Promise<Result<undefined>> {
+    return this.#write([this.#currentRecord(id, {
+      ...current, memberEpoch, previousMemberEpoch: current.memberEpoch, state: MemberState.stable,
+      partitionsPendingRevocation: [] })])
+  }
+
+  remove(memberId: string, cause: RebalanceCause): Promise<Result<undefined>> {
+    const written = this.#removeInOneWrite([memberId], cause)
+    if (!this.#state.members.has(memberId)) this.#reportIfOnlyClassic()
+    return written
+  }
+
+  /** As `remove`, for callers that do not wait for the writes. */
+  expel(memberIds: readonly string[], cause: RebalanceCause): void {
+    const { size } = this.#state.members
+    const idLengthMax = memberIds.reduce((max, { length }) => Math.max(max, length), 0)
+    const perWrite = Math.ceil(REMOVAL_CHARACTERS_MAX / (this.id.length + idLengthMax + RECORD_OVERHEAD_BYTES))
+    for (let at = 0; at < memberIds.length; at += perWrite) {
+      this.#needs.context.spawn(this.#removeInOneWrite(memberIds.slice(at, at + perWrite), cause))
+    }
+    if (this.#state.members.size < size) this.#reportIfOnlyClassic()
+  }
+
+  #removeInOneWrite(memberIds: readonly string[], cause: RebalanceCause): Promise<Result<undefined>> {
+    const draft = new ConsumerDraft(this.#state)
+    for (const record of memberIds.flatMap((memberId) => memberTombstones(this.id, memberId))) draft.add(record)
+    this.#assign(draft, NO_EXPRESSIONS)
+    const written = this.#write(draft.records)
+    const { members } = this.#state
+    if (members.has(memberIds[0]!)) return written
+    for (const memberId of memberIds) this.#live.end(memberId)
+    if (members.size === 0) this.#emptySinceMs = this.#needs.context.clock.wallMs()
+    this.#beginRebalance(cause, memberIds[0]!)
+    return written
+  }
+
+  #reportIfOnlyClassic(): void {
+    const { members } = this.#state
+    const isClassic = ({ metadata }: ConsumerMember) => metadata.classicMemberMetadata !== null
+    if (members.size > 0 && [...members.values()].every(isClassic)) this.#needs.onOnlyClassic(this)
+  }
+
+  /** Whether the next request of the member would lead it a step on. */
+  hasNews(memberId: string): boolean {
+    const member = this.#state.members.get(memberId)
+    return member === undefined || this.#next(this.#state, member, null) !== member.current
+  }
+
+  /** Calls `onChange` whenever that becomes so. */
+  watch(memberId: string, onChange: () => void): () => void { return this.#live.watch(memberId, onChange) }
+
+  /** Whether the member waits for partitions, and all of them are free now. */
+  canComplete(member: ConsumerMember): boolean {
+    const next = this.#next(this.#state, member, null)
+    return next !== member.current && next.state === MemberState.stable
+  }
+
+  isDisconnected({ id }: ConsumerMember): boolean { return this.#live.isDisconnected(id) }
+  /** The member is alive. */
+  heard(member: ConsumerMember, client: GroupClient): void { this.#live.heard(member, client) }
+  /** The member has to do its part within its rebalance time-out, or is removed. */
+  mustAct(member: ConsumerMember): void { this.#live.mustAct(member) }
+  hasActed({ id }: ConsumerMember): void { this.#live.hasActed(id) }
+
+  // ---- assignment -------------------------------------------------------------------------------------------
+
+  /** A topic was created, deleted or has grown, or the ACLs have changed. It may not concern this group. */
+  topicsChanged(expressions: MatchingTopics): void {
+    if (this.#state.members.size === 0) return
+    const draft = new ConsumerDraft(this.#state)
+    this.#matchTopics(draft, expressions)
+    if (subscriptionHash(draft, this.#needs.context.image(), this.#needs.permissions) === this.#state.metadataHash) {
+      // No member may describe the new matches, but a later one might.
+      if (draft.records.length > 0) this.#needs.context.spawn(this.#write(draft.records))
+      return
+    }
+    this.#assign(draft, expressions)
+    this.#outdated = expressions
+    this.#needs.context.spawn(this.#write(draft.records))
+    if (this.#state.epoch === draft.epoch) this.#beginRebalance('topics changed', '')
+  }
+
+  /** Raises the epoch, and gives each member a new target: at once, or soon when there are many members. */
+  #assign(draft: ConsumerDraft, expressions: MatchingTopics): void {
+    this.#matchTopics(draft, new Map([...this.#outdated ?? [], ...expressions]))
+    const waitMs = this.#assignedMs + draft.members.size * WAIT_PER_MEMBER_MS - this.#needs.context.clock.monotonicMs()
+    if (waitMs < WAIT_MIN_MS) return this.#assignNow(draft)
+    this.#assignLater(waitMs)
+    // One that is being waited for will do.
+    if (draft.epoch > draft.assignmentEpoch) return
+    const { epoch, metadataHash } = draft
+    draft.add({ kind: 'groupEpoch', group: this.id, value: { epoch: epoch + 1, metadataHash } })
+  }
+
+  #assignLater(waitMs: number): void {
+    this.#assignment ??= this.#needs.context.timers.after(waitMs, () => {
+      this.#assignment = undefined
+      if (this.#state.epoch === this.#state.assignmentEpoch) return
+      const draft = new ConsumerDraft(this.#state)
+      this.#assignNow(draft)
+      this.#needs.context.spawn(this.#write(draft.records))
+      if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(RETRY_MS)
+    })
+  }
+
+  #assignNow(draft: ConsumerDraft): void {
+    const group = this.id
+    const image = this.#needs.context.image()
+    const { permissions } = this.#needs
+    const epoch = draft.epoch + 1
+    const metadataHash = subscriptionHash(draft, image, permissions)
+    draft.add({ kind: 'groupEpoch', group, value: { epoch, metadataHash } })
+    for (const [memberId, topicPartitions] of assignPartitions(draft, image, permissions)) {
+      if (samePartitions(draft.members.get(memberId)!.target, topicPartitions)) continue
+      draft.add({ kind: 'targetAssignment', group, memberId, value: { topicPartitions } })
+    }
+    draft.add({ kind: 'targetAssignmentEpoch', group, value: { assignmentEpoch: epoch } })
+  }
+
+  /** Keeps the topics of each expression to which a member subscribes, and of no other. */
+  #matchTopics(draft: ConsumerDraft, expressions: MatchingTopics): void {
+    if (draft.expressions.size === 0 && expressions.size === 0) return
+    const { context } = this.#needs
+    const used = new Set([...draft.members.values()].map(({ metadata }) => metadata.subscribedTopicRegex))
+    for (const regularExpression of [...draft.expressions.keys()]) {
+      if (used.has(regularExpression)) continue
+      draft.add({ kind: 'regularExpression', group: this.id, regularExpression, value: null })
+    }
+    for (const [regularExpression, topics] of expressions) {
+      if (!used.has(regularExpression) || sameTexts(draft.expressions.get(regularExpression)?.topics, topics)) continue
+      draft.add({ kind: 'regularExpression', group: this.id, regularExpression, value: {
+        topics, version: context.image().offset, timestamp: context.clock.wallMs() } })
+    }
+  }
+
+  #write(records: readonly GroupRecord[]): Promise<Result<undefined>> {
+    const { assignmentEpoch } = this.#state
+    const written = this.#needs.context.write(records)
+    if (records.length === 0) return written
+    if (this.#state.assignmentEpoch > assignmentEpoch) {
+      this.#outdated = undefined
+      this.#assignedMs = this.#needs.context.clock.monotonicMs()
+    }
+    if (this.#state.members.size > 0) this.#emptySinceMs = undefined
+    this.#endRebalance()
+    this.#live.notify()
+    return written
+  }
+
+  #currentRecord(memberId: string, value: CurrentAssignment): GroupRecord {
+    return { kind: 'currentAssignment', group: this.id, memberId, value }
+  }
+
+  #beginRebalance(cause: RebalanceCause, memberId: string): void {
+    this.#history.begin(cause, memberId)
+    this.#endRebalance()
+  }
+
+  #endRebalance(): void {
+    const { state } = this
+    if (state === 'Stable' || state === 'Empty') this.#history.end(this.#state.epoch, this.#state.members.size)
+  }
+
+  // ---- for offsets and administration -----------------------------------------------------------------------
+
+  subscribedTopics(): ReadonlySet<string> { return subscribedTopics(this.#state, this.#needs.permissions) }
+
+  checkCommit(request: CommitRequest): Fault | undefined {
+    const { generationIdOrMemberEpoch: memberEpoch, memberId, offsets } = request
+    if (memberEpoch < 0 && this.#state.members.size === 0) return undefined
+    const member = this.#state.members.get(memberId)
+    if (request.isClassicOnly === true && member?.metadata.classicMemberMetadata === null) {
+      return fault('UNSUPPORTED_VERSION', 'members of the new group protocol need OffsetCommit version 9 or later')
+    }
+    // An earlier epoch is valid for partitions that the member has held ever since (KIP-1251).
+    if (member !== undefined && memberEpoch < member.current.memberEpoch) {
+      const image = this.#needs.context.image()
+      const isKept = includedIn(
+        member.held.reduce<Partitions>((all, one) => (one.since <= memberEpoch ? union(all, one.partitions) : all), []))
+      const isValid = offsets.every((one) => checkPartitionExists(image, one) !== undefined
+        || isKept(image.topicIdByName.get(one.topic)!, one.partition))
+      if (isValid) return undefined
+    }
+    return this.#checkMember(memberId, memberEpoch)
+  }
+
+  checkFetch({ memberEpoch, memberId }: Omit<OffsetFetchRequest, 'partitions'>): Fault | undefined {
+    return memberId === null && memberEpoch < 0 ? undefined : this.#checkMember(memberId ?? '', memberEpoch)
+  }
+
+  #checkMember(memberId: string, memberEpoch: number): Fault | undefined {
+    const member = this.#state.members.get(memberId)
+    if (member === undefined) {
+      return fault('UNKNOWN_MEMBER_ID', `no member ${memberId.slice(0, 100)} in group ${this.id}`, 'join again')
+    }
+    if (memberEpoch === member.current.memberEpoch) return undefined
+    const isClassic = member.metadata.classicMemberMetadata !== null
+    return fault(isClassic ? 'ILLEGAL_GENERATION' : 'STALE_MEMBER_EPOCH',
+      `epoch ${memberEpoch} of ${memberId}: the coordinator has ${member.current.memberEpoch}`,
+      'retry with the epoch that the coordinator tells next')
+  }
+
+  describe(): GroupDescription {
+    const rebalances = this.#history.list(this.#state.epoch, this.#state.members.size)
+    return describeConsumerGroup(this, this.#state, this.#needs.context.image(), rebalances)
+  }
+
+  tombstones(): readonly GroupRecord[] {
+    if (!this.exists) return []
+    const group = this.id
+    return [
+      ...[...this.#state.members.keys()].flatMap((memberId) => memberTombstones(group, memberId)),
+      ...[...this.#state.expressions.keys()].map((regularExpression): GroupRecord => (
+        { kind: 'regularExpression', group, regularExpression, value: null })),
+      { kind: 'targetAssignmentEpoch', group, value: null }, { kind: 'groupEpoch', group, value: null }]
+  }
+
+  stop(): void {
+    if (this.#assignment !== undefined) this.#needs.context.timers.cancel(this.#assignment)
+    this.#live.stop()
+  }
+}
+
+function causeOf({ member, replaced }: MemberStep): RebalanceCause {
+  if (replaced !== undefined) return 'restarted'
+  return member.current === UNASSIGNED ? 'joined' : 'subscription changed'
+}
+
+function sameTexts(one: readonly string[] | undefined, other: readonly string[]): boolean {
+  return one?.length === other.length && one.every((text, index) => text === other[index])
+}

@@ -1,0 +1,85 @@
+// What a member of the new protocol tells about itself, and what others are told about its group.
+
+import type { Principal } from '../../../src/base/principal.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { ConsumerMember, ConsumerState } from './consumer-state.ts'
+import { union, type Partitions } from './partition-sets.ts'
+import type { ConsumerMemberRecord } from '../group-records.ts'
+import { subscriberKey } from './regex-permissions.ts'
+import type {
+  ConsumerHeartbeat, GroupClient, GroupDescription, GroupState, MemberDescription, Rebalance
+} from '../requests.ts'
+import { chosenAssignor } from './target-assignment.ts'
+
+/** `before` itself when the heartbeat changes nothing. `subscriber`: see `regexSubscriber`. */
+export function metadataAfter(
+  before: ConsumerMemberRecord, request: ConsumerHeartbeat, client: GroupClient, subscriber: Principal | undefined
+): ConsumerMemberRecord {
+  const { rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex } = request
+  // An empty expression ends the subscription by one.
+  const regex = subscribedTopicRegex === '' ? null : subscribedTopicRegex ?? before.subscribedTopicRegex
+  const after: ConsumerMemberRecord = {
+    instanceId: request.instanceId ?? before.instanceId, rackId: request.rackId ?? before.rackId,
+    clientId: client.clientId, clientHost: client.host,
+    subscribedTopicNames: subscribedTopicNames === null ? before.subscribedTopicNames
+      : sortedDistinct(subscribedTopicNames),
+    subscribedTopicRegex: regex, ...regex === null || subscriber === undefined ? {} : { regexSubscriber: subscriber },
+    rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    serverAssignor: request.serverAssignor ?? before.serverAssignor, classicMemberMetadata: null
+  }
+  const isSame = wantsSame(before, after) && after.instanceId === before.instanceId && after.rackId === before.rackId
+    && after.clientId === before.clientId && after.clientHost === before.clientHost
+    && after.rebalanceTimeoutMs === before.rebalanceTimeoutMs && before.classicMemberMetadata === null
+  return isSame ? before : after
+}
+
+/** Builds no set, which takes far longer than sorting a list that is in order already. */
+function sortedDistinct(names: readonly string[]): string[] {
+  return names.toSorted().filter((name, index, sorted) => name !== sorted[index - 1])
+}
+
+/** Whether both lead to the same assignment. */
+export function wantsSame(one: ConsumerMemberRecord, other: ConsumerMemberRecord): boolean {
+  const names = other.subscribedTopicNames
+  return one.subscribedTopicRegex === other.subscribedTopicRegex && one.serverAssignor === other.serverAssignor
+    && subscriberKey(one) === subscriberKey(other) && one.subscribedTopicNames.length === names.length
+    && one.subscribedTopicNames.every((name, index) => name === names[index])
+}
+
+export function describeConsumerGroup(
+  { id, state }: { readonly id: string; readonly state: GroupState }, of: ConsumerState, image: MetadataImage,
+  rebalances: readonly Rebalance[]
+): GroupDescription {
+  return {
+    groupId: id, protocolType: 'consumer', groupState: state, groupType: 'consumer', epoch: of.epoch,
+    assignmentEpoch: of.assignmentEpoch, assignor: chosenAssignor(of), rebalances,
+    members: [...of.members.values()].map((member) => describeMember(member, image)) }
+}
+
+function describeMember({ current, id, metadata, target }: ConsumerMember, image: MetadataImage): MemberDescription {
+  const { classicMemberMetadata, clientHost, clientId, instanceId, rackId } = metadata
+  return {
+    memberId: id, instanceId, clientId, clientHost, memberEpoch: current.memberEpoch, rackId,
+    subscribedTopicNames: metadata.subscribedTopicNames, subscribedTopicRegex: metadata.subscribedTopicRegex,
+    // What it was asked to give up, it still has.
+    assignment: toTopicNames(union(current.assignedPartitions, current.partitionsPendingRevocation), image),
+    targetAssignment: toTopicNames(target, image), classic: undefined,
+    isClassic: classicMemberMetadata !== null
+  }
+}
+
+/** Without topics that were deleted. */
+export function toTopicNames(partitions: Partitions, image: MetadataImage): MemberDescription['assignment'] {
+  return partitions.flatMap((one) => {
+    const topic = image.topics.get(one.topicId)?.name
+    return topic === undefined ? [] : [{ topic, partitions: one.partitions }]
+  })
+}
+
+/** Without topics that do not exist. */
+export function toTopicIds(assignment: MemberDescription['assignment'], image: MetadataImage): Partitions {
+  return assignment.flatMap(({ partitions, topic }) => {
+    const topicId = image.topicIdByName.get(topic)
+    return topicId === undefined || partitions.length === 0 ? [] : [{ topicId, partitions }]
+  })
+}

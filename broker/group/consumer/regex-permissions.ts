@@ -1,0 +1,48 @@
+// Limits a regex subscription to the topics that its member may describe.
+
+import type { Access } from '../../../src/access/authorizer.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
+import type { Principal } from '../../../src/base/principal.ts'
+import type { MetadataImage } from '../../../src/metadata/image.ts'
+import type { ConsumerState } from './consumer-state.ts'
+import type { ConsumerMemberRecord } from '../group-records.ts'
+
+const NO_TOPICS: readonly string[] = []
+
+export class RegexPermissions {
+  readonly #access: Access
+  readonly #image: () => MetadataImage
+  #acls: MetadataImage['acls'] | undefined
+  /** The permitted topics under `#acls`, by list of matching topics and by `subscriberKey`. */
+  #permitted = new WeakMap<readonly string[], Map<string, readonly string[]>>()
+
+  constructor(access: Access, image: () => MetadataImage) {
+    this.#access = access
+    this.#image = image
+  }
+
+  /** The principal to store with a member that subscribes by regex; undefined when ACLs are not enforced. */
+  subscriberOf(principal: Principal): Principal | undefined { return this.#access.isEnforced ? principal : undefined }
+
+  /**
+   * The topics that the member's regex subscribes it to. A member that was stored without a principal gets one with its
+   * next heartbeat, before it is sent another assignment.
+   */
+  topicsOf({ expressions }: ConsumerState, member: ConsumerMemberRecord): readonly string[] {
+    const { regexSubscriber: who, subscribedTopicRegex: regex } = member
+    const matching = (regex === null ? undefined : expressions.get(regex)?.topics) ?? NO_TOPICS
+    if (who === undefined || matching.length === 0) return matching
+    const { acls } = this.#image()
+    if (acls !== this.#acls) this.#permitted = new WeakMap()
+    this.#acls = acls
+    let bySubscriber = this.#permitted.get(matching)
+    if (bySubscriber === undefined) this.#permitted.set(matching, bySubscriber = new Map<string, readonly string[]>())
+    return getOrCreate(bySubscriber, subscriberKey(member), () => (
+      matching.filter((topic) => this.#access.may(who, 'describeTopic', topic))))
+  }
+}
+
+/** Equal for members to whose regex subscriptions the same ACLs apply. */
+export function subscriberKey({ regexSubscriber: who }: ConsumerMemberRecord): string {
+  return who === undefined ? '' : JSON.stringify([who.type, who.name, who.host])
+}

@@ -1,0 +1,68 @@
+// What the members of a consumer group shall have: the topics they subscribe to, divided by the assignor that most of
+// them ask for.
+
+import { getOrCreate } from '../../../src/base/maps.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
+import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import { ASSIGNORS, DEFAULT_ASSIGNOR } from './assignor-registry.ts'
+import type { ConsumerState } from './consumer-state.ts'
+import type { Partitions } from './partition-sets.ts'
+import { subscriberKey, type RegexPermissions } from './regex-permissions.ts'
+
+/** By member id. */
+export function assignPartitions(
+  state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): ReadonlyMap<string, Partitions> {
+  const topicIdsBySubscription = new StringMap<readonly string[]>()
+  const members = [...state.members.values()].map(({ id, metadata, target }) => {
+    const { instanceId, subscribedTopicNames, subscribedTopicRegex: expression } = metadata
+    const names = subscribedTopicNames.filter((name) => image.topicIdByName.has(name))
+    const subscription = JSON.stringify([expression, names, subscriberKey(metadata)])
+    const topicIds = getOrCreate(topicIdsBySubscription, subscription, () => (
+      [...new Set([...names, ...permissions.topicsOf(state, metadata)].map((name) => image.topicIdByName.get(name)))]
+        .filter((topicId) => topicId !== undefined)))
+    return { id, instanceId, topicIds, previous: target }
+  })
+  return ASSIGNORS.get(chosenAssignor(state))!(members, (topicId) => image.topics.get(topicId)?.partitions.length ?? 0)
+}
+
+export function chosenAssignor({ members }: ConsumerState): string {
+  const votes = new Map<string, number>()
+  for (const { metadata: { serverAssignor } } of members.values()) {
+    if (serverAssignor !== null) votes.set(serverAssignor, (votes.get(serverAssignor) ?? 0) + 1)
+  }
+  // One from a later release may not be known here.
+  return [...votes].filter(([name]) => ASSIGNORS.has(name)).sort(([, a], [, b]) => b - a)[0]?.[0] ?? DEFAULT_ASSIGNOR
+}
+
+/** The names of all topics to which a member subscribes. Without a filter, the topics may not exist. */
+export function subscribedTopics(
+  state: ConsumerState, permissions: RegexPermissions, isKept = (_name: string) => true): ReadonlySet<string> {
+  const names = new Set<string>()
+  const matches = new Set<readonly string[]>()
+  for (const { metadata } of state.members.values()) {
+    for (const name of metadata.subscribedTopicNames) if (isKept(name)) names.add(name)
+    matches.add(permissions.topicsOf(state, metadata))
+  }
+  for (const topics of matches) for (const name of topics) if (isKept(name)) names.add(name)
+  return names
+}
+
+/**
+ * Differs when a subscribed topic was created, deleted or has grown, and when a regex subscriber has gained or lost the
+ * permission for one. 32 bits, never 0.
+ */
+export function subscriptionHash(state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): number {
+  let hash = 0x811c9dc5
+  const add = (text: string) => { for (const char of text) hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193) }
+  for (const name of [...subscribedTopics(state, permissions, (one) => image.topicIdByName.has(one))].sort()) {
+    const topic = topicByName(image, name)!
+    add(`${topic.id}:${topic.partitions.length};`)
+  }
+  const permitted = new Map<string, readonly string[]>()
+  for (const { metadata } of state.members.values()) {
+    if (metadata.regexSubscriber === undefined) continue
+    permitted.set(`${subscriberKey(metadata)}${metadata.subscribedTopicRegex}`, permissions.topicsOf(state, metadata))
+  }
+  for (const key of [...permitted.keys()].sort()) add(`${key}:${permitted.get(key)!.join()};`)
+  return (hash >>> 0) || 1
+}

@@ -1,0 +1,244 @@
+// The uniform assignor: members get equal numbers of partitions as far as their subscriptions allow, and keep what they
+// had unless the balance requires a move. It runs on the broker's event loop, so it finds the member and the partition
+// for each move in heaps: a scan of all members or partitions would make it quadratic.
+
+import { Heap } from '../../../src/base/heap.ts'
+import { getOrCreate } from '../../../src/base/maps.ts'
+import { StringMap } from '../../../src/base/string-map.ts'
+import { subscriptionsOf, type Assignor, type AssignorMember, type Subscription } from './assignor.ts'
+
+/** The partitions of one member. */
+interface Share {
+  /** The position of the member, which breaks ties. */
+  readonly index: number
+  /** By topic id, in no order. */
+  readonly topics: Map<string, number[]>
+  size: number
+}
+
+/** A share in a heap, with its size at the time when it was pushed. */
+interface Load { readonly share: Share; readonly size: number }
+
+/** Skipping a subscription in a heap costs about as much as collecting this many for a new heap. */
+const SKIP_COST = 8
+
+type SubscriptionsByTopic = ReadonlyMap<string, readonly Subscription[]>
+
+export const assignUniformly: Assignor = (members, partitionsOf) => {
+  const { ofMember, ofTopic } = subscriptionsOf(members)
+  const shares = members.map((_, index): Share => ({ index, topics: new Map(), size: 0 }))
+  const unassigned = new Map([...ofTopic.keys()].map((topicId) => (
+    [topicId, new Set(Array.from({ length: partitionsOf(topicId) }, (_, partition) => partition))])))
+  for (const [index, member] of members.entries()) keepPrevious(member, ofMember[index]!, shares[index]!, unassigned)
+  assignRemaining(shares, ofTopic, unassigned)
+  const subscriptions = [...new Set(ofMember)].filter(({ topicIds }) => topicIds.size > 0)
+  // A member that has given partitions away may now be able to take some from a member that had no taker before.
+  for (let hasMoved = true; hasMoved;) hasMoved = balance(shares, subscriptions, ofTopic)
+  return new StringMap(members.map(({ id }, index) => [id, [...shares[index]!.topics]
+    .filter(([, partitions]) => partitions.length > 0)
+    .map(([topicId, partitions]) => ({ topicId, partitions: partitions.sort(ascending) }))]))
+}
+
+function keepPrevious(
+  { previous }: AssignorMember, { topicIds }: Subscription, share: Share, unassigned: ReadonlyMap<string, Set<number>>
+): void {
+  for (const { partitions, topicId } of previous) {
+    if (!topicIds.has(topicId)) continue
+    for (const partition of partitions) if (unassigned.get(topicId)!.delete(partition)) add(share, topicId, partition)
+  }
+}
+
+/** Gives each unassigned partition to the least loaded subscriber of its topic. */
+function assignRemaining(
+  shares: readonly Share[], ofTopic: SubscriptionsByTopic, unassigned: ReadonlyMap<string, ReadonlySet<number>>): void {
+  const receivers = new Receivers(shares)
+  // Topics with few subscribers come first: their partitions have the least choice.
+  const topics = [...ofTopic].filter(([topicId]) => unassigned.get(topicId)!.size > 0)
+    .map(([topicId, subscriptions]) => (
+      { topicId, subscriptions, subscribers: subscriptions.reduce((sum, { members }) => sum + members.length, 0) }))
+    .sort((a, b) => a.subscribers - b.subscribers)
+  for (const { subscriptions, topicId } of topics) {
+    const candidates = new Candidates(subscriptions, receivers)
+    for (const partition of unassigned.get(topicId)!) {
+      receivers.give(candidates.best()!.subscription, topicId, partition)
+    }
+  }
+}
+
+/**
+ * One round of moves, each from the largest share to the smallest one that can take one of its partitions and has at
+ * least two fewer. The largest size only falls, so a share that has given receives nothing more in this round.
+ * Returns whether anything moved.
+ */
+function balance(
+  shares: readonly Share[], subscriptions: readonly Subscription[], ofTopic: SubscriptionsByTopic): boolean {
+  const smallest = shares.reduce((min, { size }) => Math.min(min, size), Infinity)
+  const receivers = new Receivers(shares)
+  const everyone = new Candidates(subscriptions, receivers)
+  const donors = new Map<Share, Donor>()
+  const loads = new Heap(shares.map(loadOf), (a, b) => b.size - a.size || a.share.index - b.share.index)
+  let hasMoved = false
+  for (let load = loads.pop(); load !== undefined && load.size > smallest + 1; load = loads.pop()) {
+    const { share, size } = load
+    if (size !== share.size) continue
+    const donor = getOrCreate(donors, share, () => new Donor(share, ofTopic, receivers, everyone))
+    const receiver = donor.moveOne()
+    if (receiver === undefined) continue
+    loads.push(loadOf(share))
+    loads.push(loadOf(receiver))
+    hasMoved = true
+  }
+  return hasMoved
+}
+
+/** Finds the least loaded member of each subscription. It does not notice that a share has shrunk. */
+class Receivers {
+  readonly #shares: readonly Share[]
+  readonly #heaps = new Map<Subscription, Heap<Load>>()
+
+  constructor(shares: readonly Share[]) {
+    this.#shares = shares
+  }
+
+  leastLoaded(subscription: Subscription): Load { return this.#heapOf(subscription).top! }
+
+  /** Adds the partition to the least loaded member of `subscription`, and returns that member's share. */
+  give(subscription: Subscription, topicId: string, partition: number): Share {
+    const heap = this.#heapOf(subscription)
+    const { share } = heap.pop()!
+    add(share, topicId, partition)
+    heap.push(loadOf(share))
+    return share
+  }
+
+  #heapOf(subscription: Subscription): Heap<Load> {
+    return getOrCreate(this.#heaps, subscription, () => (
+      new Heap(subscription.members.map((index) => loadOf(this.#shares[index]!)), compareLoads)))
+  }
+}
+
+interface Candidate { readonly subscription: Subscription; readonly load: Load }
+
+/** Some of the subscriptions, ordered by their least loaded members. */
+class Candidates {
+  readonly #receivers: Receivers
+  readonly #heap: Heap<Candidate>
+
+  constructor(subscriptions: readonly Subscription[], receivers: Receivers) {
+    this.#receivers = receivers
+    this.#heap = new Heap(subscriptions.map((one) => this.#candidateOf(one)), (a, b) => compareLoads(a.load, b.load))
+  }
+
+  /** Loads only grow, so an outdated entry needs an update only once it is on top. */
+  best(): Candidate | undefined {
+    for (let { top } = this.#heap; top !== undefined; { top } = this.#heap) {
+      if (top.load === this.#receivers.leastLoaded(top.subscription)) return top
+      this.#heap.pop()
+      this.add(top.subscription)
+    }
+    return undefined
+  }
+
+  add(subscription: Subscription): void { this.#heap.push(this.#candidateOf(subscription)) }
+  removeBest(): void { this.#heap.pop() }
+
+  #candidateOf(subscription: Subscription): Candidate {
+    return { subscription, load: this.#receivers.leastLoaded(subscription) }
+  }
+}
+
+/** The partitions that a share has of one topic, with their number at the time when they were pushed on a heap. */
+interface HeldTopic { readonly topicId: string; readonly partitions: number[]; readonly count: number }
+
+/**
+ * A share that gives partitions away. It must not receive any while this is in use.
+ *
+ * Where subscriptions overlap widely, one of the least loaded members can take a partition, and a heap of takers for
+ * each donor would cost donors times subscriptions. So a donor searches the heap of all subscriptions, and builds its
+ * own only after it has skipped so many there that this is cheaper. Both heaps yield the same taker.
+ */
+class Donor {
+  readonly #share: Share
+  readonly #ofTopic: SubscriptionsByTopic
+  readonly #receivers: Receivers
+  /** All subscriptions. Shared by the donors of a round. */
+  readonly #everyone: Candidates
+  /** The subscriptions that may still include one of the share's topics. */
+  #takers: Candidates | undefined
+  #skipsLeft = 0
+  readonly #topicsByTaker = new Map<Subscription, Heap<HeldTopic>>()
+
+  constructor(share: Share, ofTopic: SubscriptionsByTopic, receivers: Receivers, everyone: Candidates) {
+    this.#share = share
+    this.#ofTopic = ofTopic
+    this.#receivers = receivers
+    this.#everyone = everyone
+    for (const [topicId, partitions] of share.topics) {
+      partitions.sort(ascending)
+      this.#skipsLeft += ofTopic.get(topicId)!.length / SKIP_COST
+    }
+  }
+
+  /** Moves one partition if that improves the balance, and returns the share that got it. */
+  moveOne(): Share | undefined {
+    const skipped: Subscription[] = []
+    const taker = this.#findTaker(skipped)
+    for (const subscription of skipped) this.#everyone.add(subscription)
+    if (taker === undefined) return undefined
+    const { partitions, topicId } = this.#largestTopicFor(taker)!
+    this.#share.size--
+    return this.#receivers.give(taker, topicId, partitions.pop()!)
+  }
+
+  /** Adds the subscriptions that it removes from the shared heap to `skipped`. */
+  #findTaker(skipped: Subscription[]): Subscription | undefined {
+    for (;;) {
+      const candidates = this.#skipsLeft > 0 ? this.#everyone : this.#takers ??= this.#collectTakers()
+      const best = candidates.best()
+      if (best === undefined || best.load.size > this.#share.size - 2) return undefined
+      if (this.#largestTopicFor(best.subscription) !== undefined) return best.subscription
+      candidates.removeBest()
+      if (candidates === this.#everyone) skipped.push(best.subscription)
+      this.#skipsLeft--
+    }
+  }
+
+  #collectTakers(): Candidates {
+    const takers = new Set<Subscription>()
+    for (const topicId of this.#share.topics.keys()) {
+      for (const subscription of this.#ofTopic.get(topicId)!) takers.add(subscription)
+    }
+    return new Candidates([...takers], this.#receivers)
+  }
+
+  /** Giving from the topic of which it has most leaves every member with some partitions of each topic. */
+  #largestTopicFor(taker: Subscription): HeldTopic | undefined {
+    const topics = getOrCreate(this.#topicsByTaker, taker, () => (
+      new Heap(this.#commonTopics(taker), (a, b) => b.count - a.count)))
+    while (topics.top !== undefined && topics.top.count !== topics.top.partitions.length) {
+      const outdated = topics.pop()!
+      topics.push({ ...outdated, count: outdated.partitions.length })
+    }
+    return topics.top?.count === 0 ? undefined : topics.top
+  }
+
+  /** Iterates over the smaller of the two sets of topics. */
+  #commonTopics({ topicIds }: Subscription): HeldTopic[] {
+    const held = this.#share.topics
+    const common: HeldTopic[] = []
+    for (const topicId of topicIds.size < held.size ? topicIds : held.keys()) {
+      const partitions = topicIds.has(topicId) ? held.get(topicId) : undefined
+      if (partitions !== undefined) common.push({ topicId, partitions, count: partitions.length })
+    }
+    return common
+  }
+}
+
+function add(share: Share, topicId: string, partition: number): void {
+  getOrCreate(share.topics, topicId, () => []).push(partition)
+  share.size++
+}
+
+function loadOf(share: Share): Load { return { share, size: share.size } }
+function compareLoads(a: Load, b: Load): number { return a.size - b.size || a.share.index - b.share.index }
+function ascending(a: number, b: number): number { return a - b }

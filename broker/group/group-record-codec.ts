@@ -1,0 +1,195 @@
+// The bytes of the records in `__consumer_offsets`, as Kafka writes them. The version number at the start of a key says
+// what kind of record it is; the one at the start of a value, which fields follow.
+
+import { ByteReader } from '../../src/base/bytes.ts'
+import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import type { Principal } from '../../src/base/principal.ts'
+import { bytes, int32, int64, int8, list, string, struct, uuid, NO_UUID, type Shape } from '../../src/kafka/schema.ts'
+import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
+import type { RecordCodec } from '../coordinator/shard.ts'
+import type { GroupRecord } from './group-records.ts'
+
+type Kind = GroupRecord['kind']
+type Fields = Readonly<Record<string, unknown>>
+
+export interface RecordFormat {
+  readonly kind: Kind
+  /** Versions of the key that mean this kind; the last is written. */
+  readonly keys: readonly number[]
+  readonly key: Shape
+  /** Latest version of the value that is read, and the one written. */
+  readonly latest: number
+  readonly written: number
+  readonly flexibleFrom: number
+  readonly value: Shape
+}
+
+const topicPartitions = list({ topicId: uuid, partitions: list(int32) })
+const ofGroup = { group: string }
+const ofMember = { group: string, memberId: string }
+
+export const RECORD_FORMATS: readonly RecordFormat[] = [
+  {
+    kind: 'offset', keys: [0, 1], key: { group: string, topic: string, partition: int32 },
+    latest: 4, written: 4, flexibleFrom: 4,
+    value: {
+      offset: int64, leaderEpoch: int32.from(3).or(-1), metadata: string, commitTimestamp: int64,
+      expireTimestamp: int64.from(1).to(1).or(-1), topicId: uuid.from(4).tagged(0)
+    }
+  },
+  {
+    kind: 'classicGroup', keys: [2], key: ofGroup, latest: 4, written: 3, flexibleFrom: 4,
+    value: {
+      protocolType: string, generation: int32, protocol: string.nullable(), leader: string.nullable(),
+      currentStateTimestamp: int64.from(2).or(-1),
+      members: list({
+        memberId: string, groupInstanceId: string.from(3).nullable(), clientId: string, clientHost: string,
+        rebalanceTimeout: int32.from(1).or(-1), sessionTimeout: int32, subscription: bytes, assignment: bytes
+      })
+    }
+  },
+  {
+    kind: 'groupEpoch', keys: [3], key: ofGroup, latest: 0, written: 0, flexibleFrom: 0,
+    value: { epoch: int32, metadataHash: int64.tagged(0) }
+  },
+  {
+    kind: 'partitionMetadata', keys: [4], key: ofGroup, latest: 0, written: 0, flexibleFrom: 0,
+    value: {
+      topics: list({
+        topicId: uuid, topicName: string, numPartitions: int32,
+        partitionMetadata: list({ partition: int32, racks: list(string) })
+      })
+    }
+  },
+  {
+    kind: 'member', keys: [5], key: ofMember, latest: 0, written: 0, flexibleFrom: 0,
+    value: {
+      instanceId: string.nullable(), rackId: string.nullable(), clientId: string, clientHost: string,
+      subscribedTopicNames: list(string), subscribedTopicRegex: string.nullable(), rebalanceTimeoutMs: int32.or(-1),
+      serverAssignor: string.nullable(),
+      classicMemberMetadata: struct({
+        sessionTimeoutMs: int32, supportedProtocols: list({ name: string, metadata: bytes }) }).nullable().tagged(0)
+    }
+  },
+  {
+    kind: 'targetAssignmentEpoch', keys: [6], key: ofGroup, latest: 0, written: 0, flexibleFrom: 0,
+    value: { assignmentEpoch: int32 }
+  },
+  {
+    kind: 'targetAssignment', keys: [7], key: ofMember, latest: 0, written: 0, flexibleFrom: 0,
+    value: { topicPartitions }
+  },
+  {
+    kind: 'currentAssignment', keys: [8], key: ofMember, latest: 0, written: 0, flexibleFrom: 0,
+    value: {
+      memberEpoch: int32, previousMemberEpoch: int32, state: int8, assignedPartitions: topicPartitions,
+      partitionsPendingRevocation: topicPartitions
+    }
+  },
+  {
+    kind: 'regularExpression', keys: [16], key: { group: string, regularExpression: string }, latest: 0, written: 0,
+    flexibleFrom: 0, value: { topics: list(string), version: int64, timestamp: int64 }
+  }
+]
+
+const byKind = new Map(RECORD_FORMATS.map((format) => [format.kind, format]))
+const byKey = new Map(RECORD_FORMATS.flatMap((format) => format.keys.map((version) => [version, format])))
+
+/**
+ * The only version of an offset that has room for a retention chosen by the client. Kafka's format has no topic id in
+ * it, so we append one. Kafka and earlier releases ignore bytes after the last field.
+ */
+const RETENTION_VERSION = 1
+const TOPIC_ID_SUFFIX = { topicId: uuid }
+const OFFSET_WITH_SUFFIX = { ...byKind.get('offset')!.value, ...TOPIC_ID_SUFFIX }
+
+/** Appended in the same way, with its own version number, to a member that has a `regexSubscriber`. UTF-8. */
+const SUBSCRIBER_SUFFIX = { type: bytes, name: bytes, host: bytes }
+const SUBSCRIBER_VERSION = 0
+
+/** The value of a tagged field that was left out. */
+const ABSENT: Readonly<Partial<Record<Kind, Fields>>> = {
+  offset: { topicId: '' }, groupEpoch: { metadataHash: 0 }, member: { classicMemberMetadata: null }
+}
+
+/** Kinds of records with fields that are read as views. */
+const HAVE_BYTES: ReadonlySet<Kind> = new Set(['classicGroup', 'member'])
+
+export const recordCodec: RecordCodec<GroupRecord> = {
+  encode: (record) => {
+    const format = byKind.get(record.kind)!
+    return {
+      key: writeVersioned(format.keys.at(-1)!, format.key, record, false),
+      value: record.value === null ? null : encodeValue(format, record.value as Fields)
+    }
+  },
+  decode: (keyBytes, valueBytes) => {
+    const keyReader = new ByteReader(keyBytes)
+    const format = byKey.get(keyReader.int16())
+    if (format === undefined && keyReader.fault === undefined) return ok(undefined)
+    const key: Record<string, unknown> = format === undefined ? {} : readFields(format.key, 0, false, keyReader)
+    if (format === undefined || keyReader.fault !== undefined) return damaged('key', keyReader)
+    key['kind'] = format.kind
+    key['value'] = null
+    if (valueBytes === null) return ok(key as unknown as GroupRecord)
+    // Groups keep the bytes of their members: not the whole batch in which these are.
+    const reader = new ByteReader(HAVE_BYTES.has(format.kind) ? new Uint8Array(valueBytes) : valueBytes)
+    const version = reader.int16()
+    if (version < 0 || version > format.latest) {
+      reader.fail(`version ${version} of ${format.kind}, known are 0 to ${format.latest}`)
+    }
+    const value = reader.fault !== undefined ? {}
+      : readFields(format.value, version, version >= format.flexibleFrom, reader)
+    if (format.kind === 'offset' && version === RETENTION_VERSION && reader.remaining > 0) {
+      Object.assign(value, readFields(TOPIC_ID_SUFFIX, version, false, reader))
+    }
+    if (format.kind === 'member' && reader.remaining > 0 && reader.int16() === SUBSCRIBER_VERSION) {
+      Object.assign(value, { regexSubscriber: readSubscriber(reader) })
+    }
+    if (reader.fault !== undefined) return damaged('value', reader)
+    key['value'] = withAbsent(format.kind, value)
+    return ok(key as unknown as GroupRecord)
+  }
+}
+
+function encodeValue({ flexibleFrom, kind, value: shape, written }: RecordFormat, value: Fields): Uint8Array {
+  if (kind === 'offset' && (value['expireTimestamp'] as number) >= 0) {
+    return writeVersioned(RETENTION_VERSION, value['topicId'] === '' ? shape : OFFSET_WITH_SUFFIX, value, false)
+  }
+  const fields = writeVersioned(written, shape, withoutAbsent(kind, value), written >= flexibleFrom)
+  const subscriber = value['regexSubscriber'] as Principal | undefined
+  return subscriber === undefined ? fields : Buffer.concat([fields, writeSubscriber(subscriber)])
+}
+
+function writeSubscriber({ host = '', name, type }: Principal): Uint8Array {
+  return writeVersioned(SUBSCRIBER_VERSION, SUBSCRIBER_SUFFIX,
+    { type: Buffer.from(type), name: Buffer.from(name), host: Buffer.from(host) }, false)
+}
+
+function readSubscriber(reader: ByteReader): Principal {
+  const fields = readFields(SUBSCRIBER_SUFFIX, SUBSCRIBER_VERSION, false, reader)
+  const text = (field: string) => Buffer.from((fields[field] ?? []) as Uint8Array).toString()
+  return { type: text('type'), name: text('name'), ...text('host') === '' ? {} : { host: text('host') } }
+}
+
+/** A tagged field with its usual value is left out. */
+function withoutAbsent(kind: Kind, fields: Fields): Fields {
+  const absent = ABSENT[kind]
+  if (absent === undefined) return fields
+  const written: Record<string, unknown> = { ...fields }
+  for (const name of Object.keys(absent)) {
+    if (fields[name] === absent[name] || fields[name] === NO_UUID) written[name] = undefined
+  }
+  return written
+}
+
+/** Changes `fields`, which were just read. */
+function withAbsent(kind: Kind, fields: Record<string, unknown>): Fields {
+  const absent = ABSENT[kind] ?? {}
+  for (const name of Object.keys(absent)) if (fields[name] === undefined) fields[name] = absent[name]
+  return fields
+}
+
+function damaged(what: string, { fault }: ByteReader): Result<never> {
+  return refuse('INVALID_RECORD', `the ${what} of a group's record is damaged: ${fault}`)
+}

@@ -1,0 +1,269 @@
+// The groups of one partition of `__consumer_offsets`, of both protocols, and requests of their members.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import { fault, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { StringMap } from '../../src/base/string-map.ts'
+import type { MetadataDelta } from '../../src/metadata/delta.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { IdLimit } from '../coordinator/id-limit.ts'
+import type { ShardContext } from '../coordinator/shard.ts'
+import { ClassicGroup } from './classic/classic-group.ts'
+import { checkProtocolCount, refusedJoin } from './classic/classic-join.ts'
+import {
+  heartbeatToConsumerGroup, joinConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup
+} from './consumer/classic-member-requests.ts'
+import { JOIN_EPOCH, checkHeartbeat } from './consumer/consumer-checks.ts'
+import { ConsumerGroup, type ConsumerGroupNeeds } from './consumer/consumer-group.ts'
+import { heartbeat } from './consumer/consumer-heartbeats.ts'
+import type { ConsumerRecord } from './consumer/consumer-state.ts'
+import type { Group } from './group.ts'
+import { allowsDowngrade, classicRecordOf, upgradeRecords } from './migration.ts'
+import type { ClassicGroupRecord, GroupRecord } from './group-records.ts'
+import { RegexPermissions } from './consumer/regex-permissions.ts'
+import type {
+  ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient, JoinAnswer, JoinRequest, LeavingMember, LeftMember,
+  MemberIdentity, SyncAnswer, SyncRequest
+} from './requests.ts'
+import type { GroupSettings } from './group-settings.ts'
+import { TopicExpressions, type TopicPattern } from './consumer/regex-subscriptions.ts'
+
+const STOPPED = fault('NOT_COORDINATOR', 'this broker is no longer the coordinator of the group', 'look for it again')
+
+export class Groups {
+  readonly #context: ShardContext<GroupRecord>
+  readonly #needs: ConsumerGroupNeeds
+  readonly #expressions: TopicExpressions
+  /** Why no group may be created now. */
+  readonly checkLimit: IdLimit
+  readonly #groups = new StringMap<Group>()
+  /** Classic groups that were read from the log, and are not alive yet. */
+  readonly #saved = new StringMap<ClassicGroupRecord>()
+
+  constructor(
+    context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>,
+    access: Access, checkLimit: IdLimit) {
+    this.checkLimit = checkLimit
+    this.#context = context
+    const permissions = new RegexPermissions(access, () => context.image())
+    this.#needs = { context, settings, permissions, onOnlyClassic: (group) => { this.#downgrade(group) } }
+    this.#expressions = new TopicExpressions(context.timers, () => context.image(), compile)
+  }
+
+  get size(): number { return this.#groups.size }
+  get all(): Iterable<Group> { return this.#groups.values() }
+  get(id: string): Group | undefined { return this.#groups.get(id) }
+
+  /** Makes an empty group when there is none. */
+  ensure(id: string): Group {
+    let group = this.#groups.get(id)
+    if (group === undefined) this.#groups.set(id, group = new ClassicGroup(this.#needs, id))
+    return group
+  }
+
+  // ---- life -------------------------------------------------------------------------------------------------
+
+  replay(record: ConsumerRecord | Extract<GroupRecord, { readonly kind: 'classicGroup' }>): void {
+    if (record.kind !== 'classicGroup') return this.#replayConsumer(record)
+    const { group: id, value } = record
+    // A living group has changed already when its record comes back.
+    if (this.#groups.has(id)) return
+    if (value === null) this.#saved.delete(id)
+    else this.#saved.set(id, value)
+  }
+
+  #replayConsumer(record: ConsumerRecord): void {
+    const { group: id, value } = record
+    let group = this.#groups.get(id)
+    if (!(group instanceof ConsumerGroup)) {
+      if (value === null) return
+      this.#groups.set(id, group = new ConsumerGroup(this.#needs, id))
+    }
+    (group as ConsumerGroup).replay(record)
+    if (record.kind === 'groupEpoch' && value === null) this.#groups.delete(id)
+  }
+
+  start(): void {
+    for (const group of this.#groups.values()) {
+      if (!(group instanceof ConsumerGroup)) continue
+      group.start()
+      this.#context.spawn(this.#matchTopics(group))
+    }
+    for (const id of [...this.#saved.keys()]) this.#revive(id)
+  }
+
+  #revive(id: string): ClassicGroup | undefined {
+    const saved = this.#saved.get(id)
+    if (saved === undefined) return undefined
+    const group = ClassicGroup.restore(this.#needs, id, saved)
+    this.#saved.delete(id)
+    this.#groups.set(id, group)
+    return group
+  }
+
+  stop(): void {
+    this.#expressions.close()
+    for (const group of this.#groups.values()) group.stop(STOPPED)
+    this.#groups.clear()
+  }
+
+  /** Its records are gone, or it has none. */
+  remove(group: Group): void {
+    if (this.#groups.get(group.id) === group) this.#groups.delete(group.id)
+    group.stop(fault('UNKNOWN_MEMBER_ID', `group ${group.id} was removed`))
+  }
+
+  // ---- topics -----------------------------------------------------------------------------------------------
+
+  metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
+    const sizeIn = (image: MetadataImage, topicId: string) => image.topics.get(topicId)?.partitions.length
+    const hasGrown = [...delta.changedTopicIds].some((topicId) => sizeIn(previous, topicId) !== sizeIn(next, topicId))
+    if (!hasGrown && delta.deletedTopics.size === 0 && previous.acls === next.acls) return
+    for (const group of this.#groups.values()) {
+      if (group instanceof ConsumerGroup) this.#context.spawn(this.#matchTopics(group))
+    }
+  }
+
+  async #matchTopics(group: ConsumerGroup): Promise<void> {
+    const matching = new Map<string, readonly string[]>()
+    for (const expression of group.expressions) {
+      const topics = await this.#expressions.topicsOf(expression)
+      if (topics.ok) matching.set(expression, topics.value)
+    }
+    if (this.#groups.get(group.id) === group) group.topicsChanged(matching)
+  }
+
+  // ---- classic protocol -------------------------------------------------------------------------------------
+
+  /** A coordinator that was replaced, and does not know it yet, must not begin generations of its own. */
+  async join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+    const answer = await this.#join(request, client)
+    if (answer.fault !== undefined) return answer
+    const confirmed = await this.#context.replicated()
+    return confirmed.ok ? answer : refusedJoin(confirmed.fault, answer.memberId)
+  }
+
+  #join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+    const { groupId, memberId, sessionTimeoutMs } = request
+    const { sessionTimeoutMaxMs: max, sessionTimeoutMinMs: min } = this.#needs.settings
+    const refused = (reason: Fault) => Promise.resolve(refusedJoin(reason, memberId))
+    if (sessionTimeoutMs < min || sessionTimeoutMs > max) {
+      return refused(fault('INVALID_SESSION_TIMEOUT', `session time-out of ${sessionTimeoutMs} ms: from ${min} `
+        + `(group.min.session.timeout.ms) to ${max} (group.max.session.timeout.ms)`))
+    }
+    const known = this.#groups.get(groupId)
+    const exceeded = checkProtocolCount(request)
+      ?? (known === undefined && memberId === '' ? this.checkLimit() : undefined)
+    if (exceeded !== undefined) return refused(exceeded)
+    if (known instanceof ConsumerGroup && known.members.size > 0) {
+      return joinConsumerGroup(this.#classicNeeds, known, request, client)
+    }
+    if (memberId !== '' && !(known instanceof ClassicGroup)) return refused(unknownMember(groupId))
+    // An empty group has no protocol.
+    if (known instanceof ConsumerGroup) this.#context.spawn(this.#context.write(known.tombstones()))
+    const group = this.ensure(groupId)
+    return group instanceof ClassicGroup ? group.join(request, client)
+      : refused(fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${groupId} now`, 'retry'))
+  }
+
+  sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
+    const group = this.#groups.get(request.groupId)
+    if (group instanceof ConsumerGroup) {
+      return Promise.resolve(syncWithConsumerGroup(this.#classicNeeds, group, request, client))
+    }
+    return group instanceof ClassicGroup ? group.sync(request, client)
+      : Promise.resolve(refuseWith(unknownMember(request.groupId)))
+  }
+
+  heartbeat(request: MemberIdentity, client: GroupClient): Fault | undefined {
+    const group = this.#groups.get(request.groupId)
+    if (group instanceof ConsumerGroup) return heartbeatToConsumerGroup(group, request, client)
+    return group instanceof ClassicGroup ? group.heartbeat(request, client) : unknownMember(request.groupId)
+  }
+
+  leave(groupId: string, members: readonly LeavingMember[]): readonly LeftMember[] {
+    const group = this.#groups.get(groupId)
+    if (group instanceof ConsumerGroup) return leaveConsumerGroup(group, members)
+    return group instanceof ClassicGroup ? group.leave(members)
+      : members.map(({ groupInstanceId, memberId }) => ({ memberId, groupInstanceId, fault: unknownMember(groupId) }))
+  }
+
+  get #classicNeeds() {
+    const { random } = this.#context
+    return { random, settings: this.#needs.settings, image: () => this.#context.image() }
+  }
+
+  // ---- new protocol -----------------------------------------------------------------------------------------
+
+  async consumerHeartbeat(
+    request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
+    const wrong = checkHeartbeat(request, client.clientId)
+    if (wrong !== undefined) return refuseWith(wrong)
+    const { groupId, subscribedTopicRegex: expression } = request
+    const expressions = new Map<string, readonly string[]>()
+    if (expression !== null && expression !== '') {
+      const topics = await this.#expressions.topicsOf(expression)
+      if (!topics.ok) return topics
+      expressions.set(expression, topics.value)
+    }
+    const subscriber = this.#needs.permissions.subscriberOf(client.principal)
+    const needs = { random: this.#context.random, settings: this.#needs.settings, expressions, subscriber }
+    const known = this.#groups.get(groupId)
+    if (known instanceof ConsumerGroup) return heartbeat(needs, known, request, client)
+    if (request.memberEpoch !== JOIN_EPOCH) return refuse('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, 'join')
+    if (known instanceof ClassicGroup && known.state !== 'Empty') {
+      const upgraded = this.#upgrade(known)
+      return upgraded.ok ? heartbeat(needs, upgraded.value, request, client) : upgraded
+    }
+    const exceeded = known === undefined ? this.checkLimit() : undefined
+    if (exceeded !== undefined) return refuseWith(exceeded)
+    const group = new ConsumerGroup(this.#needs, groupId)
+    this.#groups.set(groupId, group)
+    const answer = heartbeat(needs, group, request, client, known?.tombstones())
+    if (group.exists) known?.stop(changedProtocol(groupId))
+    else if (known === undefined) this.#groups.delete(groupId)
+    else this.#groups.set(groupId, known)
+    return answer
+  }
+
+  /** Undefined when there is no such group of the new protocol. */
+  watchMember(groupId: string, memberId: string, onChange: () => void): (() => void) | undefined {
+    const group = this.#groups.get(groupId)
+    return group instanceof ConsumerGroup ? group.watch(memberId, onChange) : undefined
+  }
+
+  // ---- migration --------------------------------------------------------------------------------------------
+
+  #upgrade(classic: ClassicGroup): Result<ConsumerGroup> {
+    const records = upgradeRecords(classic, this.#needs.settings, this.#context.image())
+    if (!records.ok) return records
+    this.#context.spawn(this.#context.write(records.value))
+    const group = this.#groups.get(classic.id)
+    if (!(group instanceof ConsumerGroup)) {
+      return refuse('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${classic.id} now`, 'retry')
+    }
+    classic.stop(changedProtocol(classic.id))
+    group.start()
+    this.#context.logger.info('a consumer group has changed to the new protocol', { group: group.id })
+    return { ok: true, value: group }
+  }
+
+  #downgrade(group: ConsumerGroup): void {
+    if (!allowsDowngrade(this.#needs.settings)) return
+    const { clock } = this.#context
+    const value = classicRecordOf(group, this.#context.image(), clock.wallMs())
+    this.#context.spawn(this.#context.write([...group.tombstones(), { kind: 'classicGroup', group: group.id, value }]))
+    const classic = this.#revive(group.id)
+    if (classic === undefined) return
+    group.stop()
+    classic.requestRebalance('left')
+    this.#context.logger.info('a consumer group is back at the classic protocol', { group: group.id })
+  }
+}
+
+function changedProtocol(groupId: string): Fault {
+  return fault('REBALANCE_IN_PROGRESS', `group ${groupId} changes to the new protocol`, 'join again')
+}
+
+function unknownMember(groupId: string): Fault {
+  return fault('UNKNOWN_MEMBER_ID', `group ${groupId} does not know this member`, 'join again')
+}

@@ -1,0 +1,68 @@
+// The offsets that the groups of one shard have committed.
+
+import { StringMap } from '../../../src/base/string-map.ts'
+import type { CommittedOffset, GroupRecord } from '../group-records.ts'
+
+type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
+
+export interface StoredOffset {
+  readonly topic: string
+  readonly partition: number
+  readonly committed: CommittedOffset
+}
+
+type ByPartition = Map<number, CommittedOffset>
+
+export class Offsets {
+  /** By group, topic and partition. */
+  readonly #groups = new StringMap<Map<string, ByPartition>>()
+
+  get groups(): Iterable<string> { return this.#groups.keys() }
+
+  replay({ group, partition, topic, value }: OffsetRecord): void {
+    if (value === null) return this.#delete(group, topic, partition)
+    let topics = this.#groups.get(group)
+    if (topics === undefined) this.#groups.set(group, topics = new Map<string, ByPartition>())
+    let partitions = topics.get(topic)
+    if (partitions === undefined) topics.set(topic, partitions = new Map<number, CommittedOffset>())
+    partitions.set(partition, value)
+  }
+
+  #delete(group: string, topic: string, partition: number): void {
+    const topics = this.#groups.get(group)
+    const partitions = topics?.get(topic)
+    if (partitions?.delete(partition) !== true || partitions.size > 0) return
+    topics!.delete(topic)
+    if (topics!.size === 0) this.#groups.delete(group)
+  }
+
+  has(group: string): boolean { return this.#groups.has(group) }
+
+  get(group: string, topic: string, partition: number): CommittedOffset | undefined {
+    return this.#groups.get(group)?.get(topic)?.get(partition)
+  }
+
+  /** The offsets of all groups for which `matches` is true. */
+  find(matches: (committed: CommittedOffset) => boolean): readonly OffsetRecord[] {
+    const found: OffsetRecord[] = []
+    for (const [group, topics] of this.#groups) {
+      for (const [topic, partitions] of topics) {
+        for (const [partition, value] of partitions) {
+          if (matches(value)) found.push({ kind: 'offset', group, topic, partition, value })
+        }
+      }
+    }
+    return found
+  }
+
+  /** All that `group` has committed. */
+  of(group: string): readonly StoredOffset[] {
+    return [...this.#groups.get(group) ?? []].flatMap(([topic, partitions]) => (
+      [...partitions].map(([partition, committed]) => ({ topic, partition, committed }))))
+  }
+}
+
+/** Deletes the offset for good. */
+export function offsetTombstone(group: string, { partition, topic }: Omit<StoredOffset, 'committed'>): GroupRecord {
+  return { kind: 'offset', group, topic, partition, value: null }
+}

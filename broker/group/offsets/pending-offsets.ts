@@ -1,0 +1,66 @@
+// Offsets that were committed in transactions which are still open. They count from the marker on, unless somebody has
+// committed another offset for the same partition meanwhile.
+
+import { StringMap } from '../../../src/base/string-map.ts'
+import type { GroupRecord } from '../group-records.ts'
+
+export type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
+
+interface Pending { readonly record: OffsetRecord; readonly offset: number }
+
+export class PendingOffsets {
+  /** By group and partition, then by producer id. */
+  readonly #places = new StringMap<Map<number, Pending>>()
+  readonly #producers = new Map<number, StringMap<true>>()
+
+  /** The offsets that `group` has committed for the partition in open transactions. */
+  get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
+    if (this.#places.size === 0) return []
+    return Array.from(this.#places.get(keyOf({ group, topic, partition }))?.values() ?? [], ({ record }) => record)
+  }
+
+  /** The offsets of all open transactions. */
+  get all(): readonly OffsetRecord[] {
+    return [...this.#places.values()].flatMap((place) => Array.from(place.values(), ({ record }) => record))
+  }
+
+  add(producerId: number, record: OffsetRecord, offset: number): void {
+    const key = keyOf(record)
+    const place = this.#places.get(key) ?? new Map<number, Pending>()
+    this.#places.set(key, place.set(producerId, { record, offset }))
+    const keys = this.#producers.get(producerId) ?? new StringMap<true>()
+    this.#producers.set(producerId, keys.set(key, true))
+  }
+
+  /** `record` counts: what was committed before it for the same partition does not any more. */
+  replace(record: OffsetRecord, offset: number): void {
+    if (this.#places.size === 0) return
+    const key = keyOf(record)
+    for (const [producerId, pending] of this.#places.get(key) ?? []) {
+      if (pending.offset < offset) this.#remove(producerId, key)
+    }
+  }
+
+  /** Returns what the transaction has committed, in the order of the log, and forgets it. */
+  end(producerId: number): readonly Pending[] {
+    const ended = [...this.#producers.get(producerId)?.keys() ?? []].map((key) => {
+      const pending = this.#places.get(key)!.get(producerId)!
+      this.#remove(producerId, key)
+      return pending
+    })
+    return ended.sort((a, b) => a.offset - b.offset)
+  }
+
+  #remove(producerId: number, key: string): void {
+    const place = this.#places.get(key)
+    const keys = this.#producers.get(producerId)
+    place?.delete(producerId)
+    if (place?.size === 0) this.#places.delete(key)
+    keys?.delete(key)
+    if (keys?.size === 0) this.#producers.delete(producerId)
+  }
+}
+
+function keyOf({ group, partition, topic }: Pick<OffsetRecord, 'group' | 'topic' | 'partition'>): string {
+  return JSON.stringify([group, topic, partition])
+}

@@ -1,0 +1,28 @@
+// Tells which batches of a log belong to aborted transactions. Batches come in the order of the log.
+
+import { baseOffset, isControl, isTransactional, producerId } from '../../../src/records/batch.ts'
+import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
+
+export class AbortedBatches {
+  /** By producer id, in the order of the log. */
+  readonly #ranges = new Map<number, AbortedTransaction[]>()
+
+  constructor(aborted: readonly AbortedTransaction[]) {
+    for (const one of aborted) {
+      const known = this.#ranges.get(one.producerId)
+      if (known === undefined) this.#ranges.set(one.producerId, [one])
+      else known.push(one)
+    }
+  }
+
+  has(bytes: Uint8Array, at: number): boolean { return this.find(bytes, at) !== undefined }
+
+  /** The aborted transaction of the batch at `at`. Markers belong to none. */
+  find(bytes: Uint8Array, at: number): AbortedTransaction | undefined {
+    if (this.#ranges.size === 0 || !isTransactional(bytes, at) || isControl(bytes, at)) return undefined
+    const offset = baseOffset(bytes, at)
+    const ranges = this.#ranges.get(producerId(bytes, at)) ?? []
+    while ((ranges[0]?.lastOffset ?? Infinity) < offset) ranges.shift()
+    return (ranges[0]?.firstOffset ?? Infinity) <= offset ? ranges[0] : undefined
+  }
+}

@@ -1,0 +1,135 @@
+// Chooses which partition log to compact next, one at a time: that with the largest part not compacted yet. A log whose
+// compaction fails is tried again after a pause, which doubles each time.
+
+import { backoffMs } from '../../../src/base/async.ts'
+import {
+  DiskError, type Clock, type Logger, type Metrics, type Random, type Timer, type Timers
+} from '../../../src/ports.ts'
+import type { HostedLog } from '../hosted-log.ts'
+import type { PassLimits, PassResult } from './log-compaction.ts'
+import type { PartitionLog } from '../partition-log.ts'
+import type { SegmentCleaning } from './segment-cleaner.ts'
+
+const PAUSE_MAX_MS = 600_000
+const FAILING = 'weir_log_cleaner_failing'
+
+export interface LogCleanerNeeds {
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly logger: Logger
+  readonly metrics: Metrics
+  readonly cleaning: SegmentCleaning
+  /** log.cleaner.backoff.ms */
+  readonly intervalMs: number
+  /** Those that may need compaction. */
+  logs(): Iterable<HostedLog>
+  /** Looks for the damage that a pass has met. */
+  scrub(hosted: HostedLog): void
+  limits(): PassLimits
+}
+
+interface Failure extends HostedLog { readonly attempts: number; readonly retryMs: number }
+
+export class LogCleaner {
+  readonly #needs: LogCleanerNeeds
+  readonly #failures = new Map<PartitionLog, Failure>()
+  #timer: Timer | undefined
+  #round: Promise<void> = Promise.resolve()
+  #closed = false
+
+  constructor(needs: LogCleanerNeeds) {
+    this.#needs = needs
+    this.#schedule()
+  }
+
+  /** Aborts the pass under way. Nothing is written any more when it resolves. */
+  async close(): Promise<void> {
+    this.#closed = true
+    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    for (const { log } of this.#needs.logs()) log.compaction.abort()
+    await this.#round
+    this.#needs.cleaning.end()
+  }
+
+  #schedule(): void {
+    this.#timer = this.#needs.timers.after(this.#needs.intervalMs, () => {
+      this.#round = this.#cleanAll().finally(() => { if (!this.#closed) this.#schedule() })
+    })
+  }
+
+  async #cleanAll(): Promise<void> {
+    this.#forgetGone()
+    for (const { log } of this.#needs.logs()) log.sealOverdue()
+    /** Logs whose pass was aborted: they wait for the next round. */
+    const aborted = new Set<PartitionLog>()
+    for (let next = this.#dirtiest(aborted); next !== undefined; next = this.#dirtiest(aborted)) {
+      if (!await this.#clean(next)) aborted.add(next.log)
+    }
+    this.#needs.cleaning.end()
+  }
+
+  #dirtiest(except: ReadonlySet<PartitionLog>): HostedLog | undefined {
+    if (this.#closed) return undefined
+    let dirtiest: HostedLog | undefined
+    let ratio = 0
+    for (const one of this.#needs.logs()) {
+      const { log } = one
+      const range = log.offline || except.has(log) ? undefined : log.compaction.range
+      const isLater = (this.#failures.get(log)?.retryMs ?? 0) > this.#needs.clock.monotonicMs()
+      if (range?.isDue !== true || range.dirtyRatio <= ratio || isLater || log.damage.length > 0) continue
+      dirtiest = one
+      ratio = range.dirtyRatio
+    }
+    return dirtiest
+  }
+
+  /** Resolves with false when the pass was aborted. */
+  async #clean(one: HostedLog): Promise<boolean> {
+    const startMs = this.#needs.clock.monotonicMs()
+    try {
+      const result = await one.log.compaction.run(this.#needs.cleaning, this.#needs.limits())
+      if (result === undefined) return false
+      this.#succeeded(one, result, this.#needs.clock.monotonicMs() - startMs)
+    } catch (error) {
+      this.#failed(one, error)
+    }
+    return true
+  }
+
+  #succeeded({ log, partition, topic }: HostedLog, result: PassResult, durationMs: number): void {
+    const { logger, metrics } = this.#needs
+    if (this.#failures.delete(log)) metrics.gauge(FAILING, undefined, { topic, partition: String(partition) })
+    metrics.count('weir_log_compacted_bytes_total', result.bytesBefore)
+    logger.info('log compacted', { topic, partition, ...result, durationMs: Math.round(durationMs) })
+  }
+
+  #failed(one: HostedLog, error: unknown): void {
+    const { clock, intervalMs, logger, metrics, random } = this.#needs
+    const { log, partition, topic } = one
+    const attempts = (this.#failures.get(log)?.attempts ?? 0) + 1
+    const pauseMs = backoffMs({
+      attempt: attempts, firstMs: intervalMs, maxMs: PAUSE_MAX_MS, unit: random.uint32() / 2 ** 32 })
+    this.#failures.set(log, { ...one, attempts, retryMs: clock.monotonicMs() + pauseMs })
+    metrics.gauge(FAILING, 1, { topic, partition: String(partition) })
+    const fields = { topic, partition, attempts, retryInMs: Math.round(pauseMs) }
+    if (error instanceof DiskError) {
+      if (error.code === 'EBADMSG') this.#needs.scrub(one)
+      logger.warn('compaction failed: the log stays as it is for now', {
+        ...fields, code: error.code, path: error.path, reason: error.message })
+    } else {
+      logger.error('compaction failed in a way nobody expected', {
+        ...fields, error: error instanceof Error ? error.stack ?? error.message : String(error) })
+    }
+  }
+
+  /** A log that was deleted, or opened anew, fails no longer. */
+  #forgetGone(): void {
+    const open = new Set(Array.from(this.#needs.logs(), ({ log }) => log))
+    for (const { log, partition, topic } of this.#failures.values()) {
+      if (open.has(log)) continue
+      this.#failures.delete(log)
+      this.#needs.metrics.gauge(FAILING, undefined, { topic, partition: String(partition) })
+    }
+  }
+}

@@ -1,0 +1,27 @@
+// Syncs one directory for many: whoever asks while a sync runs shares the next one.
+
+import { noop } from '../../../src/base/async.ts'
+import type { Disk } from '../../../src/ports.ts'
+
+export class DirectorySync {
+  readonly #disk: Pick<Disk, 'syncDir'>
+  readonly #dir: string
+  #running: Promise<void> = Promise.resolve()
+  #next: Promise<void> | undefined
+
+  constructor(disk: Pick<Disk, 'syncDir'>, dir: string) {
+    this.#disk = disk
+    this.#dir = dir
+  }
+
+  /** Every entry of before the call is durable when it resolves. Rejects with DiskError. */
+  sync(): Promise<void> {
+    this.#next ??= this.#running.then(() => {
+      const syncing = this.#disk.syncDir(this.#dir)
+      this.#running = syncing.then(noop, noop)
+      this.#next = undefined
+      return syncing
+    })
+    return this.#next
+  }
+}

@@ -1,0 +1,44 @@
+// Finds out which topics a data directory holds, so that the controller can tell whether they are of its cluster.
+
+import { REGISTRATION_TOPIC_IDS_MAX } from '../../../src/base/size-limits.ts'
+import { DiskError, type Disk } from '../../../src/ports.ts'
+import { parsePartitionDir } from '../../../src/storage/file-names.ts'
+import type { LogSummary } from '../../../src/storage/log-summaries.ts'
+import { decodePartitionMetadata, PARTITION_METADATA_FILE } from '../../../src/storage/properties.ts'
+import { readSmallFile } from '../../../src/storage/small-file.ts'
+
+export interface StoredTopics {
+  /** Also true when no topic id could be read. */
+  readonly hasReplicas: boolean
+  /** A sample: reading every replica would slow down the start. */
+  readonly topicIds: readonly string[]
+}
+
+/** `names` are the entries of `dir`, and `summaries` are by those names. It only reads. */
+export async function readStoredTopics(
+  disk: Disk, dir: string, names: Iterable<string>, summaries: ReadonlyMap<string, LogSummary>): Promise<StoredTopics> {
+  const dirByTopic = new Map<string, string>()
+  for (const name of names) {
+    const found = parsePartitionDir(name)
+    if (found !== undefined && found.suffix === undefined) dirByTopic.set(found.topic, name)
+  }
+  // Names like those of internal topics come first, because clients cannot delete internal topics.
+  const sample = [...dirByTopic].sort(([a], [b]) => Number(b.startsWith('__')) - Number(a.startsWith('__')))
+    .slice(0, REGISTRATION_TOPIC_IDS_MAX)
+  const topicIds: string[] = []
+  for (const [, name] of sample) {
+    const topicId = summaries.get(name)?.topicId ?? await readTopicId(disk, `${dir}/${name}`)
+    if (topicId !== undefined) topicIds.push(topicId)
+  }
+  return { hasReplicas: dirByTopic.size > 0, topicIds }
+}
+
+async function readTopicId(disk: Disk, partitionDir: string): Promise<string | undefined> {
+  try {
+    return decodePartitionMetadata(await readSmallFile(disk, `${partitionDir}/${PARTITION_METADATA_FILE}`) ?? '')
+  } catch (error) {
+    // The error is reported when the log is opened.
+    if (error instanceof DiskError) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,42 @@
+// Writes the summaries of all logs at a clean shutdown, and reads them at the next start.
+
+import { DiskError, type Disk, type Logger } from '../../../src/ports.ts'
+import { LOG_SUMMARIES_FILE } from '../../../src/storage/file-names.ts'
+import { decodeSummaries, encodeSummaries, type LogSummary } from '../../../src/storage/log-summaries.ts'
+import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
+import type { HostedLog } from '../hosted-log.ts'
+
+interface DataDir { readonly disk: Disk; readonly dir: string; readonly logger: Logger }
+
+/** `logs` were closed cleanly. Rejects with DiskError. */
+export function writeSummaries({ dir, disk }: DataDir, brokerEpoch: number, logs: Iterable<HostedLog>): Promise<void> {
+  return writeSmallFile(disk, `${dir}/${LOG_SUMMARIES_FILE}`, encodeSummaries(brokerEpoch, summariesOf(logs)))
+}
+
+function* summariesOf(logs: Iterable<HostedLog>): Iterable<readonly [string, LogSummary]> {
+  for (const { log: { summary }, name, topicId } of logs) {
+    if (summary !== undefined) yield [name, { topicId, ...summary }]
+  }
+}
+
+/**
+ * The summaries of those logs whose directories are among `names`. None when the file is not from the clean shutdown in
+ * `brokerEpoch`, which is -1 after any other end.
+ */
+export async function readSummaries(
+  { dir, disk, logger }: DataDir, brokerEpoch: number, names: ReadonlySet<string>): Promise<Map<string, LogSummary>> {
+  if (!names.has(LOG_SUMMARIES_FILE)) return new Map()
+  const path = `${dir}/${LOG_SUMMARIES_FILE}`
+  const found = await readSmallBytes(disk, path).then(
+    (bytes = new Uint8Array(0)) => decodeSummaries(bytes, brokerEpoch),
+    (error: unknown) => {
+      if (error instanceof DiskError) return error.message
+      throw error
+    })
+  if (typeof found === 'string') {
+    logger.warn('the summaries of the logs do not fit: each directory is read', { path, reason: found })
+    return new Map()
+  }
+  for (const name of found.keys()) if (!names.has(name)) found.delete(name)
+  return found
+}

@@ -1,0 +1,82 @@
+// Rebuilds what a log knows of producers and their transactions, from its snapshots, indexes and batches. Functions
+// reject with DiskError.
+
+import { batchBytes } from '../../../src/records/batch.ts'
+import { DamageError, type Damage } from '../segment/corruption.ts'
+import { loadSnapshot, removeSnapshots, saveProducers, type SnapshotNeeds } from './producer-snapshots.ts'
+import { ProducerState } from './producer-state.ts'
+import type { Segment } from '../segment/segment.ts'
+
+const REPLAY_BYTES = 1024 * 1024
+
+interface ReplayedLog {
+  readonly segments: readonly Segment[]
+  /** Offsets of the snapshot files; none is behind the log end. */
+  readonly snapshots: readonly number[]
+  readonly logStartOffset: number
+  readonly highWatermark: number
+}
+
+/** For a log that is being opened: its batches are durable, and `names` are its files. */
+export async function recoverProducers(
+  needs: SnapshotNeeds, log: ReplayedLog, names: readonly string[]): Promise<ProducerState> {
+  const producers = new ProducerState()
+  const active = log.segments.at(-1)!
+  let { snapshots } = log
+  for (const { path, reason } of await producers.aborted.load(needs, log.logStartOffset, active.nextOffset, names)) {
+    needs.logger.error('an index of aborted transactions is damaged: it is rebuilt from the batches', {
+      topic: needs.topic, partition: needs.partition, path, reason })
+    // Snapshots first: each one vouches for all indexes before it.
+    snapshots = await removeSnapshots(needs, () => true)
+    await needs.disk.syncDir(needs.dir)
+    await needs.disk.remove(path)
+  }
+  // A crash may have come between a roll and the files of the sealed segment. No later flush would write them.
+  await reloadProducers(needs, { ...log, snapshots }, producers, async (segment) => {
+    if (segment === active || segment.nextOffset <= producers.snapshotOffset || !producers.isComplete) return
+    await saveProducers(needs, producers, { base: segment.baseOffset, end: segment.nextOffset }, producers.snapshot())
+  })
+  return producers
+}
+
+/**
+ * Rebuilds the producer state at the log end from the newest readable snapshot and the batches after it. The producers
+ * count as seen now, since the timestamps in batches are the clients' and may be of any time.
+ */
+export async function reloadProducers(needs: SnapshotNeeds, log: ReplayedLog, producers: ProducerState,
+  onReplayed?: (segment: Segment) => Promise<void>): Promise<void> {
+  const newest = await loadSnapshot(needs, producers, log.snapshots)
+  // A snapshot does not tell which transactions ended behind the high watermark, and readers must wait for those.
+  const start = log.segments[0]!.baseOffset
+  const earlier = log.snapshots.filter((offset) => offset >= start && offset <= log.highWatermark)
+  const goesBack = newest > log.highWatermark && producers.hasMarkers && (earlier.length > 0 || start === 0)
+  const from = goesBack ? await loadSnapshot(needs, producers, earlier) : newest
+  producers.snapshotOffset = newest
+  producers.aborted.forgetFrom(newest)
+  const nowMs = needs.clock.wallMs()
+  for (const segment of log.segments) {
+    if (segment.nextOffset <= from) continue
+    await replay(segment, Math.max(from, segment.baseOffset), (bytes, at) => { producers.update(bytes, at, nowMs) },
+      (damage) => { if (damage.to.offset > log.logStartOffset) producers.missed(damage.from.offset) })
+    await onReplayed?.(segment)
+  }
+}
+
+/** Calls `each` for every sound batch of one segment from `from` on, and `skipped` for the others. */
+export async function replay(segment: Segment, from: number, each: (bytes: Uint8Array, at: number) => void,
+  skipped?: (damage: Damage) => void): Promise<void> {
+  const endOffset = segment.nextOffset
+  for (let offset = from; offset < endOffset;) {
+    try {
+      const { bytes, nextOffset } = await segment.read(
+        { offset, endOffset, maxBytes: REPLAY_BYTES, atLeastOneBatch: true })
+      if (bytes.length === 0) return
+      for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) each(bytes, at)
+      offset = nextOffset
+    } catch (error) {
+      if (!(error instanceof DamageError)) throw error
+      skipped?.(error.damage)
+      offset = error.damage.to.offset
+    }
+  }
+}

@@ -1,0 +1,66 @@
+// The scrub and the repair of one partition log, in step with its flushes, truncations, retention and compaction.
+
+import { DiskError } from '../../../src/ports.ts'
+import type { Damage, KnownEpochs } from '../segment/corruption.ts'
+import { STALE, type FilePool } from '../segment/file-pool.ts'
+import type { LogReader } from '../log-reader.ts'
+import type { LogState } from '../log-state.ts'
+import type { ProducerState } from '../producer/producer-state.ts'
+import type { SegmentList } from '../segment/segment-list.ts'
+import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
+import { SegmentRepair, type FetchCopy, type RepairedLog } from './segment-repair.ts'
+
+/** The parts of the log, as they are when a call begins. */
+export interface HealedLog extends Pick<RepairedLog, 'compaction' | 'logStartOffset' | 'place'> {
+  readonly files: FilePool
+  readonly epochs: KnownEpochs
+  readonly state: LogState
+  readonly segments: SegmentList
+  readonly reader: LogReader
+  readonly producers: ProducerState
+  /** Runs `act` between flushes, truncations and retention; not at all when the log is closed or offline. */
+  runExclusive(act: () => Promise<void>): Promise<void>
+  roll(): void
+  flush(): Promise<void>
+}
+
+export class LogHealing {
+  readonly #log: HealedLog
+
+  constructor(log: HealedLog) {
+    this.#log = log
+  }
+
+  /** A read that is always from the files. At the start of a segment it checks the indexes, which recovery rebuilds. */
+  async scrub(wanted: SegmentReadRequest): Promise<SegmentRead> {
+    const { logStartOffset, place, reader, segments } = this.#log
+    await this.#log.runExclusive(async () => {
+      const segment = segments.find(wanted.offset)
+      const isAtStart = wanted.offset === Math.max(segment.baseOffset, logStartOffset)
+      const fault = isAtStart ? await segment.indexFault() : undefined
+      if (fault !== undefined) throw new DiskError(STALE, place.dir, fault)
+    })
+    return reader.read(wanted, false)
+  }
+
+  /** See `SegmentRepair.run`. */
+  async repair(damage: Damage, fetch: FetchCopy): Promise<void> {
+    const log = this.#log
+    const segment = log.segments.find(damage.from.offset)
+    if (!segment.damage.includes(damage)) return
+    const runExclusive = (act: () => Promise<void> | void) => (
+      log.runExclusive(async () => { if (log.segments.all.includes(segment)) await act() }))
+    const seal = async () => {
+      await runExclusive(() => { if (segment === log.segments.active) log.roll() })
+      await log.flush()
+    }
+    await new SegmentRepair(segment, { ...log, runExclusive, seal }, fetch).run(damage)
+  }
+
+  /** Call it when no damage is left. If the state of the producers lacks these batches, recovery must read them. */
+  finish(): void {
+    const { place, producers, state } = this.#log
+    if (producers.isComplete || !state.isOpen) return
+    state.fail(new DiskError(STALE, place.dir, 'it is opened again to read the repaired batches'))
+  }
+}

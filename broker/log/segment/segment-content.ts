@@ -1,0 +1,95 @@
+// What is known about the batches of one segment: where they end, their timestamps, their index entries, and which of
+// them are damaged. Appends and recovery change it, reads use it.
+
+import { batchBytes, lastOffset, maxTimestamp, recordCount } from '../../../src/records/batch.ts'
+import type { Boundary } from './batch-scan.ts'
+import type { Damage } from './corruption.ts'
+import type { PooledFile } from './file-pool.ts'
+import { OffsetIndex, TimeIndex } from './index-file.ts'
+
+export type SegmentFiles = readonly [log: PooledFile, index: PooledFile, timeIndex: PooledFile]
+
+const NO_DAMAGE: readonly Damage[] = []
+
+export class SegmentContent {
+  readonly file: PooledFile
+  readonly offsetIndex: OffsetIndex
+  readonly timeIndex: TimeIndex
+  readonly baseOffset: number
+  readonly #indexIntervalBytes: number
+  /** Without preallocation. */
+  sizeBytes: number
+  nextOffset: number
+  /** Timestamps are -1 when there is none. */
+  largestTimestamp = -1
+  offsetOfLargestTimestamp: number
+  /** Largest timestamp of the batches that have lost all records to compaction. */
+  emptiedTimestamp = -1
+  /** Largest timestamp of the first batch. */
+  firstTimestamp = -1
+  bytesSinceIndexEntry = 0
+  /** Rises when bytes may have been removed or replaced, or damage was found: a read under way must start again. */
+  generation = 0
+  isClosed = false
+  /** Ordered by offset. */
+  damage = NO_DAMAGE
+
+  constructor([log, index, timeIndex]: SegmentFiles, baseOffset: number, indexIntervalBytes: number) {
+    this.file = log
+    this.offsetIndex = new OffsetIndex(index, baseOffset)
+    this.timeIndex = new TimeIndex(timeIndex, baseOffset)
+    this.baseOffset = baseOffset
+    this.#indexIntervalBytes = indexIntervalBytes
+    this.sizeBytes = log.size()
+    this.nextOffset = baseOffset
+    this.offsetOfLargestTimestamp = baseOffset
+  }
+
+  get files(): SegmentFiles { return [this.file, this.offsetIndex.entries.file, this.timeIndex.entries.file] }
+  get end(): Boundary { return { position: this.sizeBytes, offset: this.nextOffset } }
+
+  set end({ offset, position }: Boundary) {
+    this.sizeBytes = position
+    this.nextOffset = offset
+  }
+
+  /** Updates indexes, timestamps and size for a batch that was written at the end. Throws DiskError. */
+  appended(bytes: Uint8Array, at: number): void {
+    const position = this.sizeBytes
+    const last = lastOffset(bytes, at)
+    this.trackTimestamp(bytes, at)
+    if (position === 0) this.firstTimestamp = maxTimestamp(bytes, at)
+    if (this.bytesSinceIndexEntry > this.#indexIntervalBytes) {
+      this.offsetIndex.append(last, position)
+      this.timeIndex.append(this.largestTimestamp, this.offsetOfLargestTimestamp)
+      this.bytesSinceIndexEntry = 0
+    }
+    this.bytesSinceIndexEntry += batchBytes(bytes, at)
+    this.sizeBytes += batchBytes(bytes, at)
+    this.nextOffset = last + 1
+  }
+
+  trackTimestamp(bytes: Uint8Array, at: number): void {
+    const timestamp = maxTimestamp(bytes, at)
+    // The time index names records.
+    if (recordCount(bytes, at) === 0) this.emptiedTimestamp = Math.max(this.emptiedTimestamp, timestamp)
+    else if (timestamp > this.largestTimestamp) {
+      this.largestTimestamp = timestamp
+      this.offsetOfLargestTimestamp = lastOffset(bytes, at)
+    }
+  }
+
+  damageAt(offset: number): Damage | undefined {
+    return this.damage.find(({ from, to }) => from.offset <= offset && offset < to.offset)
+  }
+
+  addDamage(damage: Damage): void {
+    this.damage = [...this.damage, damage].sort((a, b) => a.from.position - b.from.position)
+    this.generation++
+  }
+
+  forgetDamage(isGone: (damage: Damage) => boolean): void {
+    if (this.damage.length > 0) this.damage = this.damage.filter((one) => !isGone(one))
+    this.generation++
+  }
+}

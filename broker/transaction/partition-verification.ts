@@ -1,0 +1,69 @@
+// How the leader of a partition asks the coordinator of a transaction whether a producer may write.
+
+import { sleep } from '../../src/base/async.ts'
+import { ErrorCode, fault, WeirError, type Fault } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
+import type { Clock, Timers } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import { faultOf } from '../../src/rpc/status-codec.ts'
+import type { BrokerCalls } from '../cluster/broker-calls.ts'
+import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
+import type { JoinTransaction } from '../replica/transaction-admission.ts'
+
+/** Longest wait for an answer; then the client sends its batch again. */
+const TIMEOUT_MS = 2_000
+const RETRY_MS = 10
+const RETRY_MAX_MS = 100
+
+/** The coordinator changes, or still ends the transaction before. */
+const PASSING: ReadonlySet<number> = new Set([
+  ErrorCode.CONCURRENT_TRANSACTIONS, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.NETWORK_EXCEPTION, ErrorCode.REQUEST_TIMED_OUT])
+
+export interface JoinNeeds {
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly brokerCalls: BrokerCalls
+  readonly image: () => MetadataImage
+}
+
+export function joinTransactionOver({ brokerCalls, clock, image, timers }: JoinNeeds): JoinTransaction {
+  const ask = async (request: Parameters<typeof methods.replica.joinTransaction.encodeRequest>[0], id: string,
+    timeoutMs: number): Promise<Fault | undefined> => {
+    const leader = coordinatorPartition(image(), TRANSACTIONS_TOPIC, id)?.leader ?? -1
+    if (leader < 0) return fault('COORDINATOR_NOT_AVAILABLE', 'the transaction has no coordinator now', 'retry')
+    try {
+      const answer = await brokerCalls.call(
+        leader, methods.replica.joinTransaction, request, { principal: NODE, timeoutMs })
+      return faultOf(answer.status)
+    } catch (error) {
+      if (error instanceof WeirError) return error.fault()
+      throw error
+    }
+  }
+  return async ({ joins, transactionalId }, producer, place) => {
+    const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
+    const request = { transactionalId, ...producer, ...place, joins }
+    for (let waitMs = RETRY_MS; ; waitMs = Math.min(waitMs * 2, RETRY_MAX_MS)) {
+      const refused = await ask(request, transactionalId, deadlineMs - clock.monotonicMs())
+      if (refused === undefined) return undefined
+      if (!PASSING.has(refused.code)) return forProducers(refused)
+      // A code after which every client sends the batch again.
+      if (clock.monotonicMs() + waitMs >= deadlineMs) return { ...refused, code: ErrorCode.NOT_ENOUGH_REPLICAS }
+      await sleep(timers, waitMs)
+    }
+  }
+}
+
+/** Clients expect this one after Produce. */
+function forProducers(refused: Fault): Fault {
+  return refused.code === ErrorCode.PRODUCER_FENCED ? { ...refused, code: ErrorCode.INVALID_PRODUCER_EPOCH } : refused
+}
+
+/** The answer for offsets of a group. Clients give up after NOT_ENOUGH_REPLICAS, which they know of Produce only. */
+export function forOffsetCommits(refused: Fault | undefined): Fault | undefined {
+  return refused?.code === ErrorCode.NOT_ENOUGH_REPLICAS
+    ? { ...refused, code: ErrorCode.COORDINATOR_NOT_AVAILABLE } : refused
+}

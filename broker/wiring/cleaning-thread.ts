@@ -1,0 +1,33 @@
+// Compaction's work on files in a thread of its own. The thread begins with the first log to compact and ends after the
+// last one of a round, which frees all its memory.
+
+import { nodeDisk } from '../../src/os/node-disk.ts'
+import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
+import { CalledThread, lowerThreadPriority, serveThread } from '../../src/os/thread.ts'
+import { SegmentCleaner, type RewriteResult, type SegmentCleaning } from '../log/compaction/segment-cleaner.ts'
+
+export function cleaningThread(): SegmentCleaning {
+  let thread: CalledThread | undefined
+  const call = (name: 'readKeys' | 'rewrite', request: unknown, signal: AbortSignal) => {
+    if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
+    return thread.call(name, request, signal)
+  }
+  return {
+    readKeys: async (request, signal) => await call('readKeys', request, signal) as number,
+    rewrite: async (request, signal) => await call('rewrite', request, signal) as RewriteResult,
+    end: () => {
+      thread?.end()
+      thread = undefined
+    }
+  }
+}
+
+serveThread(import.meta.url, () => {
+  lowerThreadPriority()
+  const cleaner = new SegmentCleaner({
+    disk: nodeDisk(), clock: systemClock(), timers: systemTimers(), random: systemRandom() })
+  return {
+    readKeys: (request: Parameters<SegmentCleaning['readKeys']>[0], signal) => cleaner.readKeys(request, signal),
+    rewrite: (request: Parameters<SegmentCleaning['rewrite']>[0], signal) => cleaner.rewrite(request, signal)
+  }
+})

@@ -1,0 +1,26 @@
+// Compresses batches in a thread of its own, which begins with the first batch.
+
+import { CalledThread, serveThread } from '../../src/os/thread.ts'
+import { codecByName, type Codec } from '../../src/records/compression.ts'
+import { recompressBatch } from '../../src/records/recompress.ts'
+import type { RecompressBatch } from '../replica/batch-recompression.ts'
+
+interface Request { readonly batch: Uint8Array; readonly codec: Codec['name']; readonly level: number | undefined }
+
+export function compressionThread(): RecompressBatch {
+  let thread: CalledThread | undefined
+  return async (batch, codec, level) => {
+    if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
+    // A view would take the whole request that it is part of to the thread.
+    const copy = new Uint8Array(batch)
+    return await thread.call('recompress', { batch: copy, codec, level } satisfies Request) as Uint8Array
+  }
+}
+
+/** The same on the event loop of the caller. */
+export const recompressHere: RecompressBatch = (batch, codec, level) =>
+  Promise.resolve(recompressBatch(batch, codecByName(codec)!, level))
+
+serveThread(import.meta.url, () => ({
+  recompress: ({ batch, codec, level }: Request) => recompressHere(batch, codec, level)
+}))

@@ -1,0 +1,78 @@
+// A partition of an internal topic, as its coordinator uses it: the same log, replication and high watermark as for
+// records of clients.
+
+import { ErrorCode, fault, ok, refuse, refuseWith, WeirError, type Fault } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { BrokerCalls } from '../cluster/broker-calls.ts'
+import type { LedPartition } from '../coordinator/shard.ts'
+import { DamageError } from '../log/segment/corruption.ts'
+import { Leadership, type LeadershipNeeds } from '../replica/leadership-check.ts'
+import type { Partition } from '../replica/partition.ts'
+
+const READ_BYTES = 1024 * 1024
+/** How long a broker may take to tell the leader epoch that it knows, ms. */
+const EPOCH_TIMEOUT_MS = 500
+const NOT_LEADER = fault('NOT_LEADER_OR_FOLLOWER', 'this broker no longer leads the partition')
+
+/** `partition` leads now. What this returns is good for this leader epoch only. */
+export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedPartition {
+  const { index, leader, leaderEpoch, log } = partition
+  const leadership = new Leadership(needs, partition)
+  const refusal = (): Fault | undefined => {
+    if (leader === undefined || partition.leader !== leader) return NOT_LEADER
+    if (leader.hasMinIsr && leader.mayWait) return undefined
+    return fault('NOT_ENOUGH_REPLICAS', `${partition.topic}-${index} has too few in-sync replicas, or too many `
+      + 'requests wait for them: nothing was written')
+  }
+  return {
+    index, leaderEpoch,
+    get batchBytesMax() { return partition.config['max.message.bytes'] },
+    get logStartOffset() { return log.logStartOffset },
+    get logEndOffset() { return log.logEndOffset },
+    read: async (offset) => {
+      try {
+        return await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
+      } catch (error) {
+        // The coordinator reads again until the records are repaired.
+        if (error instanceof DamageError) return { bytes: new Uint8Array(0), nextOffset: offset }
+        throw error
+      }
+    },
+    append: (batch) => {
+      const refused = refusal()
+      if (refused !== undefined) return refuseWith(refused)
+      const bytesMax = partition.config['max.message.bytes']
+      if (batch.length > bytesMax) {
+        return refuse('RECORD_LIST_TOO_LARGE',
+          `${batch.length} bytes for ${partition.topic}-${index}: at most max.message.bytes=${bytesMax}`)
+      }
+      const appended = leader!.append(batch)
+      return appended.ok ? ok(appended.value.lastOffset + 1) : appended
+    },
+    awaitReplicas: (endOffset, wake) => {
+      if (partition.leader === leader) return leader!.awaitHighWatermark(endOffset, wake)
+      wake(NOT_LEADER.code)
+      return () => { /* woken at once */ }
+    },
+    confirmLeadership: () => leadership.confirm(),
+    onLost: (lost) => {
+      partition.watchers.add({ highWatermarkMoved: () => { /* replicas are awaited above */ }, lost })
+    }
+  }
+}
+
+/** Asks other brokers which leader epoch they know. */
+export function epochKnownBy(calls: BrokerCalls): LeadershipNeeds['epochKnownBy'] {
+  return async (brokerId, { index: partition, topicId }) => {
+    try {
+      const { leaderEpoch } = await calls.call(brokerId, methods.replica.knownEpoch, { topicId, partition }, {
+        principal: NODE, timeoutMs: EPOCH_TIMEOUT_MS })
+      return leaderEpoch < 0 ? undefined : leaderEpoch
+    } catch (error) {
+      if (!(error instanceof WeirError)) throw error
+      // A broker of an older release does not have the method. Nothing can be learnt from it.
+      return error.code === ErrorCode.UNSUPPORTED_VERSION ? -1 : undefined
+    }
+  }
+}

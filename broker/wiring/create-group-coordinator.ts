@@ -1,0 +1,66 @@
+// Builds the group coordinator of a broker, and the topic where it keeps its state, from the broker's configuration.
+
+import type { Access } from '../../src/access/authorizer.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
+import type { Ports } from '../../src/ports.ts'
+import type { MissingTopic } from '../cluster/topic-creation.ts'
+import { idLimit } from '../coordinator/id-limit.ts'
+import { CoordinatorRuntime } from '../coordinator/runtime.ts'
+import { GroupShard } from '../group/group-shard.ts'
+import { recordCodec } from '../group/group-record-codec.ts'
+import type { GroupRecord } from '../group/group-records.ts'
+import type { GroupSettings } from '../group/group-settings.ts'
+import { compileTopicPattern } from './topic-pattern.ts'
+
+const MINUTE_MS = 60_000
+
+export function groupRuntime(
+  config: BrokerConfig, ports: Ports, image: () => MetadataImage, access: Access
+): CoordinatorRuntime<GroupRecord, GroupShard> {
+  const { clock, timers, random, logger, metrics, onInternalError } = ports
+  const settings = groupSettings(config)
+  const limit = idLimit({
+    noun: 'groups', setting: 'max.groups', max: config['max.groups'], error: 'GROUP_MAX_SIZE_REACHED',
+    count: () => runtime.sum(({ groups }) => groups.size) }, ports)
+  const runtime: CoordinatorRuntime<GroupRecord, GroupShard> = new CoordinatorRuntime({
+    topic: OFFSETS_TOPIC, brokerId: config['node.id'], codec: recordCodec, clock, timers, random, logger, metrics,
+    image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
+    newShard: (context) => new GroupShard(context, settings, compileTopicPattern, access, limit)
+  })
+  return runtime
+}
+
+/**
+ * `__consumer_offsets` as this broker makes it. It keeps the default of min.insync.replicas: a committed offset is on
+ * the disk of every in-sync replica before it is acknowledged, and groups go on while one broker is left.
+ */
+export function offsetsTopic(config: BrokerConfig): MissingTopic {
+  return {
+    name: OFFSETS_TOPIC, partitions: config['offsets.topic.num.partitions'],
+    replicationFactor: config['offsets.topic.replication.factor'],
+    configs: [
+      COORDINATOR_POLICY, { key: 'compression.type', value: 'producer' },
+      { key: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) }]
+  }
+}
+
+function groupSettings(config: BrokerConfig): GroupSettings {
+  const graceMs = config['group.connection.loss.grace.ms']
+  return {
+    sessionTimeoutMinMs: config['group.min.session.timeout.ms'],
+    sessionTimeoutMaxMs: config['group.max.session.timeout.ms'],
+    initialRebalanceDelayMs: config['group.initial.rebalance.delay.ms'],
+    membersMax: config['group.max.size'],
+    connectionLossGraceMs: {
+      kafka: graceMs, grpc: graceMs < 0 ? config['group.grpc.connection.loss.grace.ms'] : graceMs },
+    offsetsRetentionMs: config['offsets.retention.minutes'] * MINUTE_MS,
+    offsetsCheckIntervalMs: config['offsets.retention.check.interval.ms'],
+    metadataBytesMax: config['offset.metadata.max.bytes'],
+    consumerSessionTimeoutMs: config['group.consumer.session.timeout.ms'],
+    consumerHeartbeatIntervalMs: config['group.consumer.heartbeat.interval.ms'],
+    migrationPolicy: config['group.consumer.migration.policy']
+  }
+}

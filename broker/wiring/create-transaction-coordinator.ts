@@ -1,0 +1,61 @@
+// Builds the coordinator of transactions, and the topic where it keeps its state, from the configuration of a broker.
+
+import { ErrorCode, ok, refuseWith, WeirError, type Result } from '../../src/base/error-code.ts'
+import { NODE } from '../../src/base/principal.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
+import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
+import type { Ports } from '../../src/ports.ts'
+import type { ProducerIdManager } from '../cluster/producer-id-manager.ts'
+import type { MissingTopic } from '../cluster/topic-creation.ts'
+import { idLimit } from '../coordinator/id-limit.ts'
+import { CoordinatorRuntime } from '../coordinator/runtime.ts'
+import { transactionMarkers, type MarkerRoutes } from '../transaction/markers.ts'
+import { transactionCodec } from '../transaction/transaction-record-codec.ts'
+import type { TransactionRuntime } from '../transaction/transaction-coordinator.ts'
+import { TransactionShard } from '../transaction/transaction-shard.ts'
+
+const PRODUCER_ID_TIMEOUT_MS = 2_000
+
+export interface TransactionParts extends MarkerRoutes { readonly producerIds: ProducerIdManager }
+
+export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: TransactionParts): TransactionRuntime {
+  const { image, producerIds } = parts
+  const { clock, timers, random, logger, metrics, onInternalError } = ports
+  const needs = {
+    markers: transactionMarkers(parts, random),
+    newProducerId: () => newProducerId(producerIds),
+    checkLimit: idLimit({
+      noun: 'transactional ids', setting: 'max.transactional.ids', max: config['max.transactional.ids'],
+      error: 'POLICY_VIOLATION', count: () => runtime.sum(({ size }) => size) }, ports),
+    settings: {
+      timeoutMaxMs: config['transaction.max.timeout.ms'], expirationMs: config['transactional.id.expiration.ms'] }
+  }
+  const runtime: TransactionRuntime = new CoordinatorRuntime({
+    topic: TRANSACTIONS_TOPIC, brokerId: config['node.id'], codec: transactionCodec, clock, timers, random, logger,
+    metrics, image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
+    newShard: (context) => new TransactionShard(context, needs)
+  })
+  return runtime
+}
+
+async function newProducerId(producerIds: ProducerIdManager): Promise<Result<number>> {
+  try {
+    return ok(await producerIds.next(NODE, PRODUCER_ID_TIMEOUT_MS))
+  } catch (error) {
+    if (!(error instanceof WeirError)) throw error
+    // Clients ask again after this one.
+    return refuseWith({ ...error.fault(), code: ErrorCode.COORDINATOR_NOT_AVAILABLE })
+  }
+}
+
+/** `__transaction_state` as this broker makes it. See `offsetsTopic`. */
+export function transactionsTopic(config: BrokerConfig): MissingTopic {
+  return {
+    name: TRANSACTIONS_TOPIC, partitions: config['transaction.state.log.num.partitions'],
+    replicationFactor: config['transaction.state.log.replication.factor'],
+    configs: [
+      COORDINATOR_POLICY, { key: 'compression.type', value: 'producer' },
+      { key: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) }]
+  }
+}

@@ -1,0 +1,100 @@
+// Measures how far behind the groups of this broker are, for /metrics.
+
+import { NODE } from '../../src/base/principal.ts'
+import { ErrorBoundary, type BoundaryNeeds } from '../../src/error-boundary.ts'
+import type { Clock, Metrics, Timer } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { BrokerCalls } from '../cluster/broker-calls.ts'
+import type { GroupCoordinator } from '../group/group-coordinator.ts'
+
+const INTERVAL_MS = 10_000
+const CALL_TIMEOUT_MS = 5_000
+/** More groups would be more figures than Prometheus likes; the others are in `weir group describe`. */
+const GROUPS_MAX = 1_000
+/** In one request. */
+const PARTITIONS_MAX = 10_000
+const RECORDS = 'weir_group_lag_records'
+const AGE = 'weir_group_lag_ms'
+
+export interface GroupLagNeeds extends BoundaryNeeds {
+  readonly clock: Clock
+  readonly metrics: Metrics
+  readonly groups: GroupCoordinator
+  readonly brokerCalls: BrokerCalls
+}
+
+interface Labels extends Readonly<Record<string, string>> { readonly group: string; readonly topic: string }
+interface Lag { readonly labels: Labels; readonly records: number; readonly ageMs: number }
+
+export class GroupLagMetrics {
+  readonly #needs: GroupLagNeeds
+  readonly #boundary: ErrorBoundary
+  #shown: readonly Labels[] = []
+  #timer: Timer | undefined
+  #closed = false
+
+  constructor(needs: GroupLagNeeds) {
+    this.#needs = needs
+    this.#boundary = new ErrorBoundary(needs, { task: 'group lag metrics' })
+  }
+
+  start(): void {
+    this.#timer = this.#boundary.after(INTERVAL_MS, () => {
+      this.#boundary.spawn(this.measure().finally(() => { if (!this.#closed) this.start() }))
+    })
+  }
+
+  close(): void {
+    this.#closed = true
+    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+  }
+
+  /** Once. Groups and topics that are gone lose their figures. */
+  async measure(): Promise<void> {
+    const { metrics } = this.#needs
+    const lags = [...(await this.#lags()).values()]
+    for (const labels of this.#shown) for (const name of [RECORDS, AGE]) metrics.gauge(name, undefined, labels)
+    for (const { ageMs, labels, records } of lags) {
+      metrics.gauge(RECORDS, records, labels)
+      metrics.gauge(AGE, ageMs, labels)
+    }
+    this.#shown = lags.map(({ labels }) => labels)
+  }
+
+  /** The sum of the records and the greatest age, by group and topic. */
+  async #lags(): Promise<ReadonlyMap<string, Lag>> {
+    const { brokerCalls, clock } = this.#needs
+    const committed = await this.#committed()
+    const found = await brokerCalls.askLeaders(
+      methods.data.describeLag, committed, { principal: NODE, timeoutMs: CALL_TIMEOUT_MS })
+    const lags = new Map<string, Lag>()
+    const nowMs = clock.wallMs()
+    for (const [index, { group, topic }] of committed.entries()) {
+      const lag = found[index]!
+      if (!('status' in lag) || lag.status?.code !== 0) continue
+      const name = JSON.stringify([group, topic])
+      const before = lags.get(name)
+      const ageMs = lag.timestamp < 0 ? 0 : Math.max(nowMs - lag.timestamp, 0)
+      lags.set(name, {
+        labels: { group, topic }, records: (before?.records ?? 0) + lag.records,
+        ageMs: Math.max(before?.ageMs ?? 0, ageMs) })
+    }
+    return lags
+  }
+
+  async #committed() {
+    const { groups } = this.#needs
+    const listed = groups.list(NODE)
+    const groupIds = listed.ok ? listed.value.slice(0, GROUPS_MAX).map(({ groupId }) => groupId) : []
+    const fetched = await Promise.all(groupIds.map((groupId) => (
+      groups.fetchOffsets({ groupId, memberId: null, memberEpoch: -1, partitions: null }, NODE))))
+    const found: { group: string; topic: string; partition: number; offset: number }[] = []
+    for (const [index, offsets] of fetched.entries()) {
+      if (!offsets.ok) continue
+      if (found.length + offsets.value.length > PARTITIONS_MAX) break
+      const group = groupIds[index]!
+      for (const { offset, partition, topic } of offsets.value) found.push({ group, topic, partition, offset })
+    }
+    return found
+  }
+}

@@ -1,0 +1,33 @@
+// How users log in to a node, from its configuration.
+
+import type { Audit } from '../access/audit.ts'
+import { userPrincipal } from '../base/principal.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import { tokenCheck } from '../os/token-keys.ts'
+import type { Ports } from '../ports.ts'
+import { Logins } from './authenticator.ts'
+import { mechanismsOf } from './sasl.ts'
+
+export interface LoginConfig {
+  readonly 'sasl.enabled.mechanisms': string
+  readonly 'sasl.oauthbearer.jwks.endpoint.url': string
+  readonly 'sasl.oauthbearer.expected.issuer': string
+  readonly 'sasl.oauthbearer.expected.audience': string
+  readonly 'sasl.oauthbearer.sub.claim.name': string
+  readonly 'connections.max.reauth.ms': number
+}
+
+/** Undefined when nobody logs in, since all have certificates or need not say who they are. */
+export function loginsBy(
+  config: LoginConfig, { clock, logger, random, timers }: Pick<Ports, 'clock' | 'logger' | 'random' | 'timers'>,
+  image: () => MetadataImage, audit: Audit): Logins | undefined {
+  const mechanisms = config['sasl.enabled.mechanisms']
+  return mechanisms === '' ? undefined : new Logins({
+    image, clock, random, timers, lifetimeMs: config['connections.max.reauth.ms'],
+    acceptsPasswords: mechanismsOf(mechanisms).some((mechanism) => mechanism !== 'OAUTHBEARER'),
+    onRefused: (user, peer, why) => { audit.loginRefused(userPrincipal(user, peer), why) },
+    checkToken: !mechanisms.includes('OAUTHBEARER') ? undefined : tokenCheck({
+      keys: config['sasl.oauthbearer.jwks.endpoint.url'], issuer: config['sasl.oauthbearer.expected.issuer'],
+      audience: config['sasl.oauthbearer.expected.audience'], nameClaim: config['sasl.oauthbearer.sub.claim.name']
+    }, { clock, logger }) })
+}

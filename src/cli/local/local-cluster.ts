@@ -1,0 +1,348 @@
+// A cluster on this machine with one process per node, for `weir up`, drills, the demo and benchmarks.
+
+import { randomBytes } from 'node:crypto'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+
+import { deferred, noop } from '../../base/async.ts'
+import { weirError } from '../../base/error-code.ts'
+import { LOCAL_GROUPS } from '../../config/local-settings.ts'
+import { EPHEMERAL_DIR_VARIABLE, removeEphemeral } from '../../os/parent-pipe.ts'
+import { PortReservations } from '../../os/port-reservations.ts'
+import type { DiskLock } from '../../ports.ts'
+import { lockData } from './local-lock.ts'
+import { LocalNode } from './local-node.ts'
+import { fixedPorts, freePorts, type NodePorts, type PortPlan } from './local-ports.ts'
+import { fileError, UsageError } from '../parse.ts'
+
+export type { LocalNode } from './local-node.ts'
+
+const HOST = '127.0.0.1'
+const BASE_PORT = 7100
+const CLUSTER_FILE = 'cluster.json'
+const SECURE_DIRECTORY = 'secure'
+/** Users may log in with passwords. */
+const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN' }
+/** They are renewed with each start. */
+const CERTIFICATE_DAYS = 365
+const STOP_TIMEOUT_MS = 15_000
+/** Short, because the last leaderships cannot move anywhere when all brokers stop together. */
+const DRAIN_TIMEOUT_MS = '1000'
+/** These must differ between nodes, so they are removed from the environment. */
+const OWN_VARIABLES = ['WEIR_NODE_ID', 'WEIR_CLUSTER_ID', 'WEIR_LISTEN', 'WEIR_ADVERTISED', 'WEIR_HTTP',
+  'WEIR_DATA_DIR', 'WEIR_CONTROLLERS', 'WEIR_KAFKA_LISTEN', 'WEIR_KAFKA_ADVERTISED']
+const REVIVE_MS = 250
+const REVIVE_MS_MAX = 10_000
+
+export interface LocalClusterOptions {
+  readonly controllers: number
+  readonly brokers: number
+  /** Directory for all data. Default: a temporary one, which is removed when the cluster is closed. */
+  readonly data?: string
+  /** Where that temporary directory is made; default: where the system has them. */
+  readonly temporaryRoot?: string
+  /** Base of all ports (default 7100), or 'free' for any free ones. */
+  readonly port?: number | 'free'
+  /** Starts again what died without being asked to. */
+  readonly restart?: boolean
+  /**
+   * All connections have TLS, and everybody needs a certificate or a password. A cluster in `data` that is secure
+   * remains so.
+   */
+  readonly secure?: boolean
+  /** More configuration for each broker or controller, as in a configuration file. */
+  readonly brokerConfig?: Readonly<Record<string, string>>
+  readonly controllerConfig?: Readonly<Record<string, string>>
+  /** The gRPC address that each broker advertises, in the order of the brokers. Default: the one it listens on. */
+  readonly advertised?: readonly string[]
+  /** Gives up starting: `start` rejects. */
+  readonly signal?: AbortSignal
+  readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
+  /** Called with messages for people, for example when a node died or was started again. */
+  readonly onNote?: (text: string) => void
+}
+
+export class LocalCluster {
+  /** Time from the call of `start` until the last node was ready. */
+  readonly readyMs: number
+  /** Absolute. */
+  readonly data: string
+  readonly controllers: readonly LocalNode[]
+  readonly brokers: readonly LocalNode[]
+  /** What a client needs of a secure cluster: see `readClientFile`. */
+  readonly clientFile: string | undefined
+  readonly #nodes: Nodes
+  #closing: Promise<void> | undefined
+
+  private constructor(nodes: Nodes, readyMs: number) {
+    this.#nodes = nodes
+    this.readyMs = readyMs
+    this.data = nodes.data
+    this.controllers = nodes.controllers
+    this.brokers = nodes.brokers
+    this.clientFile = nodes.clientFile
+  }
+
+  /**
+   * Resolves when every broker is active. Rejects with UsageError when a port is taken, or `data` in use or of another
+   * cluster, and with WeirError when a node fails or makes no progress for 30 s; nothing runs then.
+   */
+  static async start(options: LocalClusterOptions): Promise<LocalCluster> {
+    const startedMs = performance.now()
+    const nodes = await prepared(options)
+    try {
+      await nodes.start()
+      return new LocalCluster(nodes, performance.now() - startedMs)
+    } catch (error) {
+      nodes.killAll()
+      await nodes.close()
+      throw error
+    }
+  }
+
+  /** Addresses of the brokers. */
+  get bootstrap(): string[] { return this.brokers.map(({ grpc }) => grpc) }
+  /** The same for Kafka clients. */
+  get kafkaBootstrap(): string[] { return this.brokers.map(({ kafka }) => kafka) }
+
+  /** Stops all nodes cleanly, brokers first, and removes a temporary directory. */
+  close(): Promise<void> {
+    this.#closing ??= this.#nodes.close()
+    return this.#closing
+  }
+
+  /** Kills all nodes at once. Call `close` afterwards to clean up. */
+  killAll(): void { this.#nodes.killAll() }
+}
+
+class Nodes {
+  readonly data: string
+  readonly controllers: readonly LocalNode[]
+  readonly brokers: readonly LocalNode[]
+  readonly #options: LocalClusterOptions
+  readonly #temporary: boolean
+  readonly #release: () => Promise<void>
+  readonly #onExit = () => {
+    this.killAll()
+    if (this.#temporary) removeEphemeral(this.data)
+  }
+  /** Writes the configuration of each node. */
+  readonly #configure = new Map<LocalNode, () => void>()
+  readonly #clusterId: string
+  /** Settings of secure nodes, by name as in `broker-1`. */
+  #secured: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map()
+  clientFile: string | undefined
+  readonly #revivals = new Map<LocalNode, { waitMs: number; startedMs: number }>()
+  readonly #failed = deferred<never>()
+  #state: 'starting' | 'running' | 'ending' = 'starting'
+
+  /** `release` frees the lock on `options.data` and the ports when the cluster is closed. */
+  constructor(options: LocalClusterOptions, ports: PortPlan, release: () => Promise<void>) {
+    this.#options = options
+    this.#release = release
+    this.#temporary = options.data === undefined
+    this.data = options.data === undefined
+      ? mkdtempSync(join(options.temporaryRoot ?? tmpdir(), 'weir-')) : resolve(options.data)
+    const clusterId = claim(this.data, options)
+    this.#clusterId = clusterId
+    const env = this.#environment()
+    const controllers = ports.controllers.map(({ grpc }, index) => `${index + 1}@${HOST}:${grpc}`).join(',')
+    const node = (kind: 'controller' | 'broker', own: NodePorts & { kafka?: number }, index: number) => {
+      const { grpc, http, kafka } = own
+      const id = index + 1
+      const place = {
+        kind, id, env, ca: () => this.#secured.get(`${kind}-${id}`)?.['tls.ca.file'],
+        grpc: `${HOST}:${grpc}`, http: `${HOST}:${http}`,
+        kafka: kafka === undefined ? '' : `${HOST}:${kafka}`, dir: join(this.data, `${kind}-${id}`),
+        onDeath: (dead: LocalNode, code: number | NodeJS.Signals) => { this.#died(dead, code) } }
+      const made = new LocalNode(place)
+      this.#configure.set(made, () => {
+        writeConfig(made, { clusterId, controllers, options, secured: this.#secured.get(`${kind}-${id}`) })
+      })
+      this.#configure.get(made)!()
+      return made
+    }
+    this.controllers = ports.controllers.map((one, index) => node('controller', one, index))
+    this.brokers = ports.brokers.map((one, index) => node('broker', one, index))
+    process.once('exit', this.#onExit)
+    // `start` reports the rejection; later ones are ignored.
+    this.#failed.promise.catch(noop)
+  }
+
+  #environment(): Readonly<Record<string, string | undefined>> {
+    const env: Record<string, string | undefined> = { ...process.env }
+    for (const name of OWN_VARIABLES) env[name] = undefined
+    env[EPHEMERAL_DIR_VARIABLE] = this.#temporary ? this.data : undefined
+    return env
+  }
+
+  /** Makes new certificates for all nodes and the client, if this cluster is secure. */
+  async secure(): Promise<void> {
+    const dir = join(this.data, SECURE_DIRECTORY)
+    if (this.#options.secure !== true && !existsSync(dir)) return
+    const { secureClient, secureNodes } = await import('../secure/secure-files.ts')
+    this.#secured = await secureNodes(dir, this.#clusterId, this.#all.map(({ id, kind }) => (
+      { kind, id, hosts: [HOST, 'localhost'] })), CERTIFICATE_DAYS)
+    this.clientFile = await secureClient(dir, 'admin', {
+      bootstrap: this.brokers.map(({ grpc }) => grpc), kafkaBootstrap: this.brokers.map(({ kafka }) => kafka)
+    }, CERTIFICATE_DAYS)
+    for (const configure of this.#configure.values()) configure()
+  }
+
+  get #all(): readonly LocalNode[] { return [...this.controllers, ...this.brokers] }
+
+  async start(): Promise<void> {
+    await Promise.all(this.#all.map((node) => node.start()))
+    await Promise.race([this.#ready(), this.#failed.promise, aborted(this.#options.signal)])
+    this.#state = 'running'
+  }
+
+  /** Asks one node after the other, because polling six starting processes at once slows them down. */
+  async #ready(): Promise<void> {
+    for (const node of this.#all) await node.ready(this.#options.onNote)
+  }
+
+  #died(node: LocalNode, code: number | NodeJS.Signals): void {
+    // After SIGTERM a node hands on what it leads, and ends with 0.
+    const how = code === 0 ? 'was stopped' : `died (${typeof code === 'number' ? `exit code ${code}` : code})`
+    if (this.#state === 'starting') {
+      this.#failed.reject(
+        weirError('BROKER_NOT_AVAILABLE', `${node.name} ${how} before it was ready`, node.tail()))
+    }
+    if (this.#state !== 'running') return
+    const revive = this.#options.restart === true
+    this.#options.onNote?.(`${node.name} ${how}; ${revive ? 'it is started again' : `log: ${node.logFile}`}`)
+    if (revive) this.#revive(node)
+  }
+
+  #revive(node: LocalNode): void {
+    const last = this.#revivals.get(node)
+    const quick = last !== undefined && performance.now() - last.startedMs < REVIVE_MS_MAX
+    const waitMs = quick ? Math.min(last.waitMs * 2, REVIVE_MS_MAX) : REVIVE_MS
+    setTimeout(() => {
+      if (this.#state !== 'running' || node.alive) return
+      this.#revivals.set(node, { waitMs, startedMs: performance.now() })
+      this.#startAgain(node).then(
+        () => { this.#options.onNote?.(`${node.name} is ready again, process ${node.pid}`) },
+        (error: unknown) => { this.#options.onNote?.(error instanceof Error ? error.message : String(error)) })
+    }, waitMs).unref()
+  }
+
+  /** A node also ends when somebody deletes its directory, and its configuration with it. */
+  async #startAgain(node: LocalNode): Promise<void> {
+    if (!existsSync(node.configFile)) this.#configure.get(node)!()
+    await node.start()
+    await node.ready(this.#options.onNote)
+  }
+
+  killAll(): void {
+    this.#state = 'ending'
+    for (const node of this.#all) {
+      node.expectEnd()
+      node.kill('SIGKILL')
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#state = 'ending'
+    await Promise.all(this.brokers.map(stop))
+    await Promise.all(this.controllers.map(stop))
+    process.off('exit', this.#onExit)
+    if (this.#temporary) removeEphemeral(this.data)
+    await this.#release()
+  }
+}
+
+/** Creates directories and configuration files, after checking that the directory and the ports are free. */
+async function prepared(options: LocalClusterOptions): Promise<Nodes> {
+  let lock: DiskLock | undefined
+  const reservations = new PortReservations()
+  const release = async () => { await Promise.all([lock?.release(), reservations.release()]) }
+  try {
+    if (options.data !== undefined) lock = await lockData(resolve(options.data))
+    const port = options.port ?? BASE_PORT
+    const ports = port === 'free' ? await freePorts(options, reservations) : await fixedPorts(port, options)
+    const nodes = new Nodes(options, ports, release)
+    await nodes.secure()
+    return nodes
+  } catch (error) {
+    await release()
+    throw fileError(`--data ${options.data ?? tmpdir()}`, error)
+  }
+}
+
+/** Never resolves. */
+function aborted(signal: AbortSignal | undefined): Promise<never> {
+  return new Promise((_, reject) => {
+    const give = () => { reject(weirError('REQUEST_TIMED_OUT', 'the start was interrupted', 'start it again')) }
+    if (signal?.aborted === true) give()
+    else signal?.addEventListener('abort', give, { once: true })
+  })
+}
+
+async function stop(node: LocalNode): Promise<void> {
+  if (!node.alive) return
+  node.expectEnd()
+  node.kill('SIGTERM')
+  node.kill('SIGCONT')
+  const late = setTimeout(() => { node.kill('SIGKILL') }, STOP_TIMEOUT_MS)
+  await node.exited
+  clearTimeout(late)
+}
+
+/**
+ * The id of the cluster in `data`, created when it is new. Throws UsageError when the number of controllers differs.
+ */
+function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptions): string {
+  const path = join(data, CLUSTER_FILE)
+  if (!existsSync(path)) {
+    if (controllers % 2 === 0) {
+      onNote?.(`warning: use an odd number of controllers: ${controllers} tolerate no more failures than ${
+        controllers - 1}`)
+    }
+    const clusterId = `local-${randomBytes(6).toString('hex')}`
+    writeFileSync(path, `${JSON.stringify({ clusterId, controllers, brokers })}\n`)
+    return clusterId
+  }
+  const found = parsedCluster(path)
+  if (found.controllers !== controllers) {
+    throw new UsageError(`${data} holds a cluster of ${found.controllers} controllers, not ${controllers}`,
+      `the set of controllers is fixed for the life of a cluster: give --controllers ${found.controllers}, or another `
+      + '--data')
+  }
+  return found.clusterId
+}
+
+function parsedCluster(path: string): { readonly clusterId: string; readonly controllers: number } {
+  try {
+    const found: unknown = JSON.parse(readFileSync(path, 'utf8'))
+    if (typeof found === 'object' && found !== null && 'clusterId' in found && typeof found.clusterId === 'string'
+      && 'controllers' in found && typeof found.controllers === 'number') {
+      return { clusterId: found.clusterId, controllers: found.controllers }
+    }
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+  }
+  throw weirError('KAFKA_STORAGE_ERROR', `${path} does not say which cluster this is`,
+    'restore it, or give another --data')
+}
+
+function writeConfig(node: LocalNode, of: {
+  readonly clusterId: string; readonly controllers: string; readonly options: LocalClusterOptions
+  readonly secured: Readonly<Record<string, string>> | undefined
+}): void {
+  const { options, clusterId, controllers, secured } = of
+  const more = node.kind === 'broker' ? options.brokerConfig : options.controllerConfig
+  const advertised = node.kind === 'broker' ? options.advertised?.[node.id - 1] : undefined
+  const config = {
+    'node.id': node.id, 'cluster.id': clusterId, 'listen': node.grpc, 'http': node.http, 'data.dir': node.dir,
+    'controllers': controllers, 'log.level': options.logLevel ?? 'info',
+    ...(node.kind !== 'broker' ? {} : {
+      'kafka.listen': node.kafka, 'drain.timeout.ms': DRAIN_TIMEOUT_MS, ...LOCAL_GROUPS }),
+    ...advertised === undefined ? {} : { advertised },
+    ...secured === undefined ? {} : { ...secured, ...LOGIN }, ...more
+  }
+  mkdirSync(node.dir, { recursive: true })
+  writeFileSync(node.configFile, `${JSON.stringify(config, undefined, 2)}\n`)
+}

@@ -1,0 +1,51 @@
+// Locks the directory of a local cluster. It may be used by one process, and only when no node in it still runs.
+
+import { mkdirSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+
+import { takeLock } from '../../os/file-lock.ts'
+import { DiskError, type DiskLock } from '../../ports.ts'
+import { UsageError } from '../parse.ts'
+
+const LOCK_FILE = 'lock'
+const NODE_DIR = /^(controller|broker)-\d+$/
+/** Names of the lock files of controllers and brokers. */
+const NODE_LOCK_FILES: ReadonlySet<string> = new Set(['lock', '.lock'])
+/** Nodes whose parent was killed end shortly afterwards, so wait for them. */
+const NODE_END_WAIT_MS = 5_000
+const RETRY_MS = 50
+
+/**
+ * Creates `data` when it is missing, and writes nothing else until the lock is held. Rejects with UsageError when the
+ * directory is in use.
+ */
+export async function lockData(data: string): Promise<DiskLock> {
+  mkdirSync(data, { recursive: true })
+  const lock = await take(data, join(data, LOCK_FILE), 0)
+  try {
+    for (const dir of readdirSync(data).filter((name) => NODE_DIR.test(name))) {
+      const names = readdirSync(join(data, dir)).filter((name) => NODE_LOCK_FILES.has(name))
+      for (const name of names) await (await take(data, join(data, dir, name), NODE_END_WAIT_MS)).release()
+    }
+    return lock
+  } catch (error) {
+    await lock.release()
+    throw error
+  }
+}
+
+async function take(data: string, path: string, waitMs: number): Promise<DiskLock> {
+  const untilMs = performance.now() + waitMs
+  for (;;) {
+    try {
+      return await takeLock(path)
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code !== 'EBUSY') throw error
+      if (performance.now() >= untilMs) {
+        throw new UsageError(`${data} is in use: ${error.message}`,
+          'stop what runs there (another `weir up`?), or give another --data')
+      }
+    }
+    await new Promise((resolve) => { setTimeout(resolve, RETRY_MS) })
+  }
+}

@@ -1,0 +1,163 @@
+// Reads the files of a data directory offline, without changing them. Their formats are those of src/storage.
+
+import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
+import { basename } from 'node:path'
+
+import type { Result } from '../../base/error-code.ts'
+import { BATCH_HEADER_BYTES, batchBytes, checkBatch } from '../../records/batch.ts'
+import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../records/preallocation.ts'
+import { frameFault, type FrameFault } from '../../storage/batch-format.ts'
+import { decodeEpochs, decodeOffsets, type EpochStart, type OffsetEntry } from '../../storage/checkpoint-format.ts'
+import {
+  OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES
+} from '../../storage/index-format.ts'
+import { decodeProducers, type ProducerEntry } from '../../storage/producer-snapshot.ts'
+
+const CHUNK_BYTES = 1024 * 1024
+
+export type FileKind = 'log' | 'index' | 'timeindex' | 'producers' | 'metadata' | 'offsets' | 'epochs' | 'properties'
+
+const KIND_BY_PATTERN: readonly (readonly [RegExp, FileKind])[] = [
+  [/^\d{20}\.log(\.deleted|\.cleaned)?$/, 'log'],
+  [/^\d{20}-\d{20}\.swap$/, 'log'],
+  [/^\d{20}\.index(\.deleted|\.cleaned)?$/, 'index'],
+  [/^\d{20}\.timeindex(\.deleted|\.cleaned)?$/, 'timeindex'],
+  [/^\d{20}\.snapshot(\.deleted)?$/, 'producers'],
+  [/^\d{1,16}-\d{1,16}\.snapshot$/, 'metadata'],
+  [/^leader-epoch-checkpoint$/, 'epochs'],
+  [/^(recovery-point|log-start|replication|cleaner)-offset-checkpoint$/, 'offsets'],
+  [/^(partition\.metadata|meta\.properties)$/, 'properties']
+]
+
+/** The kind of a file by its name; undefined when it is not one of ours. */
+export function fileKind(path: string): FileKind | undefined {
+  return KIND_BY_PATTERN.find(([pattern]) => pattern.test(basename(path)))?.[1]
+}
+
+/** What could be read, and what is wrong with the rest. */
+export interface Entries<T> {
+  readonly entries: readonly T[]
+  readonly problem: string | undefined
+}
+
+function entriesIn<T>(result: Result<readonly T[]>): Entries<T> {
+  return result.ok ? { entries: result.value, problem: undefined }
+    : { entries: [], problem: result.fault.message }
+}
+
+// ---- segments ---------------------------------------------------------------------------------------------
+
+export interface FoundBatch {
+  /** Position of its first byte in the file. */
+  readonly position: number
+  /** Holds the whole batch at `at`. Valid until the next one is read. */
+  readonly bytes: Uint8Array
+  readonly at: number
+  readonly size: number
+  /** What `checkBatch` found. The length is correct even then. */
+  readonly problem: string | undefined
+}
+
+/** The bytes after the last recognisable batch. */
+export interface Remainder extends FrameFault {
+  readonly position: number
+  readonly size: number
+}
+
+/**
+ * Yields every batch of a .log file. Returns the bytes after the last recognisable one, unless they are preallocation.
+ * Throws the errors of node:fs.
+ */
+export function* batchesOfFile(path: string): Generator<FoundBatch, Remainder | undefined, undefined> {
+  const file = openSync(path, 'r')
+  try {
+    const fileBytes = fstatSync(file).size
+    const window = new Window(file)
+    for (let position = 0; position < fileBytes;) {
+      const left = fileBytes - position
+      const at = window.find(position, Math.min(BATCH_HEADER_BYTES, left))
+      const fault = frameFault(window.bytes, at, left)
+      if (fault !== undefined) {
+        const size = Math.min(left, PREALLOCATION_BYTES_MAX + 1)
+        const start = window.find(position, size)
+        const rest = window.bytes.subarray(start, start + size)
+        return isPreallocation(rest, fileBytes) ? undefined : { position, size: left, ...fault }
+      }
+      const size = batchBytes(window.bytes, at)
+      const start = window.find(position, size)
+      yield { position, bytes: window.bytes, at: start, size, problem: checkBatch(window.bytes, start, start + size) }
+      position += size
+    }
+    return undefined
+  } finally {
+    closeSync(file)
+  }
+}
+
+/** The part of a file that is in memory; it moves forward. */
+class Window {
+  readonly #file: number
+  bytes = new Uint8Array(CHUNK_BYTES)
+  #from = 0
+  #length = 0
+
+  constructor(file: number) {
+    this.#file = file
+  }
+
+  /** Loads `size` bytes of the file from `position` on, which must exist, and returns where in `bytes` they begin. */
+  find(position: number, size: number): number {
+    if (position < this.#from || position + size > this.#from + this.#length) {
+      if (size > this.bytes.length) this.bytes = new Uint8Array(size)
+      this.#from = position
+      this.#length = readSync(this.#file, this.bytes, 0, this.bytes.length, position)
+    }
+    return position - this.#from
+  }
+}
+
+// ---- indexes ----------------------------------------------------------------------------------------------
+
+export interface IndexedPosition { readonly offset: number; readonly position: number }
+export interface IndexedTimestamp { readonly timestamp: number; readonly offset: number }
+
+/** Entries of a .index file, with absolute offsets. */
+export function readOffsetIndex(path: string): Entries<IndexedPosition> {
+  return readIndex(path, OFFSET_ENTRY_BYTES, readOffsetEntry, (base, { relativeOffset, position }) => (
+    { offset: base + relativeOffset, position }))
+}
+
+/** Entries of a .timeindex file, with absolute offsets. */
+export function readTimeIndex(path: string): Entries<IndexedTimestamp> {
+  return readIndex(path, TIME_ENTRY_BYTES, readTimeEntry, (base, { timestamp, relativeOffset }) => (
+    { timestamp, offset: base + relativeOffset }))
+}
+
+function readIndex<E, T>(path: string, entryBytes: number, read: (bytes: Uint8Array, entry: number) => E,
+  absolute: (base: number, entry: E) => T): Entries<T> {
+  const base = Number(/^\d+/.exec(basename(path))?.[0])
+  const bytes = readFileSync(path)
+  const entries: T[] = []
+  try {
+    while ((entries.length + 1) * entryBytes <= bytes.length) entries.push(absolute(base, read(bytes, entries.length)))
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    return { entries, problem: `entry ${entries.length}: ${error.message}` }
+  }
+  const problem = bytes.length % entryBytes === 0 ? undefined
+    : `${bytes.length} bytes are no multiple of ${entryBytes}`
+  return { entries, problem }
+}
+
+// ---- small files ------------------------------------------------------------------------------------------
+
+/** Reads a checkpoint with an offset of every partition. */
+export function readOffsets(path: string): Entries<OffsetEntry> {
+  return entriesIn(decodeOffsets(readFileSync(path, 'utf8')))
+}
+
+export function readEpochs(path: string): Entries<EpochStart> {
+  return entriesIn(decodeEpochs(readFileSync(path, 'utf8')))
+}
+
+export function readProducers(path: string): Entries<ProducerEntry> { return decodeProducers(readFileSync(path)) }

@@ -1,0 +1,55 @@
+// What `weir group describe` prints: how far each partition is read, in words where a number would mislead.
+
+import type { GroupDescription, GroupLag, Rebalance } from '../../client/types.ts'
+import { facts, table } from './table.ts'
+
+/** The newest are shown; `--format json` has all. */
+const REBALANCES_SHOWN = 8
+
+export function groupText(group: GroupDescription): string {
+  const { assignor, coordinator, members, partitions, rebalances, state, type } = group
+  const hostOf = new Map(members.map(({ clientId, host, memberId }) => [memberId, { clientId, host }]))
+  return [
+    facts([['group', group.group], ['state', state], ['protocol', type], ['assignor', assignor],
+      ['coordinator', `broker ${coordinator}`], ['members', members.length]]),
+    table(['topic', 'partition', 'committed', 'end', 'lag', 'behind', 'state', 'client', 'host'],
+      partitions.map((one) => {
+        const { highWatermark, memberId, offset, partition, topic } = one
+        const member = hostOf.get(memberId)
+        return [topic, partition, orNothing(offset), orNothing(highWatermark), orNothing(one.records), behindText(one),
+          lagState(one), member?.clientId ?? '', member?.host ?? '']
+      })),
+    table(['member', 'client', 'host', 'instance', 'partitions'], members.map((one) => (
+      [one.memberId, one.clientId, one.host, one.instanceId, one.partitions.length]))),
+    table(['rebalance', 'cause', 'took', 'members', 'member'], rebalances.slice(-REBALANCES_SHOWN).map(rebalanceRow))
+  ].join('\n')
+}
+
+/** What the numbers of a partition mean. */
+export function lagState({ error, highWatermark, logStartOffset, offset, records }: GroupLag): string {
+  if (error !== undefined) return error.name
+  if (offset < 0) return 'no commit'
+  if (offset < logStartOffset) return `before log start: ${logStartOffset - offset} records gone`
+  if (offset > highWatermark) return `beyond the end by ${offset - highWatermark}`
+  return records === 0 ? 'idle' : 'behind'
+}
+
+function orNothing(number: number): number | undefined { return number < 0 ? undefined : number }
+
+function behindText({ behindMs, records }: GroupLag): string {
+  return behindMs < 0 || records <= 0 ? '' : durationText(behindMs)
+}
+
+function rebalanceRow({ cause, durationMs, memberId, members, started }: Rebalance) {
+  const at = new Date(started).toISOString().replace('T', ' ').replace(/\..*/, '')
+  return [at, cause, durationMs < 0 ? 'under way' : durationText(durationMs), members, memberId]
+}
+
+const UNITS: readonly (readonly [name: string, ms: number])[] = [
+  ['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1_000]]
+
+/** In the largest unit of which there are two, so that the number says enough. */
+export function durationText(ms: number): string {
+  const unit = UNITS.find(([, unitMs]) => ms >= 2 * unitMs)
+  return unit === undefined ? `${Math.round(ms)} ms` : `${Math.round(ms / unit[1])} ${unit[0]}`
+}

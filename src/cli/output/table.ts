@@ -1,0 +1,34 @@
+// Tables for people: columns as wide as their widest cell, numbers to the right.
+
+import { printable } from '../../base/printable.ts'
+
+export type Cell = string | number | boolean | null | undefined
+
+/** `heads` and rows of as many cells; ends with a newline. Control characters of cells are shown as escapes. */
+export function table(heads: readonly string[], rows: readonly (readonly Cell[])[]): string {
+  const texts = rows.map((row) => heads.map((_, column) => textOf(row[column])))
+  const widths = heads.map((head, column) =>
+    texts.reduce((widest, row) => Math.max(widest, width(row[column]!)), width(head)))
+  const numeric = heads.map((_, column) =>
+    rows.length > 0 && rows.every((row) => typeof row[column] === 'number' || isNothing(row[column])))
+  const line = (cells: readonly string[]) => cells.map((cell, column) => {
+    const fill = ' '.repeat(widths[column]! - width(cell))
+    return numeric[column] === true ? fill + cell : cell + fill
+  }).join('  ').trimEnd()
+  return [line(heads.map((head) => head.toUpperCase())), ...texts.map(line), ''].join('\n')
+}
+
+/** One `name  value` per line, names aligned. */
+export function facts(pairs: readonly (readonly [string, Cell])[]): string {
+  const widest = Math.max(0, ...pairs.map(([name]) => width(name)))
+  return pairs.map(([name, value]) => `${name}${' '.repeat(widest - width(name))}  ${textOf(value)}\n`).join('')
+}
+
+function isNothing(cell: Cell): boolean { return cell === undefined || cell === null || cell === '' }
+
+function textOf(cell: Cell): string {
+  return isNothing(cell) ? '-' : printable(String(cell))
+}
+
+/** Approximate width on a terminal: the number of code points. */
+function width(text: string): number { return Array.from(text).length }

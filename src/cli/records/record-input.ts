@@ -1,0 +1,246 @@
+// Reads the records that `produce` sends: lines of text, JSON Lines, a JSON array, or the whole input as one record.
+// Every error names the line.
+
+import { isUtf8 } from 'node:buffer'
+
+import { weirError } from '../../base/error-code.ts'
+import type { RecordParts } from '../../records/builder.ts'
+import { ArraySplitter, isSpace } from './json-array.ts'
+import { LineSplitter } from './lines.ts'
+import { UsageError } from '../parse.ts'
+import { recordOfLine, SourceError, type RecordLine } from './record-json.ts'
+import { BINARY, utf8Of } from './text-encoding.ts'
+
+const LF = 0x0a
+const CR = 0x0d
+const ARRAY_START = 0x5b
+const RECORD_BYTES_MAX = 64 * 1024 * 1024
+
+export interface InputOptions {
+  readonly form: 'lines' | 'jsonl' | 'whole'
+  /** As in `utf8Of`, or BINARY. */
+  readonly encoding?: string
+  readonly recordSeparator?: Uint8Array
+  readonly keySeparator?: Uint8Array
+  /** A key or value of a line that is exactly this becomes null. */
+  readonly nullMarker?: Uint8Array
+  /** Leaves out so many lines at the start. */
+  readonly skipLines: number
+  readonly warn: (text: string) => void
+}
+
+/** Takes the records in their order, with the number of the line that each was. Throws UsageError for a bad one. */
+export interface RecordSink {
+  /** A record as parts of some bytes. The object is used again for the next one. */
+  parts(parts: RecordParts, line: number): void
+  record(record: RecordLine, line: number): void
+}
+
+export class RecordInput {
+  readonly #options: InputOptions
+  /** What the numbers of lines count. */
+  #noun: 'line' | 'record'
+  #warned = false
+  /** The record that `sink` gets. */
+  readonly #parts = { bytes: new Uint8Array(0) as Uint8Array, keyStart: -1, keyEnd: -1, valueStart: -1, valueEnd: -1 }
+
+  constructor(options: InputOptions) {
+    this.#options = options
+    this.#noun = options.form === 'lines' && options.recordSeparator !== undefined ? 'record' : 'line'
+  }
+
+  get noun(): 'line' | 'record' { return this.#noun }
+
+  /**
+   * Gives the records to `sink`, and yields after each chunk of the input. Throws UsageError at the first line that is
+   * none.
+   */
+  async* read(chunks: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
+    const { encoding, form } = this.#options
+    if (form === 'whole') {
+      const value = await wholeOf(chunks)
+      this.#take(1, () => { sink.parts(this.#split(value, 0, value.length), 1) })
+      return
+    }
+    const text = encoding === BINARY ? chunks : utf8Of(chunks, encoding)
+    if (form === 'lines') yield* this.#readText(text, sink)
+    else yield* this.#readJson(text, sink)
+  }
+
+  /**
+   * Resolves with true when the input is lines, none of which has more than `maxBytes`. It looks only at the ends of
+   * chunks, so it may say false though they are as short. Throws as `read` when the input is no text.
+   */
+  async hasShortLines(chunks: AsyncIterable<Uint8Array>, maxBytes: number): Promise<boolean> {
+    const { encoding, form, recordSeparator } = this.#options
+    if (form !== 'lines' || recordSeparator !== undefined) return false
+    let begunBytes = 0
+    for await (const chunk of encoding === BINARY ? chunks : utf8Of(chunks, encoding)) {
+      if (chunk.length > maxBytes) return false
+      const last = chunk.lastIndexOf(LF)
+      if (begunBytes + (last < 0 ? chunk.length : chunk.indexOf(LF)) > maxBytes) return false
+      begunBytes = last < 0 ? begunBytes + chunk.length : chunk.length - last - 1
+    }
+    return true
+  }
+
+  /** Converts a record, unless it is skipped, and names it in an error. */
+  #take(line: number, convert: () => void, name = `${this.#noun} ${line}`): void {
+    if (line <= this.#options.skipLines) return
+    try {
+      convert()
+    } catch (error) {
+      throw located(error, name)
+    }
+  }
+
+  // ---- lines of text ----------------------------------------------------------------------------------------
+
+  async* #readText(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
+    const { encoding, recordSeparator: separator, skipLines } = this.#options
+    let line = 0
+    let emptyLines = 0
+    /** Whether this chunk, or the one before, may have something else than UTF-8. */
+    let isOdd = false
+    let hasCr = false
+    const splitter = new LineSplitter((bytes, start, end) => {
+      line++
+      emptyLines = start === end ? emptyLines + 1 : 0
+      if (line <= skipLines) return
+      if (isOdd && !this.#warned) this.#warnUnlessUtf8(bytes.subarray(start, end), line)
+      if (line === 1) hasCr = bytes.subarray(start, end - 1).includes(CR)
+      // As `#take` does, but without a closure for each line.
+      try {
+        sink.parts(this.#split(bytes, start, end), line)
+      } catch (error) {
+        throw located(error, `${this.#noun} ${line}`)
+      }
+    }, { ...(separator === undefined ? {} : { separator }), dropCr: encoding !== BINARY && separator === undefined })
+    let wasOdd = false
+    for await (const chunk of text) {
+      const isChunkOdd = encoding === undefined && !isUtf8(chunk)
+      isOdd = wasOdd || isChunkOdd
+      wasOdd = isChunkOdd
+      splitter.push(chunk)
+      yield
+    }
+    isOdd = wasOdd
+    const isUnended = splitter.end()
+    if (encoding === undefined && !this.#warned) this.#warnOfLines(emptyLines, isUnended && line === 1 && hasCr)
+  }
+
+  /** Key and value of a line. */
+  #split(bytes: Uint8Array, start: number, end: number): RecordParts {
+    const { keySeparator, nullMarker } = this.#options
+    const parts = this.#parts
+    const at = keySeparator === undefined ? -1 : indexIn(bytes, start, end, keySeparator)
+    parts.bytes = bytes
+    parts.keyStart = at < 0 ? -1 : start
+    parts.keyEnd = at
+    parts.valueStart = at < 0 ? start : at + keySeparator!.length
+    parts.valueEnd = end
+    if (nullMarker === undefined) return parts
+    if (at >= 0 && isAt(bytes, start, at, nullMarker)) parts.keyStart = -1
+    if (isAt(bytes, parts.valueStart, end, nullMarker)) parts.valueStart = -1
+    return parts
+  }
+
+  #warnUnlessUtf8(text: Uint8Array, line: number): void {
+    if (isUtf8(text)) return
+    this.#warned = true
+    this.#options.warn(`${this.#noun} ${line} is no UTF-8, and is sent as it is: `
+      + '--encoding windows-1252, or what it is, converts the input; --encoding binary if it shall be so')
+  }
+
+  /** Says when the input was sent as it is although it may have been meant otherwise. */
+  #warnOfLines(emptyLines: number, hasOnlyCr: boolean): void {
+    if (hasOnlyCr) {
+      this.#options.warn('the input has \\r but no \\n, and is one record: '
+        + "if each \\r ends a line, as on old Macs, use --record-separator '\\r'")
+    }
+    if (emptyLines > 0) {
+      this.#options.warn(`the input ends with empty lines, which are ${emptyLines} records with an empty value`)
+    }
+    this.#warned = true
+  }
+
+  // ---- JSON -------------------------------------------------------------------------------------------------
+
+  async* #readJson(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
+    let number = 0
+    const take = (json: Uint8Array, name?: string) => {
+      this.#take(number, () => {
+        const content = textOf(json)
+        if (content.trim() !== '') sink.record(recordOfLine(content), number)
+      }, name)
+    }
+    const lines = new LineSplitter((bytes, start, end) => {
+      number++
+      take(bytes.subarray(start, end))
+    })
+    const elements = new ArraySplitter((json, line) => {
+      number++
+      take(json, `record ${number} (line ${line})`)
+    })
+    let splitter: LineSplitter | ArraySplitter | undefined
+    for await (const chunk of text) {
+      // Spaces before the first record mean nothing, but their lines count.
+      const first = splitter === undefined ? chunk.find((byte) => !isSpace(byte)) : undefined
+      if (first === ARRAY_START) {
+        this.#noun = 'record'
+        number = 0
+        splitter = elements
+      } else if (first !== undefined) splitter = lines
+      if (splitter === undefined) {
+        lines.push(chunk)
+        elements.push(chunk)
+      } else splitter.push(chunk)
+      yield
+    }
+    splitter?.end()
+  }
+}
+
+function located(error: unknown, name: string): unknown {
+  if (error instanceof UsageError) return new UsageError(`${name}: ${error.message}`, error.hint)
+  if (!(error instanceof SourceError)) return error
+  return weirError('INVALID_REQUEST', `the input ends with the error of what wrote it: ${error.message}`)
+}
+
+const decoder = new TextDecoder('utf-8', { fatal: true })
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return decoder.decode(bytes)
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error
+    throw new UsageError('no UTF-8',
+      '--encoding windows-1252, or what it is, converts the input; bytes that are no text are written {"base64": "…"}')
+  }
+}
+
+async function wholeOf(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const parts: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of chunks) {
+    bytes += chunk.length
+    if (bytes > RECORD_BYTES_MAX) throw new UsageError(`a record of more than ${RECORD_BYTES_MAX} bytes`)
+    parts.push(chunk)
+  }
+  return Buffer.concat(parts)
+}
+
+/** Where `wanted` begins within [start, end); -1 when it is not there. */
+function indexIn(bytes: Uint8Array, start: number, end: number, wanted: Uint8Array): number {
+  const [first] = wanted
+  for (let at = start; at <= end - wanted.length; at++) {
+    if (bytes[at] === first && isAt(bytes, at, at + wanted.length, wanted)) return at
+  }
+  return -1
+}
+
+function isAt(bytes: Uint8Array, start: number, end: number, wanted: Uint8Array): boolean {
+  if (end - start !== wanted.length) return false
+  for (let at = 0; at < wanted.length; at++) if (bytes[start + at] !== wanted[at]) return false
+  return true
+}

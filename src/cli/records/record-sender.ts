@@ -1,0 +1,209 @@
+// Sends records to a topic in groups, in their order within a partition, with a limit on those in flight. Counts them
+// by partition when they are acknowledged, and remembers the lines of those that failed.
+
+import { deferred, type Deferred } from '../../base/async.ts'
+import { partitionForKey, type PartitionChooser } from '../../client/producer/partitioner.ts'
+import type { GroupPlace, RecordGroup } from '../../client/producer/batches.ts'
+import type { Producer, TopicPartition } from '../../client/types.ts'
+import { BatchBuilder, type RecordParts } from '../../records/builder.ts'
+import type { RecordSink } from './record-input.ts'
+import type { RecordLine } from './record-json.ts'
+import type { Additions, TopicRules } from './topic-rules.ts'
+
+const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024
+/** A group is sent when it is this large. */
+const GROUP_BYTES = 256 * 1024
+/** Or when its first record has waited for so long. */
+const GROUP_MS = 100
+
+/** What the producer of the SDK offers besides its public interface. */
+export interface GroupProducer extends Pick<Producer, 'flush'> {
+  sendGroup(to: TopicPartition, group: RecordGroup): void
+  partitionsOf(topic: string): Promise<PartitionChooser>
+}
+
+/** Where the records go. */
+export interface Destination {
+  readonly producer: GroupProducer
+  readonly partitions: PartitionChooser
+  readonly rules: TopicRules
+}
+
+export interface PartitionSummary { baseOffset: number; lastOffset: number; records: number }
+
+export interface SendSummary {
+  readonly records: number
+  /** Size of keys, values and headers. */
+  readonly bytes: number
+  readonly partitions: Readonly<Record<string, PartitionSummary>>
+}
+
+export interface Failure { readonly line: number; readonly error: unknown }
+
+interface OpenGroup {
+  readonly partition: number
+  readonly records: BatchBuilder
+  /** Of records without one of their own. */
+  readonly timestamp: number
+  readonly openedMs: number
+  /** Line of each record. */
+  readonly lines: number[]
+  /** Bytes of keys, values and headers up to and including each record. */
+  readonly bytes: number[]
+}
+
+export class RecordSender implements RecordSink {
+  readonly #producer: GroupProducer
+  readonly #chooser: PartitionChooser
+  readonly #rules: TopicRules
+  readonly #additions: Additions
+  readonly #nowMs: () => number
+  readonly #headerBytes: number
+  readonly #groupBytes: number
+  /** By partition. A second open group for a partition would change the order of its records. */
+  readonly #open = new Map<number, OpenGroup>()
+  readonly #partitions = new Map<number, PartitionSummary>()
+  readonly #failures: Failure[] = []
+  /** The partition for records without a key, until its group is sent. */
+  #withoutKey: number | undefined
+  #inflightBytes = 0
+  #records = 0
+  #bytes = 0
+  #lastLine: number
+  #ready: Deferred<void> | undefined
+
+  /** The first `skippedLines` of the input were sent before. `nowMs` is a monotonic clock. */
+  constructor({ producer, partitions, rules }: Destination, additions: Additions, skippedLines: number,
+    nowMs: () => number) {
+    this.#nowMs = nowMs
+    this.#producer = producer
+    this.#chooser = partitions
+    this.#rules = rules
+    this.#additions = additions
+    this.#headerBytes = headersBytes(additions.headers)
+    this.#groupBytes = Math.min(GROUP_BYTES, rules.maxMessageBytes)
+    this.#lastLine = skippedLines
+  }
+
+  get failed(): boolean { return this.#failures.length > 0 }
+  /** In the order of their lines; complete after `flush`. No more than were in flight at the first one. */
+  get failures(): readonly Failure[] { return this.#failures.toSorted((a, b) => a.line - b.line) }
+  get acknowledged(): number { return this.#records }
+  /** Line of the last record taken. */
+  get lastLine(): number { return this.#lastLine }
+  /** True when records wait for others to be sent with: `send` sends them now. */
+  get hasOpen(): boolean { return this.#open.size > 0 }
+
+  parts(parts: RecordParts, line: number): void {
+    const { bytes, keyEnd, keyStart, valueEnd, valueStart } = parts
+    const partition = this.#additions.partition
+      ?? (keyStart < 0 ? this.#partitionWithoutKey() : partitionForKey(bytes, this.#chooser.count(), keyStart, keyEnd))
+    const group = this.#groupFor(partition)
+    group.records.appendParts(parts, this.#additions.headers, group.timestamp)
+    this.#added(group, line, this.#headerBytes + (keyStart < 0 ? 0 : keyEnd - keyStart)
+      + (valueStart < 0 ? 0 : valueEnd - valueStart))
+  }
+
+  record(record: RecordLine, line: number): void {
+    const { headers, key, value } = record
+    const partition = record.partition
+      ?? (key === null ? this.#partitionWithoutKey() : partitionForKey(key, this.#chooser.count()))
+    const group = this.#groupFor(partition)
+    group.records.append({ key, value, headers, timestamp: record.timestamp ?? group.timestamp })
+    this.#added(group, line, headersBytes(headers) + (key?.length ?? 0) + (value?.length ?? 0))
+  }
+
+  /** Sends the records that have waited long for others. */
+  sendLate(): void {
+    const openedMs = this.#nowMs() - GROUP_MS
+    for (const group of this.#open.values()) if (group.openedMs <= openedMs) this.#send(group)
+  }
+
+  /** Sends the records that wait for others. */
+  send(): void { for (const group of this.#open.values()) this.#send(group) }
+
+  /** Resolves when more may be sent. */
+  ready(): Promise<void> {
+    if (this.#inflightBytes < INFLIGHT_BYTES_MAX) return Promise.resolve()
+    this.#ready ??= deferred<void>()
+    return this.#ready.promise
+  }
+
+  /** Resolves when every record is acknowledged or has failed. */
+  flush(): Promise<void> {
+    this.send()
+    return this.#producer.flush()
+  }
+
+  summary(): SendSummary {
+    const byPartition = [...this.#partitions].sort(([a], [b]) => a - b)
+    return { records: this.#records, bytes: this.#bytes, partitions: Object.fromEntries(byPartition) }
+  }
+
+  #partitionWithoutKey(): number { return this.#withoutKey ??= this.#chooser.withoutKey() }
+
+  #groupFor(partition: number): OpenGroup {
+    let group = this.#open.get(partition)
+    if (group === undefined) {
+      group = {
+        partition, records: new BatchBuilder(), timestamp: Date.now(), openedMs: this.#nowMs(), lines: [], bytes: [] }
+      this.#open.set(partition, group)
+    }
+    return group
+  }
+
+  #added(group: OpenGroup, line: number, bytes: number): void {
+    const { lines } = group
+    group.bytes.push(bytes + (lines.length === 0 ? 0 : group.bytes[lines.length - 1]!))
+    lines.push(line)
+    this.#lastLine = line
+    if (group.records.sizeBytes >= this.#groupBytes) this.#send(group)
+  }
+
+  #send(group: OpenGroup): void {
+    const { partition, records } = group
+    const { topic } = this.#rules
+    const { sizeBytes, count } = records
+    this.#open.delete(partition)
+    if (partition === this.#withoutKey) this.#withoutKey = undefined
+    this.#inflightBytes += sizeBytes
+    let left = count
+    this.#producer.sendGroup({ topic, partition }, {
+      records, settled: (first, settledCount, result) => {
+        if (result instanceof Error) this.#failed(group, first, settledCount, result)
+        else this.#acknowledged(group, first, settledCount, result)
+        left -= settledCount
+        if (left === 0) this.#free(sizeBytes)
+      } })
+  }
+
+  #free(bytes: number): void {
+    this.#inflightBytes -= bytes
+    if (this.#ready === undefined || this.#inflightBytes >= INFLIGHT_BYTES_MAX) return
+    this.#ready.resolve()
+    this.#ready = undefined
+  }
+
+  #failed({ lines }: OpenGroup, first: number, count: number, error: Error): void {
+    for (const line of lines.slice(first, first + count)) this.#failures.push({ line, error })
+  }
+
+  #acknowledged({ bytes }: OpenGroup, first: number, count: number, { offset, partition }: GroupPlace): void {
+    this.#records += count
+    this.#bytes += bytes[first + count - 1]! - (first === 0 ? 0 : bytes[first - 1]!)
+    // The offset is -1 when it is unknown (acks 0).
+    const last = offset < 0 ? -1 : offset + count - 1
+    const known = this.#partitions.get(partition)
+    if (known === undefined) {
+      this.#partitions.set(partition, { baseOffset: offset, lastOffset: last, records: count })
+      return
+    }
+    known.records += count
+    if (offset >= 0 && (known.baseOffset < 0 || offset < known.baseOffset)) known.baseOffset = offset
+    known.lastOffset = Math.max(known.lastOffset, last)
+  }
+}
+
+function headersBytes(headers: RecordLine['headers']): number {
+  return headers.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0)
+}

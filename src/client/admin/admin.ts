@@ -1,0 +1,321 @@
+// The admin calls. Each request that changes something carries an id, by which the cluster recognises a retry after a
+// lost response.
+
+import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
+import type { Method } from '../../ports.ts'
+import type { NewTopic as WireTopic, PartitionMetadata } from '../../rpc/messages.ts'
+import { methods } from '../../rpc/protos.ts'
+import { newCredential } from '../../os/scram.ts'
+import { errorOf } from '../../rpc/status-codec.ts'
+import { WeirAccessAdmin } from './access-admin.ts'
+import { clusterDescription } from './cluster-description.ts'
+import { asWeirError } from '../errors.ts'
+import { GroupAdmin } from './group-admin.ts'
+import { assessHealth } from './health-assessment.ts'
+import { HealthObserver } from './health-observer.ts'
+import { callLeader } from '../cluster/leader-call.ts'
+import { resolvePositions } from '../consumer/offset-lookup.ts'
+import { TransactionAdmin } from './transaction-admin.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type {
+  AccessAnswer, AccessQuestion, Acl, AclFilter, ActiveProducer, Admin, ClusterDescription, ConfigChange, ConfigResource,
+  ConfigValue, CreatedTopic, CreateTopicOptions, Decommission, GroupDescription, GroupListing, GroupReset,
+  GroupResetOptions, HealthReport, LogDirDescription,
+  NewAcl, NewTopic, Outcome, PartitionDescription, PartitionListing, PartitionMove, PartitionOffset, Position,
+  QuorumDescription, Quota, QuotaEntity, ResetTarget, TopicDescription, TopicListing, TopicPartition,
+  TransactionDescription, TransactionListing, User
+} from '../types.ts'
+
+const TOPIC_SCOPE = 0
+const BROKER_SCOPE = 1
+const WAIT_POLL_MS = 20
+const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
+
+export class WeirAdmin implements Admin {
+  readonly #cluster: ClusterClient
+  readonly #groups: GroupAdmin
+  readonly #transactions: TransactionAdmin
+  readonly #access: WeirAccessAdmin
+
+  constructor(cluster: ClusterClient) {
+    this.#cluster = cluster
+    this.#groups = new GroupAdmin(cluster)
+    this.#transactions = new TransactionAdmin(cluster)
+    this.#access = new WeirAccessAdmin({
+      call: (method, request) => this.#call(method, request),
+      change: (method, request) => this.#change(method, request) })
+  }
+
+  async createTopic(topic: NewTopic & CreateTopicOptions): Promise<CreatedTopic> {
+    const [outcome] = await this.createTopics([topic], { validateOnly: topic.validateOnly ?? false })
+    const { error, ...created } = outcome!
+    if (error === undefined) return created
+    if (error.code !== ErrorCode.TOPIC_ALREADY_EXISTS || topic.ifNotExists !== true) throw error
+    const { name, topicId, partitions } = await this.describeTopic(topic.name)
+    const replicationFactor = partitions.reduce((least, { replicas }) => Math.min(least, replicas.length), Infinity)
+    return { name, topicId, partitions: partitions.length, replicationFactor }
+  }
+
+  async createTopics(topics: readonly NewTopic[], options: { readonly validateOnly?: boolean } = {}):
+    Promise<readonly Outcome<CreatedTopic>[]> {
+    const response = await this.#change(methods.admin.createTopics, {
+      topics: topics.map(wireTopic), validateOnly: options.validateOnly ?? false })
+    return response.topics.map(({ name, status, topicId, partitions, replicationFactor }) => (
+      { name, topicId, partitions, replicationFactor, error: errorOf(status) }))
+  }
+
+  async deleteTopic(name: string): Promise<void> {
+    const response = await this.#change(methods.admin.deleteTopics, { names: [name] })
+    throwIf(errorOf(only(response.topics).status))
+  }
+
+  async listTopics(): Promise<readonly TopicListing[]> {
+    return (await this.#call(methods.admin.listTopics, {})).topics.map(
+      ({ name, topicId, partitions, replicationFactor, maxReplicationFactor, internal }) => ({
+        name, topicId, partitions, replicationFactor, internal,
+        ...maxReplicationFactor > replicationFactor ? { maxReplicationFactor } : {} }))
+  }
+
+  async describeTopic(name: string): Promise<TopicDescription> {
+    const { topic, configs } = only((await this.#call(methods.admin.describeTopics, { names: [name] })).topics)
+    if (topic === null) throw weirError('UNKNOWN_SERVER_ERROR', `no description of topic ${name} in the answer`)
+    throwIf(errorOf(topic.status))
+    return {
+      name: topic.name, topicId: topic.topicId, internal: topic.internal,
+      partitions: topic.partitions.map(describePartition),
+      configs: Object.fromEntries(configs.map(({ key, value }) => [key, value]))
+    }
+  }
+
+  async addPartitions(name: string, total: number): Promise<void> {
+    const response = await this.#change(methods.admin.addPartitions, {
+      topics: [{ name, total, assignment: [] }], validateOnly: false })
+    throwIf(errorOf(only(response.topics).status))
+  }
+
+  async describeConfigs(resource: ConfigResource): Promise<readonly ConfigValue[]> {
+    const response = await this.#call(methods.admin.describeConfigs, { resources: [wireResource(resource)] })
+    const { status, values } = only(response.resources)
+    throwIf(errorOf(status))
+    return values
+  }
+
+  async alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void> {
+    const response = await this.#change(methods.admin.alterConfigs, {
+      validateOnly: change.validateOnly ?? false,
+      resources: [{ resource: wireResource(resource), set: entries(change.set), unset: [...change.unset ?? []] }]
+    })
+    throwIf(errorOf(only(response.resources).status))
+  }
+
+  async describeCluster(): Promise<ClusterDescription> {
+    return clusterDescription(await this.#call(methods.admin.describeCluster, {}))
+  }
+
+  async describeHealth(): Promise<HealthReport> {
+    return assessHealth(await new HealthObserver(this.#cluster).observe())
+  }
+
+  async listPartitions(topics: readonly string[] = [], onlyUnhealthy = false): Promise<readonly PartitionListing[]> {
+    const response = await this.#call(methods.admin.listPartitions, { topics: [...topics], onlyUnhealthy })
+    return response.partitions.flatMap(({ topic, partition }) => (
+      partition === null ? [] : [{ topic, ...describePartition(partition) }]))
+  }
+
+  async electLeaders(partitions: readonly TopicPartition[], options: { readonly unclean?: boolean } = {}):
+    Promise<readonly Outcome<TopicPartition>[]> {
+    const response = await this.#change(methods.admin.electLeaders, {
+      partitions: partitions.map(({ topic, partition }) => ({ topic, partition })), unclean: options.unclean ?? false })
+    return response.partitions.map(({ topic, partition, status }) => ({ topic, partition, error: errorOf(status) }))
+  }
+
+  async movePartitions(moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]):
+    Promise<readonly Outcome<TopicPartition>[]> {
+    const response = await this.#change(methods.admin.movePartitions, {
+      partitions: moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas })) })
+    return response.partitions.map(({ topic, partition, status }) => ({ topic, partition, error: errorOf(status) }))
+  }
+
+  async listMoves(topics: readonly string[] = []): Promise<readonly PartitionMove[]> {
+    return (await this.#call(methods.admin.listMoves, { topics })).moves
+  }
+
+  async drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }> {
+    const { moved, remaining } = await this.#change(methods.admin.drainBroker, { id })
+    return { moved, remaining }
+  }
+
+  async resumeBroker(id: number): Promise<void> {
+    await this.#change(methods.admin.resumeBroker, { id })
+  }
+
+  async decommissionBroker(id: number): Promise<Decommission> {
+    const reply = await this.#change(methods.admin.decommissionBroker, { id })
+    const { remaining, forgotten, leaderless } = reply
+    return {
+      remaining, forgotten, leaderless,
+      firstLeaderless: reply.firstLeaderless.map(({ topic, partition, isr }) => ({ topic, partition, isr })) }
+  }
+
+  async describeLogDir(brokerId: number): Promise<LogDirDescription> {
+    const deadlineMs = this.#deadlineMs
+    const broker = (await this.describeCluster()).brokers.find(({ id }) => id === brokerId)
+    if (broker === undefined) {
+      throw weirError('BROKER_ID_NOT_REGISTERED', `broker ${brokerId} is not registered`, '`weir node list`')
+    }
+    return this.#cluster.callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - this.#cluster.nowMs)
+      .catch((error: unknown) => { throw asWeirError(error) })
+  }
+
+  async describeProducers(partition: TopicPartition): Promise<readonly ActiveProducer[]> {
+    const { producers } = await callLeader(this.#cluster, partition, methods.data.describeProducers,
+      () => ({ topic: partition.topic, partition: partition.partition }), this.#deadlineMs)
+    return producers
+  }
+
+  async listUsers(): Promise<readonly User[]> {
+    const { users } = await this.#call(methods.admin.listUsers, {})
+    return users.map(({ mechanisms, name }) => ({ name, mechanisms: mechanisms.map(({ mechanism }) => mechanism) }))
+  }
+
+  async setUser(name: string, password: string): Promise<void> {
+    const set = await Promise.all(MECHANISMS.map((mechanism) => newCredential(mechanism, password)))
+    const response = await this.#change(methods.admin.alterUsers, { users: [{ user: name, set, remove: [] }] })
+    throwIf(errorOf(only(response.users).status))
+  }
+
+  async removeUser(name: string): Promise<void> {
+    const remove = (await this.listUsers()).find((user) => user.name === name)?.mechanisms ?? [MECHANISMS[0]]
+    const response = await this.#change(methods.admin.alterUsers, {
+      users: [{ user: name, set: [], remove: [...remove] }] })
+    throwIf(errorOf(only(response.users).status))
+  }
+
+  listAcls(filter?: AclFilter): Promise<readonly Acl[]> { return this.#access.listAcls(filter) }
+
+  addAcls(acls: readonly NewAcl[]): Promise<void> { return this.#access.addAcls(acls) }
+
+  removeAcls(filter: AclFilter): Promise<readonly Acl[]> { return this.#access.removeAcls(filter) }
+
+  explainAccess(question: AccessQuestion): Promise<AccessAnswer> { return this.#access.explainAccess(question) }
+
+  listQuotas(): Promise<readonly Quota[]> { return this.#access.listQuotas() }
+
+  setQuota(entity: QuotaEntity, limits: Readonly<Record<string, number | null>>): Promise<void> {
+    return this.#access.setQuota(entity, limits)
+  }
+
+  describeQuorum(): Promise<QuorumDescription> {
+    return this.#call(methods.admin.describeQuorum, {})
+  }
+
+  async transferLeadership(to: number): Promise<{ readonly leaderId: number }> {
+    const { leaderId } = await this.#call(methods.admin.transferLeadership, { to })
+    return { leaderId }
+  }
+
+  async offsets(topic: string, position: Position, partitions?: readonly number[]):
+    Promise<readonly PartitionOffset[]> {
+    const deadlineMs = this.#deadlineMs
+    const { length } = (await this.#cluster.followLatest(topic, deadlineMs)).partitions
+    const wanted = partitions ?? Array.from({ length }, (_, index) => index)
+    const places = await resolvePositions(
+      this.#cluster, wanted.map((partition) => ({ topic, partition, position })), deadlineMs)
+    return places.map(({ offset, timestamp }, index) => ({ partition: wanted[index]!, offset, timestamp }))
+  }
+
+  async trimPartition({ topic, partition }: TopicPartition, before: Position):
+    Promise<{ readonly logStartOffset: number }> {
+    const deadlineMs = this.#deadlineMs
+    const [place] = await resolvePositions(this.#cluster, [{ topic, partition, position: before }], deadlineMs)
+    // An offset that was looked up must not be applied to a later topic of the same name.
+    const topicId = typeof before === 'number' ? undefined : this.#cluster.topic(topic)?.topicId
+    const { logStartOffset } = await callLeader(this.#cluster, { topic, partition }, methods.data.trimPartition,
+      (leaderEpoch) => ({ topic, topicId, partition, leaderEpoch, beforeOffset: place!.offset }), deadlineMs)
+    return { logStartOffset }
+  }
+
+  listGroups(): Promise<readonly GroupListing[]> { return this.#groups.list() }
+
+  describeGroup(group: string): Promise<GroupDescription> { return this.#groups.describe(group) }
+
+  resetGroup(group: string, to: ResetTarget, options?: GroupResetOptions): Promise<GroupReset> {
+    return this.#groups.reset(group, to, options)
+  }
+
+  deleteGroup(group: string): Promise<void> { return this.#groups.delete(group) }
+
+  listTransactions(): Promise<readonly TransactionListing[]> { return this.#transactions.list() }
+
+  describeTransaction(transactionalId: string): Promise<TransactionDescription> {
+    return this.#transactions.describe(transactionalId)
+  }
+
+  abortTransaction(transactionalId: string): Promise<void> { return this.#transactions.abort(transactionalId) }
+
+  abortHangingTransaction(partition: TopicPartition, producerId: number): Promise<void> {
+    return this.#transactions.abortHanging(partition, producerId)
+  }
+
+  async waitForTopic(name: string, timeoutMs: number | string = this.#cluster.timeoutMs): Promise<TopicDescription> {
+    const cluster = this.#cluster
+    const deadlineMs = cluster.nowMs + Number(timeoutMs)
+    for (;;) {
+      const known = await cluster.followLatest(name, deadlineMs).catch((error: unknown) => {
+        if (error instanceof WeirError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined
+        throw error
+      })
+      if (known?.partitions.every(({ address }) => address !== '') === true) return this.describeTopic(name)
+      if (cluster.nowMs >= deadlineMs) {
+        const without = known?.partitions.filter(({ address }) => address === '').length
+        throw weirError('REQUEST_TIMED_OUT', `topic ${name} was not ready within ${timeoutMs} ms: ` +
+          (without === undefined ? 'no broker knows it' : `${without} partitions have no leader`),
+          '`weir partition list --unhealthy` shows them')
+      }
+      await cluster.lifetime.sleep(WAIT_POLL_MS)
+    }
+  }
+
+  get #deadlineMs(): number { return this.#cluster.nowMs + this.#cluster.timeoutMs }
+
+  #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
+    return this.#cluster.callAny(method, request, this.#deadlineMs)
+  }
+
+  /** Every attempt carries the same id, so the cluster applies the change once. */
+  #change<Req extends { readonly requestId: string }, Res>(
+    method: Method<Req, Res>, request: Omit<Req, 'requestId'>): Promise<Res> {
+    return this.#call(method, { ...request, requestId: this.#cluster.ports.random.id() } as Req)
+  }
+}
+
+function throwIf(error: WeirError | undefined): void {
+  if (error !== undefined) throw error
+}
+
+function only<T>(items: readonly T[]): T {
+  const [item] = items
+  if (item === undefined) throw weirError('UNKNOWN_SERVER_ERROR', 'the answer is empty')
+  return item
+}
+
+function wireTopic(topic: NewTopic): WireTopic {
+  return {
+    name: topic.name, partitions: topic.partitions ?? 0, replicationFactor: topic.replicationFactor ?? 0,
+    configs: entries(topic.configs),
+    assignment: (topic.assignment ?? []).map((brokers) => ({ brokers: [...brokers] }))
+  }
+}
+
+function entries(configs: Readonly<Record<string, string>> | undefined): { key: string; value: string }[] {
+  return Object.entries(configs ?? {}).map(([key, value]) => ({ key, value }))
+}
+
+function wireResource({ scope, name }: ConfigResource): { scope: 0 | 1; name: string } {
+  return { scope: scope === 'topic' ? TOPIC_SCOPE : BROKER_SCOPE, name }
+}
+
+function describePartition(wire: PartitionMetadata): PartitionDescription {
+  const { partition, leader, leaderEpoch, partitionEpoch, replicas, isr } = wire
+  return { partition, leader, leaderEpoch, partitionEpoch, replicas, isr }
+}

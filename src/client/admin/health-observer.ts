@@ -1,0 +1,180 @@
+// Collects what `assessHealth` judges: the view of the active controller, and each node's own state. Nodes are asked
+// directly and in parallel, so that there is a result without a quorum and without brokers.
+
+import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
+import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
+import { NetworkError, type Method } from '../../ports.ts'
+import type { DescribeNodeResponse, NodeEndpoint } from '../../rpc/messages.ts'
+import { methods } from '../../rpc/protos.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { clusterDescription } from './cluster-description.ts'
+import { worthRetrying } from '../errors.ts'
+import { isQuorumInSync } from './health-assessment.ts'
+import { metadataRound } from '../cluster/metadata-round.ts'
+import type { ClusterDescription, ClusterObservation, NodeProbe } from '../types.ts'
+
+/** Longest wait for one node, or for an active controller, ms. */
+const STEP_MS_MAX = 3_000
+/** How long one node may take to reach the active controller before the next one is asked as well, ms. */
+const HEDGE_MS = 200
+/** A healthy follower may miss a heartbeat, or lack the latest entry, for a moment. */
+const QUORUM_SETTLE_MS = 500
+const QUORUM_POLL_MS = 50
+const BROKER_SCOPE = 1
+/** These say nothing about a node's health: it runs an earlier release, or rejects the caller. */
+const NEUTRAL_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.UNSUPPORTED_VERSION, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, ErrorCode.SASL_AUTHENTICATION_FAILED])
+
+type Metadata = NonNullable<ClusterObservation['metadata']>
+/** Has neither `node` nor `error` after one of `NEUTRAL_ERRORS`. */
+interface Reply { readonly responded: boolean; readonly node?: DescribeNodeResponse; readonly error?: string }
+
+/** One observation. */
+export class HealthObserver {
+  readonly #client: ClusterClient
+  readonly #stepMs: number
+  /** By address. */
+  readonly #replies = new Map<string, Promise<Reply>>()
+
+  constructor(client: ClusterClient) {
+    this.#client = client
+    this.#stepMs = Math.min(client.timeoutMs / 2, STEP_MS_MAX)
+  }
+
+  /** Rejects with REQUEST_TIMED_OUT when no node responds, and with the cluster's error when it rejects the caller. */
+  async observe(): Promise<ClusterObservation> {
+    const { address, node } = await this.#firstReply()
+    const known = { controllers: node?.controllers ?? [], brokers: node?.brokers ?? [] }
+    const addresses = [...known.controllers, ...known.brokers].map((one) => one.address)
+    for (const other of addresses) void this.#ask(other)
+    const metadata = await this.#readMetadata([address, ...addresses, ...this.#client.knownAddresses])
+    // With a quorum, the active controller is the judge of the other controllers: clients need not reach them.
+    const { controllers, brokers } = metadata === undefined ? await this.#knownNodes(known)
+      : { controllers: [], brokers: metadata.cluster.brokers }
+    const probes = await Promise.all([
+      ...controllers.map((one) => this.#probe('controller', one)), ...brokers.map((one) => this.#probe('broker', one))])
+    this.#client.lifetime.check()
+    return metadata === undefined ? { probes } : { metadata, probes }
+  }
+
+  async #firstReply(): Promise<Reply & { readonly address: string }> {
+    const client = this.#client
+    const deadlineMs = client.nowMs + client.timeoutMs
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return await Promise.any(client.knownAddresses.map(async (address) => {
+          const reply = await this.#ask(address, Math.min(this.#stepMs, deadlineMs - client.nowMs))
+          if (!reply.responded) throw new Error(`${address}: ${reply.error}`)
+          return { ...reply, address }
+        }))
+      } catch (error) {
+        if (!(error instanceof AggregateError)) throw error
+        this.#replies.clear()
+        const reasons = (error.errors as Error[]).map(({ message }) => message).join('; ')
+        await client.pause(attempt, deadlineMs, undefined).catch(() => {
+          client.lifetime.check()
+          throw weirError('REQUEST_TIMED_OUT', `no node responded within ${client.timeoutMs} ms (${reasons})`,
+            'check the bootstrap addresses, that the nodes are running, and the TLS settings of this client')
+        })
+      }
+    }
+  }
+
+  /** The first node to respond may be starting and have no metadata yet. */
+  async #knownNodes(first: Record<'controllers' | 'brokers', readonly NodeEndpoint[]>): Promise<typeof first> {
+    if (first.brokers.length > 0) return first
+    const nodes = (await Promise.all(this.#replies.values())).flatMap(({ node }) => node ?? [])
+    return nodes.find(({ brokers }) => brokers.length > 0) ?? nodes[0] ?? first
+  }
+
+  /** Asks each address once. Never rejects. */
+  #ask(address: string, timeoutMs = this.#stepMs): Promise<Reply> {
+    let reply = this.#replies.get(address)
+    if (reply === undefined) {
+      reply = this.#client.callAt(address, methods.node.describeNode, {}, timeoutMs)
+        .then((node) => ({ responded: true, node }), failedReply)
+      this.#replies.set(address, reply)
+    }
+    return reply
+  }
+
+  async #probe(kind: NodeProbe['kind'], { id, address }: NodeEndpoint): Promise<NodeProbe> {
+    const { error, node } = await this.#ask(address)
+    const probe = { kind, id, address }
+    if (node === undefined) return error === undefined ? probe : { ...probe, error }
+    if (node.kind !== kind || node.id !== id) return { ...probe, error: `${node.kind} ${node.id} responds there` }
+    const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } = node
+    return {
+      ...probe,
+      node: { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } }
+  }
+
+  /** Undefined when none of these nodes reaches an active controller in time. */
+  async #readMetadata(addresses: readonly string[]): Promise<Metadata | undefined> {
+    const client = this.#client
+    const deadlineMs = client.nowMs + this.#stepMs
+    let found: { readonly address: string; readonly cluster: ClusterDescription } | undefined
+    let refusal: WeirError | undefined
+    const ask = async (address: string) => {
+      try {
+        const response = await client.callAt(address, methods.admin.describeCluster, {}, deadlineMs - client.nowMs)
+        found ??= { address, cluster: clusterDescription(response) }
+        return undefined
+      } catch (error) {
+        if (error instanceof WeirError && !error.retriable) refusal = error
+        throw error
+      }
+    }
+    try {
+      await metadataRound({ lifetime: client.lifetime, hedgeMs: HEDGE_MS, ask }, addresses)
+      return await this.#completeMetadata(found!.address, found!.cluster)
+    } catch (error) {
+      client.lifetime.check()
+      if (found === undefined && refusal !== undefined) throw refusal
+      if (error instanceof NetworkError || worthRetrying(error)) return undefined
+      throw error
+    }
+  }
+
+  async #completeMetadata(address: string, cluster: ClusterDescription): Promise<Metadata> {
+    const settledMs = this.#client.nowMs + QUORUM_SETTLE_MS
+    let quorum = await this.#call(address, methods.admin.describeQuorum, {})
+    while (!isQuorumInSync(cluster, quorum) && this.#client.nowMs < settledMs) {
+      await this.#client.lifetime.sleep(QUORUM_POLL_MS)
+      quorum = await this.#call(address, methods.admin.describeQuorum, {})
+    }
+    // This is only a warning, so it must not fail the report, as it would for a user who may not read settings.
+    const offsetsReplicas = await this.#offsetsReplicas(address, cluster).catch((error: unknown) => {
+      if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
+    })
+    return offsetsReplicas === undefined ? { cluster, quorum } : { cluster, quorum, offsetsReplicas }
+  }
+
+  async #offsetsReplicas(address: string, { brokers }: ClusterDescription): Promise<Metadata['offsetsReplicas']> {
+    const { topics } = await this.#call(address, methods.admin.listTopics, {})
+    const now = topics.find(({ name }) => name === OFFSETS_TOPIC)?.replicationFactor
+    const broker = brokers.find(({ state }) => state === 'active')
+    if (now === undefined || broker === undefined) return undefined
+    const { resources } = await this.#call(address, methods.admin.describeConfigs, {
+      resources: [{ scope: BROKER_SCOPE, name: String(broker.id) }] })
+    const wanted = Number(resources[0]?.values.find(({ key }) => key === 'offsets.topic.replication.factor')?.value)
+    return now < wanted ? { now, wanted } : undefined
+  }
+
+  #call<Req, Res>(address: string, method: Method<Req, Res>, request: Req): Promise<Res> {
+    return this.#client.callAt(address, method, request, this.#stepMs)
+  }
+}
+
+function failedReply(error: unknown): Reply {
+  if (!(error instanceof WeirError)) return { responded: false, error: reasonOf(error) }
+  if (NEUTRAL_ERRORS.has(error.code)) return { responded: true }
+  return { responded: true, error: `${error.name}: ${error.message}` }
+}
+
+/** gRPC's messages are long, so the system's error code is used where there is one. */
+function reasonOf(error: unknown): string {
+  if (error instanceof NetworkError && error.code === 'TIMEOUT') return 'timed out'
+  const { message } = error as Error
+  return /\bE(?:CONN[A-Z]+|HOSTUNREACH|NETUNREACH|NOTFOUND)\b/.exec(message)?.[0] ?? message
+}

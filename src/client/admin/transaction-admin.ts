@@ -1,0 +1,47 @@
+// The admin calls about transactions. Any broker passes them on to the coordinator.
+
+import { weirError } from '../../base/error-code.ts'
+import type { Method } from '../../ports.ts'
+import { methods } from '../../rpc/protos.ts'
+import { errorOf } from '../../rpc/status-codec.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { callLeader } from '../cluster/leader-call.ts'
+import type { TopicPartition } from '../topic-partition.ts'
+import type { TransactionDescription, TransactionListing } from '../transaction/transaction-types.ts'
+
+export class TransactionAdmin {
+  readonly #cluster: ClusterClient
+
+  constructor(cluster: ClusterClient) {
+    this.#cluster = cluster
+  }
+
+  async list(): Promise<readonly TransactionListing[]> {
+    return (await this.#call(methods.transactions.listTransactions, {})).transactions
+  }
+
+  async describe(transactionalId: string): Promise<TransactionDescription> {
+    const { transactions: [found] } = await this.#call(
+      methods.transactions.describeTransactions, { transactionalIds: [transactionalId] })
+    const error = errorOf(found?.status)
+    if (error !== undefined) throw error
+    if (found === undefined || found.listing === null) {
+      throw weirError('UNKNOWN_SERVER_ERROR', `no description of ${transactionalId} in the answer`)
+    }
+    const { listing, partitions, producerEpoch, timeoutMs } = found
+    return { ...listing, producerEpoch, timeoutMs, partitions }
+  }
+
+  async abort(transactionalId: string): Promise<void> {
+    await this.#call(methods.transactions.abortTransaction, { transactionalId })
+  }
+
+  async abortHanging({ partition, topic }: TopicPartition, producerId: number): Promise<void> {
+    await callLeader(this.#cluster, { topic, partition }, methods.transactions.abortHangingTransaction,
+      () => ({ topic, partition, producerId }), this.#cluster.nowMs + this.#cluster.timeoutMs)
+  }
+
+  #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
+    return this.#cluster.callBroker(method, request, this.#cluster.nowMs + this.#cluster.timeoutMs)
+  }
+}

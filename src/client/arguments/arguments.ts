@@ -1,0 +1,231 @@
+// Checks the arguments of `connect`, producers and consumers. A new option gets a line here: the compiler asks for it.
+
+import { types } from 'node:util'
+
+import { weirError } from '../../base/error-code.ts'
+import {
+  ABORT_SIGNAL, applyRule, BOOLEAN, CHECKED_ON_USE, dictionaryOf, FUNCTION, listOf, NUMBER, required, STRING, tuning,
+  wrongValue, type Rule
+} from './argument-rules.ts'
+import { shape, type Fields, type ShapeOptions } from './argument-shape.ts'
+import type {
+  ClientTls, ConnectOptions, ConsumedHeader, ConsumedRecord, ConsumerOptions, GroupConsumerOptions, OutgoingRecord,
+  ProducerOptions, TransactionalProducerOptions
+} from '../types.ts'
+
+const TUNING = tuning(CHECKED_ON_USE)
+
+// ---- connection -------------------------------------------------------------------------------------------
+
+const PEM_PATH: Rule = {
+  check: (value, call, path) => {
+    if (!String(value).includes('-----BEGIN')) return
+    throw weirError('INVALID_REQUEST', `${call}: ${path}: expected the path of a PEM file, got its content`)
+  }
+}
+
+const TLS = shape<ClientTls>({ ca: PEM_PATH, cert: PEM_PATH, key: PEM_PATH })
+
+const CONNECT = required(shape<ConnectOptions>({
+  bootstrap: required(listOf(STRING)),
+  // `tls: true` has the effect of `tls: {}`.
+  tls: { check: (value, call, path) => { if (value !== true) TLS.check(value, call, path) } },
+  user: CHECKED_ON_USE,
+  password: CHECKED_ON_USE,
+  token: CHECKED_ON_USE,
+  timeoutMs: TUNING,
+  lazy: BOOLEAN,
+  signal: ABORT_SIGNAL,
+  ports: TUNING
+}, {
+  aliases: {
+    brokers: 'bootstrap', bootstrapServers: 'bootstrap', bootstrapBrokers: 'bootstrap',
+    ssl: { key: 'tls', harmless: [false, null] }, sasl: { key: 'password', harmless: [false, null] }, username: 'user',
+    abortSignal: 'signal', timeout: 'timeoutMs'
+  }
+}))
+
+export function checkConnectOptions(options: ConnectOptions): void { applyRule(CONNECT, options, 'connect', 'options') }
+
+// ---- producers --------------------------------------------------------------------------------------------
+
+/** Both kinds of producer, so that a misspelled `transactionalId` is recognized. */
+const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>({
+  lingerMs: TUNING,
+  batchBytes: TUNING,
+  compression: TUNING,
+  maxBufferedBytes: TUNING,
+  maxBlockMs: TUNING,
+  deliveryTimeoutMs: TUNING,
+  requestTimeoutMs: TUNING,
+  maxInFlight: TUNING,
+  retryBackoffMs: TUNING,
+  metadataMaxAgeMs: TUNING,
+  partitioner: FUNCTION,
+  // The defaults of these two give the strongest guarantee.
+  acks: TUNING,
+  idempotent: tuning(BOOLEAN),
+  transactionalId: CHECKED_ON_USE,
+  transactionTimeoutMs: TUNING
+}, {
+  // An option of a topic, which resembles `partitioner` by chance.
+  ignored: ['partitions'],
+  aliases: {
+    createPartitioner: 'partitioner', batchSize: 'batchBytes', compressionType: 'compression',
+    enableIdempotence: 'idempotent', maxInFlightRequests: 'maxInFlight', transactionTimeout: 'transactionTimeoutMs'
+  }
+})
+
+export function checkProducerOptions(options: ProducerOptions): void {
+  PRODUCER.check(options, 'producer', 'options')
+}
+
+const HEADER_LIST = listOf(shape<ConsumedHeader>(
+  { key: required(STRING), value: CHECKED_ON_USE }, { aliases: { name: 'key', val: 'value' } }))
+const HEADER_DICTIONARY = dictionaryOf(CHECKED_ON_USE)
+
+/** What a consumed record has in addition: it can be passed to `send` as it is. */
+const CONSUMED_ONLY: Fields<Omit<ConsumedRecord, keyof OutgoingRecord>> = { offset: CHECKED_ON_USE }
+
+const RECORD_FIELDS: Fields<OutgoingRecord> = {
+  topic: CHECKED_ON_USE,
+  partition: CHECKED_ON_USE,
+  key: CHECKED_ON_USE,
+  value: CHECKED_ON_USE,
+  headers: {
+    check: (value, call, path) => {
+      applyRule(Array.isArray(value) ? HEADER_LIST : HEADER_DICTIONARY, value, call, path)
+    }
+  },
+  timestamp: CHECKED_ON_USE
+}
+const RECORD_OPTIONS = {
+  ignored: Object.keys(CONSUMED_ONLY),
+  content: ['key', 'value', 'headers'],
+  aliases: {
+    messages: 'value', message: 'value', records: 'value', record: 'value', payload: 'value', body: 'value',
+    data: 'value', content: 'value', val: 'value', msg: 'value', topicName: 'topic',
+    // An option of the topic, from an object that is used for both.
+    partitions: { key: 'partition', isRedundant: () => true }
+  }
+} as const satisfies ShapeOptions<OutgoingRecord>
+
+const RECORD = shape<OutgoingRecord>(
+  RECORD_FIELDS, { ...RECORD_OPTIONS, aliases: { ...RECORD_OPTIONS.aliases, partitionKey: 'key' } })
+/** A partitioner gets the whole record, and may read keys of the caller's own, such as `partitionId`. */
+const RECORD_FOR_PARTITIONER = shape<OutgoingRecord>(
+  { ...RECORD_FIELDS, partition: TUNING }, { ...RECORD_OPTIONS, unknownKeys: 'ignore' })
+
+export function checkRecord(record: OutgoingRecord, hasPartitioner: boolean): void {
+  const rule = hasPartitioner ? RECORD_FOR_PARTITIONER : RECORD
+  rule.check(record, 'send', 'record')
+}
+
+export function checkTransactionFunction(run: unknown): void {
+  applyRule(required(FUNCTION), run, 'transaction', 'run')
+}
+
+// ---- consumers --------------------------------------------------------------------------------------------
+
+const POSITION_NAMES: ReadonlyMap<unknown, string> = new Map([
+  ['earliest', '\'start\''], ['beginning', '\'start\''], ['latest', '\'end\'']])
+
+/** Checks the form only; `checkPosition` checks the number in it. */
+export const POSITION: Rule = {
+  check: (value, call, path) => {
+    if (value === 'start' || value === 'end' || typeof value === 'number') return
+    const isDate = types.isDate(value)
+    if (typeof value === 'object' && !isDate) return
+    throw wrongValue(call, path, '\'start\', \'end\', an offset or an object such as { timestamp }', value,
+      isDate ? '{ timestamp: date.getTime() }' : POSITION_NAMES.get(value))
+  }
+}
+
+type AssignedPartition = NonNullable<ConsumerOptions['partitions']>[number]
+
+const PARTITION_FIELDS: Fields<AssignedPartition> = {
+  topic: required(STRING), partition: required(CHECKED_ON_USE), from: POSITION }
+/** Only warns about an `offset` that is no offset, such as -1 for "none stored": a `seek` may follow. */
+const UNUSABLE_OFFSET = shape<Pick<AssignedPartition, 'from'>>({ from: TUNING }, { aliases: { offset: 'from' } })
+
+/** The `offset` of an entry of `partitions`. Databases often return a 64-bit integer as another type than number. */
+export function savedOffset({ offset }: AssignedPartition & { readonly offset?: unknown }): number | undefined {
+  const number = typeof offset !== 'object' && /^\d+$/.test(String(offset)) ? Number(offset) : NaN
+  return Number.isSafeInteger(number) ? number : undefined
+}
+
+function namesTopicInPartitions({ partitions, topic }: Readonly<Record<string, unknown>>): boolean {
+  return Array.isArray(partitions) && partitions.some((one?: Partial<AssignedPartition>) => one?.topic === topic)
+}
+
+const COMMON_CONSUMER_FIELDS: Fields<Omit<ConsumerOptions, 'raw'>> = {
+  topics: listOf(STRING),
+  partitions: listOf(shape<AssignedPartition>(PARTITION_FIELDS, { unknownKeys: 'ignore' })),
+  from: POSITION,
+  until: POSITION,
+  maxBufferedBytes: TUNING,
+  isolation: CHECKED_ON_USE,
+  signal: ABORT_SIGNAL,
+  group: STRING
+}
+
+const COMMON_CONSUMER_ALIASES = {
+  groupId: 'group', consumerGroup: 'group', offset: 'from', fromOffset: 'from', abortSignal: 'signal'
+} as const
+
+const CONSUMER = shape<ConsumerOptions>({ ...COMMON_CONSUMER_FIELDS, raw: BOOLEAN }, {
+  aliases: {
+    ...COMMON_CONSUMER_ALIASES,
+    topic: { key: 'topics', isRedundant: namesTopicInPartitions },
+    fromBeginning: { key: 'from', harmless: [false] },
+    autoOffsetReset: { key: 'from', harmless: ['latest'] },
+    isolationLevel: { key: 'isolation', harmless: ['read_uncommitted'] },
+    readUncommitted: { key: 'isolation', harmless: [true] }
+  }
+})
+
+const GROUP_CONSUMER = shape<GroupConsumerOptions & Pick<ConsumerOptions, 'partitions'>>({
+  ...COMMON_CONSUMER_FIELDS,
+  group: required(STRING),
+  delivery: CHECKED_ON_USE,
+  autoCommit: BOOLEAN,
+  commitIntervalMs: TUNING,
+  onAssigned: FUNCTION,
+  onRevoked: FUNCTION,
+  onCommitError: FUNCTION,
+  onCoordinatorTimeout: FUNCTION,
+  rebalanceTimeoutMs: TUNING,
+  sessionTimeoutMs: TUNING,
+  instanceId: STRING,
+  clientId: TUNING
+}, {
+  aliases: {
+    ...COMMON_CONSUMER_ALIASES,
+    fromBeginning: { key: 'from', harmless: [true] },
+    autoOffsetReset: { key: 'from', harmless: ['earliest'] },
+    isolationLevel: { key: 'isolation', harmless: ['read_committed'] },
+    readUncommitted: { key: 'isolation', harmless: [false] },
+    enableAutoCommit: { key: 'autoCommit', harmless: [true] },
+    groupInstanceId: 'instanceId', onPartitionsAssigned: 'onAssigned', onPartitionsRevoked: 'onRevoked',
+    autoCommitInterval: 'commitIntervalMs', rebalanceTimeout: 'rebalanceTimeoutMs', sessionTimeout: 'sessionTimeoutMs'
+  }
+})
+
+export function checkConsumerOptions(options: ConsumerOptions | undefined): void {
+  applyRule(required(options?.group === undefined ? CONSUMER : GROUP_CONSUMER), options, 'consumer', 'options')
+  if (options?.from !== undefined || !Array.isArray(options?.partitions)) return
+  for (const [index, entry] of (options.partitions as readonly AssignedPartition[]).entries()) {
+    if (!('offset' in entry) || (entry.from ?? savedOffset(entry)) !== undefined) continue
+    UNUSABLE_OFFSET.check({ offset: entry.offset ?? undefined }, 'consumer', `options.partitions[${index}]`)
+  }
+}
+
+/** Returns it as a number. */
+export function checkMaxWait(maxWaitMs: unknown): number {
+  applyRule(required(NUMBER), maxWaitMs, 'poll', 'maxWaitMs')
+  return Number(maxWaitMs)
+}
+
+export function checkSeekPosition(position: unknown): void {
+  applyRule(required(POSITION), position, 'seek', 'position')
+}

@@ -1,0 +1,72 @@
+// Requests metadata from one node after another until one answers. When a node is slow, the next one is asked as well.
+
+import { fault, WeirError } from '../../base/error-code.ts'
+import { deferred } from '../../base/async.ts'
+import type { Lifetime } from '../lifetime.ts'
+
+export interface RoundNeeds {
+  readonly lifetime: Lifetime
+  /** Resolves with undefined when the node gave metadata, or with the brokers to ask when it is a controller. */
+  ask(address: string): Promise<readonly string[] | undefined>
+  /** How long to wait for a node before the next one is asked as well, ms. A later response still counts. */
+  readonly hedgeMs: number
+}
+
+/** Resolves when one node gave metadata; rejects when every node failed. */
+export async function metadataRound(needs: RoundNeeds, first: readonly string[]): Promise<void> {
+  const queue = [...first]
+  const asked = new Set<string>()
+  const taken = deferred<void>()
+  const failures: unknown[] = []
+  let running = 0
+  let over = false
+  let cancelHedge = () => { /* no timer yet */ }
+  const finish = (settle: () => void) => {
+    over = true
+    cancelHedge()
+    settle()
+  }
+  const next = () => {
+    cancelHedge()
+    if (over) return
+    let address = queue.shift()
+    while (address !== undefined && asked.has(address)) address = queue.shift()
+    if (address === undefined) {
+      if (running === 0) finish(() => { taken.reject(allFailed([...asked], failures)) })
+      return
+    }
+    asked.add(address)
+    running++
+    void ask(address)
+    cancelHedge = needs.lifetime.after(needs.hedgeMs, next)
+  }
+  const ask = async (address: string) => {
+    try {
+      const more = await needs.ask(address)
+      running--
+      if (over) return
+      if (more === undefined) return finish(() => { taken.resolve() })
+      queue.unshift(...more)
+    } catch (error) {
+      running--
+      failures.push(error)
+    }
+    next()
+  }
+  next()
+  try {
+    await needs.lifetime.within(taken.promise)
+  } finally {
+    over = true
+    cancelHedge()
+  }
+}
+
+function allFailed(asked: readonly string[], failures: readonly unknown[]): Error {
+  const last = failures.at(-1)
+  const told = failures.find((failure) => failure instanceof WeirError)
+  const name = told === undefined ? 'NETWORK_EXCEPTION' : told.name
+  const reason = (told ?? last) instanceof Error ? (told ?? last as Error).message : 'no broker is known'
+  return new WeirError(fault(name, `no broker gave metadata; asked ${asked.join(', ')}: ${reason}`,
+    'check `bootstrap`, that the nodes run, and that `tls` is given, with a valid certificate, if they want it'), last)
+}

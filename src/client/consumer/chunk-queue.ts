@@ -1,0 +1,143 @@
+// Fetched batches that wait to be handed out, in the order they arrived. Records are decoded one by one, on demand.
+
+import { weirError, WeirError } from '../../base/error-code.ts'
+import { checkFrame, batchBytes, isControl } from '../../records/batch.ts'
+import { batchesIn, RecordWalker } from '../../records/record.ts'
+import type { FetchedPartition } from './fetched-partition.ts'
+import type { Source } from './consumer-fetcher.ts'
+
+/** Whole batches of one partition, as one fetch response delivered them. */
+export interface Chunk {
+  readonly partition: FetchedPartition
+  readonly generation: number
+  readonly bytes: Uint8Array
+  readonly nextOffset: number
+  readonly source: Source
+}
+
+/** The fields of `record` are valid until the next record is taken. */
+export interface Taken { readonly partition: FetchedPartition; readonly record: RecordWalker }
+
+export interface ChunkEvents {
+  /** Every record of the chunk is handed out, or was dropped. */
+  released(chunk: Chunk): void
+  /** The partition has reached `until`. */
+  finished(partition: FetchedPartition): void
+  failed(partition: FetchedPartition, error: WeirError): void
+}
+
+const COMPACT_ABOVE = 1_000
+
+export class ChunkQueue {
+  readonly #raw: boolean
+  readonly #events: ChunkEvents
+  #chunks: Chunk[] = []
+  #head = 0
+  #records: ChunkRecords | undefined
+
+  constructor(raw: boolean, events: ChunkEvents) {
+    this.#raw = raw
+    this.#events = events
+  }
+
+  push(chunk: Chunk): void { this.#chunks.push(chunk) }
+
+  /** Takes the next record and moves the position of its partition behind it. */
+  take(): Taken | undefined {
+    for (let chunk = this.#chunks[this.#head]; chunk !== undefined; chunk = this.#chunks[this.#head]) {
+      const { partition } = chunk
+      const record = chunk.generation === partition.generation ? this.#decode(chunk) : undefined
+      if (record === undefined) {
+        this.#drop(chunk)
+        continue
+      }
+      if (record.offset < partition.position) continue
+      if (record.offset >= partition.until) {
+        this.#end(partition)
+        continue
+      }
+      partition.position = record.offset + 1
+      if (partition.finished) this.#end(partition)
+      return { partition, record }
+    }
+    return undefined
+  }
+
+  /** Drops the chunks of an earlier generation of their partition. */
+  purge(): void {
+    const kept: Chunk[] = []
+    const head = this.#chunks[this.#head]
+    for (const chunk of this.#chunks.slice(this.#head)) {
+      if (chunk.generation === chunk.partition.generation) kept.push(chunk)
+      else this.#events.released(chunk)
+    }
+    if (kept[0] !== head) this.#records = undefined
+    this.#chunks = kept
+    this.#head = 0
+  }
+
+  #decode(chunk: Chunk): RecordWalker | undefined {
+    const { partition } = chunk
+    try {
+      this.#records ??= new ChunkRecords(chunk.bytes, this.#raw)
+      const next = this.#records.next()
+      if (next !== undefined) return next
+    } catch (error) {
+      const why = error instanceof WeirError ? error : weirError('CORRUPT_MESSAGE', String(error))
+      partition.generation++
+      this.#events.failed(partition, why)
+      return undefined
+    }
+    if (chunk.nextOffset > partition.position) partition.position = chunk.nextOffset
+    if (partition.finished) this.#end(partition)
+    return undefined
+  }
+
+  /** Hands out nothing more of this partition. */
+  #end(partition: FetchedPartition): void {
+    partition.position = Math.max(partition.position, partition.until)
+    partition.generation++
+    this.#events.finished(partition)
+  }
+
+  #drop(chunk: Chunk): void {
+    this.#records = undefined
+    this.#head++
+    if (this.#head > COMPACT_ABOVE) {
+      this.#chunks = this.#chunks.slice(this.#head)
+      this.#head = 0
+    }
+    this.#events.released(chunk)
+  }
+}
+
+/** The records of whole batches, one after the other. */
+class ChunkRecords {
+  readonly #bytes: Uint8Array
+  readonly #raw: boolean
+  readonly #batches: Iterator<number, void>
+  #current: RecordWalker | undefined
+
+  constructor(bytes: Uint8Array, raw: boolean) {
+    this.#bytes = bytes
+    this.#raw = raw
+    this.#batches = batchesIn(bytes)
+  }
+
+  /** Throws WeirError CORRUPT_MESSAGE. */
+  next(): RecordWalker | undefined {
+    while (this.#current?.next() !== true) {
+      const { done, value: at } = this.#batches.next()
+      if (done === true) return undefined
+      this.#current = this.#open(at)
+    }
+    return this.#current
+  }
+
+  #open(at: number): RecordWalker | undefined {
+    const bytes = this.#bytes
+    const wrong = checkFrame(bytes, at, at + batchBytes(bytes, at))
+    if (wrong !== undefined) throw weirError('CORRUPT_MESSAGE', `a fetched batch is corrupt: ${wrong}`)
+    return this.#raw || !isControl(bytes, at) ? new RecordWalker(bytes, at) : undefined
+  }
+}

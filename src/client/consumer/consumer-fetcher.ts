@@ -1,0 +1,207 @@
+// Keeps every active partition of a consumer subscribed at its leader, over one fetch stream for each broker. It
+// subscribes again after errors and when the leader changes.
+
+import { backoffMs, noop } from '../../base/async.ts'
+import { ErrorCode, type WeirError } from '../../base/error-code.ts'
+import type { FetchResult, Isolation } from '../../rpc/messages.ts'
+import { errorOf } from '../../rpc/status-codec.ts'
+import { CreditPool } from './fetch-credit.ts'
+import { FetchStream, type Grant } from './fetch-stream.ts'
+import type { FetchedPartition } from './fetched-partition.ts'
+import { LeaderDiscovery } from '../cluster/leader-discovery.ts'
+import type { Lifetime } from '../lifetime.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { ConsumerSettings } from './consumer-settings.ts'
+
+const TICK_MS = 250
+/** A stream that is silent for this long may be dead, so the metadata is refreshed more often. */
+const SILENT_MS = 500
+const SILENT_REFRESH_MS = 1_000
+/** How long a partition that was added to a topic may go unnoticed. */
+const REFRESH_MS = 5_000
+const RETRY_FIRST_MS = 10
+const RETRY_MAX_MS = 1_000
+/** A partition that no broker knows for this long was deleted. */
+const UNKNOWN_GRACE_MS = 10_000
+
+export interface ConsumerFetcherEvents {
+  /** Delivers batches that continue where the last ones ended. Call `handedOut` with their size when done with them. */
+  fetched(partition: FetchedPartition, bytes: Uint8Array, nextOffset: number, source: Source): void
+  /** Fetching stopped because of an error that no retry cures, for example an offset out of range. */
+  stopped(partition: FetchedPartition, error: WeirError): void
+  /** The partitions or leaders of the topic changed. */
+  topicChanged(topic: string): void
+}
+
+/** The stream and the grant that some fetched bytes count towards. */
+export interface Source { readonly stream: FetchStream; readonly grant: Grant }
+
+export class ConsumerFetcher {
+  readonly #cluster: ClusterClient
+  readonly #lifetime: Lifetime
+  readonly #events: ConsumerFetcherEvents
+  readonly #pool: CreditPool
+  readonly #isolation: Isolation
+  readonly #streams = new Map<string, FetchStream>()
+  readonly #partitions = new Set<FetchedPartition>()
+  readonly #discovery: LeaderDiscovery
+  readonly #unwatch: () => void
+  #refreshedMs: number
+
+  constructor(
+    cluster: ClusterClient, lifetime: Lifetime,
+    { isolation, maxBufferedBytes }: Pick<ConsumerSettings, 'isolation' | 'maxBufferedBytes'>,
+    events: ConsumerFetcherEvents) {
+    this.#isolation = isolation
+    this.#cluster = cluster
+    this.#lifetime = lifetime
+    this.#events = events
+    this.#pool = new CreditPool(maxBufferedBytes, () => cluster.brokerCount)
+    this.#discovery = new LeaderDiscovery(cluster, lifetime, {
+      isNeeded: () => [...this.#partitions].some(({ active, subscription }) => active && subscription === undefined),
+      refused: (error) => {
+        for (const partition of this.#partitions) {
+          if (partition.active && partition.subscription === undefined) events.stopped(partition, error)
+        }
+      },
+      refreshed: () => { for (const partition of this.#partitions) this.update(partition) }
+    })
+    this.#unwatch = cluster.watch((topic) => { this.#topicChanged(topic) })
+    this.#refreshedMs = cluster.nowMs
+    this.#tickLater()
+  }
+
+  add(partition: FetchedPartition): void {
+    this.#partitions.add(partition)
+    this.update(partition)
+  }
+
+  remove(partition: FetchedPartition): void {
+    this.#partitions.delete(partition)
+    this.unsubscribe(partition)
+  }
+
+  /** Subscribes or unsubscribes, as the state of the partition and its leader require. */
+  update(partition: FetchedPartition): void {
+    // A retry may come after the partition has gone to another member.
+    if (this.#lifetime.over !== undefined || !this.#partitions.has(partition)) return
+    // The metadata may describe another topic of the same name. The consumer replaces the partition if that is newer.
+    const topic = this.#cluster.topic(partition.topic)
+    const view = topic?.topicId === partition.topicId ? topic.partitions[partition.partition] : undefined
+    const { subscription } = partition
+    if (subscription !== undefined) {
+      // Keep the subscription while no other leader is known: the stream itself notices a leader that is gone.
+      const stays = partition.active && (view === undefined || view.address === ''
+        || (view.address === subscription.address && view.leaderEpoch === partition.leaderEpoch))
+      if (stays) return
+      this.unsubscribe(partition)
+    }
+    if (!partition.active) return
+    if (view === undefined || view.address === '') return this.#discovery.start()
+    if (this.#cluster.nowMs < partition.notBeforeMs) return
+    partition.leaderEpoch = view.leaderEpoch
+    const stream = this.#streamTo(view.address)
+    const id = stream.subscribe(partition)
+    partition.subscription = { address: stream.address, unsubscribe: () => { stream.unsubscribe(id) } }
+  }
+
+  unsubscribe(partition: FetchedPartition): void {
+    const { subscription } = partition
+    partition.subscription = undefined
+    subscription?.unsubscribe()
+  }
+
+  handedOut(source: Source, bytes: number): void { source.stream.handedOut(source.grant, bytes) }
+
+  close(): void {
+    this.#unwatch()
+    for (const partition of this.#partitions) partition.subscription = undefined
+    for (const stream of this.#streams.values()) stream.close()
+    this.#streams.clear()
+  }
+
+  #streamTo(address: string): FetchStream {
+    let stream = this.#streams.get(address)
+    if (stream === undefined) {
+      const { network, clock } = this.#cluster.ports
+      const made: FetchStream = new FetchStream({ address, isolation: this.#isolation }, network, clock, this.#pool, {
+        fetched: (partition, result, grant) => { this.#fetched(partition, result, { stream: made, grant }) },
+        ended: (partition, error) => {
+          this.#cluster.suspect(address)
+          this.#ended(partition, error)
+        }
+      })
+      stream = made
+      this.#streams.set(address, stream)
+    }
+    return stream
+  }
+
+  #fetched(partition: FetchedPartition, result: FetchResult, source: Source): void {
+    const error = errorOf(result.status)
+    if (error !== undefined) {
+      source.stream.forget(result.subscription)
+      this.#ended(partition, error)
+      return
+    }
+    partition.failures = 0
+    partition.unknownSinceMs = undefined
+    if (result.highWatermark >= 0) partition.highWatermark = result.highWatermark
+    // Everything may have been left out: the records of aborted transactions.
+    if (result.batches.length === 0 && result.nextOffset <= partition.fetchOffset) return
+    partition.fetchOffset = result.nextOffset
+    this.#events.fetched(partition, result.batches, result.nextOffset, source)
+    if (!partition.active) this.unsubscribe(partition)
+  }
+
+  #ended(partition: FetchedPartition, error: WeirError): void {
+    partition.subscription = undefined
+    if (error.leader !== undefined) this.#cluster.hint(partition.topic, partition.partition, error.leader)
+    if (partition.subscription !== undefined) return
+    if (error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+      partition.unknownSinceMs ??= this.#cluster.nowMs
+      if (this.#cluster.nowMs - partition.unknownSinceMs >= UNKNOWN_GRACE_MS) {
+        return this.#events.stopped(partition, error)
+      }
+    } else if (!error.retriable || error.code === ErrorCode.CORRUPT_MESSAGE) {
+      // A producer may send a corrupt batch again, but a stored one stays as it is.
+      return this.#events.stopped(partition, error)
+    }
+    const waitMs = backoffMs({
+      attempt: partition.failures, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS,
+      unit: this.#cluster.ports.random.uint32() / 2 ** 32 })
+    partition.failures++
+    partition.notBeforeMs = this.#cluster.nowMs + waitMs
+    this.#lifetime.after(waitMs, () => { this.update(partition) })
+    this.#discovery.start()
+  }
+
+  #topicChanged(topic: string): void {
+    for (const partition of this.#partitions) {
+      if (partition.topic !== topic) continue
+      const view = this.#cluster.partition(topic, partition.partition)
+      if (view !== undefined && view.leaderEpoch > partition.leaderEpoch) partition.notBeforeMs = 0
+      this.update(partition)
+    }
+    this.#events.topicChanged(topic)
+  }
+
+  #tickLater(): void {
+    this.#lifetime.after(TICK_MS, () => {
+      this.#tick()
+      this.#tickLater()
+    })
+  }
+
+  #tick(): void {
+    for (const stream of this.#streams.values()) stream.adjustCredit()
+    const nowMs = this.#cluster.nowMs
+    const silent = [...this.#streams.values()].filter(({ silentMs }) => silentMs >= SILENT_MS)
+    for (const { address } of silent) this.#cluster.suspect(address)
+    if (nowMs - this.#refreshedMs < (silent.length > 0 ? SILENT_REFRESH_MS : REFRESH_MS)) return
+    if (![...this.#partitions].some(({ active }) => active)) return
+    this.#refreshedMs = nowMs
+    // A failure does not matter: a later tick asks again.
+    this.#cluster.refresh().catch(noop)
+  }
+}

@@ -1,0 +1,116 @@
+// Validates the options of a consumer and fills in the defaults.
+
+import { weirError } from '../../base/error-code.ts'
+import type { Isolation as WireIsolation, JoinGroup } from '../../rpc/messages.ts'
+import { savedOffset } from '../arguments/arguments.ts'
+import { checkPosition } from './offset-lookup.ts'
+import { integerOption } from '../arguments/numeric-options.ts'
+import type { ConsumerOptions, GroupConsumerOptions, Isolation, Position } from './consumer-types.ts'
+
+const ISOLATIONS: Readonly<Record<Isolation, WireIsolation>> = { read_uncommitted: 0, read_committed: 1 }
+
+export interface Assignment {
+  readonly topic: string
+  readonly partition: number
+  readonly from: Position
+  /** Where to continue when the position no longer exists; undefined: fail with OFFSET_OUT_OF_RANGE. */
+  readonly resetTo: Position | undefined
+}
+
+export interface ConsumerSettings {
+  readonly topics: readonly string[]
+  readonly partitions: readonly Assignment[]
+  readonly from: Position
+  readonly resetTo: Position | undefined
+  readonly until: Position | undefined
+  readonly maxBufferedBytes: number
+  readonly raw: boolean
+  /** As in a fetch request. */
+  readonly isolation: WireIsolation
+}
+
+/** Throws INVALID_REQUEST. */
+export function consumerSettings(options: ConsumerOptions): ConsumerSettings {
+  const topics = [...new Set(options.topics ?? [])]
+  const partitions = (options.partitions ?? []).map((wanted): Assignment => {
+    const from = wanted.from ?? options.from ?? savedOffset(wanted)
+    return { topic: wanted.topic, partition: wanted.partition, from: from ?? 'end', resetTo: resetOf(from) }
+  })
+  if (topics.length + partitions.length === 0) {
+    throw weirError('INVALID_REQUEST', 'the consumer has neither topics nor partitions', 'name at least one')
+  }
+  const named = new Set<string>()
+  for (const { topic, partition, from } of partitions) {
+    checkPosition(from)
+    const name = `${topic}-${partition}`
+    if (topics.includes(topic) || named.has(name)) {
+      throw weirError('INVALID_REQUEST', `${name} is named twice`, 'name it in `topics` or in `partitions`, once')
+    }
+    named.add(name)
+  }
+  if (options.from !== undefined) checkPosition(options.from)
+  if (options.until !== undefined) checkPosition(options.until)
+  return {
+    topics, partitions, from: options.from ?? 'end', resetTo: resetOf(options.from), until: options.until,
+    raw: options.raw ?? false, isolation: isolationOf(options.isolation ?? 'read_uncommitted'),
+    maxBufferedBytes: bufferedBytes(options)
+  }
+}
+
+function isolationOf(isolation: Isolation): WireIsolation {
+  if (Object.hasOwn(ISOLATIONS, isolation)) return ISOLATIONS[isolation]
+  throw weirError(
+    'INVALID_REQUEST', `isolation=${isolation as string}: expected ${Object.keys(ISOLATIONS).join(' or ')}`)
+}
+
+function bufferedBytes({ maxBufferedBytes }: Pick<ConsumerOptions, 'maxBufferedBytes'>): number {
+  return integerOption(
+    maxBufferedBytes, { name: 'maxBufferedBytes', min: 64 * 1024, max: 2 ** 30, byDefault: 16 * 2 ** 20 })
+}
+
+export interface GroupSettings extends Omit<ConsumerSettings, 'partitions' | 'resetTo'>,
+  Pick<GroupConsumerOptions, 'onAssigned' | 'onCommitError' | 'onCoordinatorTimeout' | 'onRevoked'> {
+  readonly atMostOnce: boolean
+  readonly autoCommit: boolean
+  readonly commitIntervalMs: number
+  /** What the coordinator is told. */
+  readonly join: Omit<JoinGroup, 'memberId' | 'partitions'>
+}
+
+/** Throws INVALID_REQUEST. */
+export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptions, 'partitions'>): GroupSettings {
+  const { autoCommit = true, delivery = 'at-least-once', from = 'start', group, until } = options
+  const topics = [...new Set(options.topics ?? [])]
+  if (topics.length === 0 || (options.partitions ?? []).length > 0) {
+    throw weirError('INVALID_REQUEST', `group ${group} shares out whole topics`, 'name `topics`, and no `partitions`')
+  }
+  if (delivery !== 'at-least-once' && delivery !== 'at-most-once') {
+    throw weirError('INVALID_REQUEST', `delivery=${String(delivery)}: expected 'at-least-once' or 'at-most-once'`)
+  }
+  checkPosition(from)
+  if (until !== undefined) checkPosition(until)
+  return {
+    topics, from, until, raw: false, isolation: isolationOf(options.isolation ?? 'read_committed'),
+    maxBufferedBytes: bufferedBytes(options), autoCommit,
+    atMostOnce: delivery === 'at-most-once',
+    commitIntervalMs: integerOption(options.commitIntervalMs,
+      { name: 'commitIntervalMs', min: 10, max: 3_600_000, byDefault: 1_000 }),
+    ...(options.onAssigned === undefined ? {} : { onAssigned: options.onAssigned }),
+    ...(options.onRevoked === undefined ? {} : { onRevoked: options.onRevoked }),
+    ...(options.onCommitError === undefined ? {} : { onCommitError: options.onCommitError }),
+    ...(options.onCoordinatorTimeout === undefined ? {} : { onCoordinatorTimeout: options.onCoordinatorTimeout }),
+    join: {
+      group, topics, topicRegex: '', instanceId: options.instanceId ?? '', rack: '',
+      clientId: options.clientId ?? 'weir',
+      rebalanceTimeoutMs: integerOption(options.rebalanceTimeoutMs,
+        { name: 'rebalanceTimeoutMs', min: 1, max: 86_400_000, byDefault: 60_000 }),
+      sessionTimeoutMs: integerOption(options.sessionTimeoutMs,
+        { name: 'sessionTimeoutMs', min: 6_000, max: 1_800_000, byDefault: 60_000 })
+    }
+  }
+}
+
+/** A deleted offset cannot come back; every other position can be resolved again. */
+function resetOf(from: Position | undefined): Position | undefined {
+  return typeof from === 'number' ? undefined : from
+}

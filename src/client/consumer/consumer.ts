@@ -1,0 +1,246 @@
+// A consumer on its own: reads whole topics, or the partitions that it is given.
+
+import { weirError, type WeirError } from '../../base/error-code.ts'
+import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
+import { consumerSettings, type Assignment, type ConsumerSettings } from './consumer-settings.ts'
+import { FetchedPartition } from './fetched-partition.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { TopicView } from '../cluster/cluster-view.ts'
+import { RecordReader } from './record-reader.ts'
+import { StartLookup, type FoundStart } from './start-lookup.ts'
+import type { ConsumedRecord, Consumer, ConsumerOptions, Position } from '../types.ts'
+
+/** Most records that one `poll` returns. */
+export const POLL_RECORDS_MAX = 10_000
+
+/** A partition whose start offset is not known yet. */
+interface PendingPartition extends Assignment { paused: boolean }
+
+export class WeirConsumer implements Consumer {
+  readonly #cluster: ClusterClient
+  readonly #settings: ConsumerSettings
+  readonly #reader: RecordReader
+  readonly #lookup: StartLookup<PendingPartition>
+  readonly #ready: Promise<void>
+  #started = false
+
+  constructor(cluster: ClusterClient, options: ConsumerOptions) {
+    this.#cluster = cluster
+    this.#settings = consumerSettings(options)
+    this.#reader = new RecordReader(
+      cluster, this.#settings, options.signal, (topic) => { this.#topicChanged(topic) })
+    this.#lookup = new StartLookup(cluster, this.#reader.lifetime, this.#settings, {
+      found: (starts) => { this.#begin(starts) },
+      failed: (error) => { this.#reader.fail(error) }
+    })
+    this.#ready = this.#start().catch((error: unknown) => { this.#reader.fail(error) })
+  }
+
+  get finished(): boolean {
+    return this.#started && this.#settings.until !== undefined && this.#lookup.isEmpty
+      && this.#reader.partitions.every(({ finished }) => finished)
+  }
+
+  async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
+    const records: ConsumedRecord[] = []
+    await this.#atHand(checkMaxWait(maxWaitMs), () => {
+      const next = this.#reader.next()
+      if (next !== undefined) records.push(next.record)
+      return next !== undefined
+    })
+    return records
+  }
+
+  /**
+   * As `poll`, but calls `visit` with each record, which is valid during the call only: for the command line, which
+   * prints very many. Ends early when `visit` returns false. Resolves with the number of calls.
+   */
+  pollEach(maxWaitMs: number, visit: (record: ConsumedRecord) => boolean): Promise<number> {
+    let goesOn = true
+    return this.#atHand(maxWaitMs, () => {
+      const next = goesOn ? this.#reader.nextInPlace() : undefined
+      if (next !== undefined) goesOn = visit(next)
+      return next !== undefined
+    })
+  }
+
+  /** Calls `take` until it returns false; when that was the first call, again once something has arrived. */
+  async #atHand(maxWaitMs: number, take: () => boolean): Promise<number> {
+    const deadlineMs = this.#cluster.nowMs + maxWaitMs
+    for (;;) {
+      let count = 0
+      const hasSpace = this.#reader.limitDecodedBytes()
+      while (count < POLL_RECORDS_MAX && hasSpace() && take()) count++
+      if (count > 0 || this.#over() || this.#cluster.nowMs >= deadlineMs) return count
+      await this.#reader.arrival(deadlineMs)
+    }
+  }
+
+  async* [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
+    for (;;) {
+      const next = this.#reader.next()
+      if (next !== undefined) yield next.record
+      else if (this.#over()) return
+      else await this.#reader.arrival(undefined)
+    }
+  }
+
+  async seek(topic: string, partition: number, position: Position): Promise<void> {
+    checkSeekPosition(position)
+    await this.#reader.lifetime.within(this.#ready)
+    const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
+    while (this.#reader.failure === undefined && this.#lookup.find(topic, partition) !== undefined) {
+      this.#reader.lifetime.check()
+      if (this.#cluster.nowMs >= deadlineMs) {
+        throw weirError('REQUEST_TIMED_OUT',
+          `no leader of ${topic}-${partition} responded within timeoutMs=${this.#cluster.timeoutMs}`,
+          '`weir partition list --unhealthy` shows which replicas are missing')
+      }
+      await this.#reader.arrival(deadlineMs)
+    }
+    if (this.#reader.failure !== undefined) throw this.#reader.failure
+    await this.#reader.seek(this.#known(topic, partition), position)
+  }
+
+  pause(topic: string, partition: number): void {
+    const pending = this.#lookup.find(topic, partition)
+    if (pending === undefined) this.#reader.pause(this.#known(topic, partition))
+    else pending.paused = true
+  }
+
+  resume(topic: string, partition: number): void {
+    const pending = this.#lookup.find(topic, partition)
+    if (pending === undefined) this.#reader.resume(this.#known(topic, partition))
+    else pending.paused = false
+  }
+
+  position(topic: string, partition: number): number | undefined {
+    return this.#reader.find(topic, partition)?.position
+  }
+
+  highWatermark(topic: string, partition: number): number | undefined {
+    return this.#reader.find(topic, partition)?.highWatermark
+  }
+
+  close(): Promise<void> {
+    this.#reader.end()
+    return Promise.resolve()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+
+  /** Calls `run` once when it is closed, for whatever reason. */
+  onEnd(run: () => void): void { this.#reader.lifetime.onEnd(run) }
+
+  /** True when no more records will come. Throws an error that no retry cures. */
+  #over(): boolean { return this.#reader.isOver || this.finished }
+
+  #known(topic: string, partition: number): FetchedPartition {
+    const found = this.#reader.find(topic, partition)
+    if (found !== undefined) return found
+    throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `${topic}-${partition} is not assigned to this consumer`,
+      this.#started ? 'name it in `partitions`' : 'wait for the first `poll`')
+  }
+
+  // ---- partitions -------------------------------------------------------------------------------------------
+
+  async #start(): Promise<void> {
+    const { lifetime } = this.#reader
+    const { partitions: named, topics } = this.#settings
+    const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
+    const cached = topics.filter((topic) => this.#cluster.topic(topic) !== undefined)
+    await lifetime.within(this.#checkNamedPartitions(deadlineMs))
+    const views = await lifetime.within(Promise.all(topics.map((topic) => this.#cluster.follow(topic, deadlineMs))))
+    this.#lookUp([...named, ...this.#assignmentsOf(views)], deadlineMs)
+    // Cached metadata may lack partitions. Refreshing it first would let a record that the program sends right after
+    // creating this consumer overtake the lookup of 'end'.
+    const latest = await lifetime.within(
+      Promise.all(cached.map((topic) => this.#cluster.followLatest(topic, deadlineMs))))
+    this.#lookUp(this.#assignmentsOf(latest).filter(({ partition, topic }) => !this.#has(topic, partition)), deadlineMs)
+    this.#started = true
+    for (const topic of new Set([...topics, ...named.map((one) => one.topic)])) this.#topicChanged(topic)
+    this.#reader.wake()
+  }
+
+  async #checkNamedPartitions(deadlineMs: number): Promise<void> {
+    for (const { partition, topic } of this.#settings.partitions) {
+      if (this.#cluster.partition(topic, partition) !== undefined && Number.isInteger(partition)) continue
+      const missing = checkPartition(await this.#cluster.followLatest(topic, deadlineMs, partition), partition)
+      if (missing !== undefined) throw missing
+    }
+  }
+
+  #assignmentsOf(views: readonly TopicView[]): readonly Assignment[] {
+    const { from, resetTo } = this.#settings
+    return views.flatMap(({ name: topic, partitions }) => (
+      partitions.map(({ partition }) => ({ topic, partition, from, resetTo }))))
+  }
+
+  /** `until` refers to the time of the start, so only without it is a lookup retried past `deadlineMs`. */
+  #lookUp(assignments: readonly Assignment[], deadlineMs: number): void {
+    this.#lookup.add(assignments.map((one) => ({ ...one, paused: false })),
+      this.#settings.until === undefined ? Infinity : deadlineMs)
+  }
+
+  #has(topic: string, partition: number): boolean {
+    return (this.#reader.find(topic, partition) ?? this.#lookup.find(topic, partition)) !== undefined
+  }
+
+  #begin(starts: readonly FoundStart<PendingPartition>[]): void {
+    for (const { end, request, start, topicId } of starts) {
+      if (!this.#lookup.remove(request)) continue
+      const partition = new FetchedPartition({ ...request, topicId }, start, end, request.resetTo)
+      partition.paused = request.paused
+      this.#reader.assign(partition)
+    }
+    for (const topic of new Set(starts.map(({ request }) => request.topic))) this.#topicChanged(topic)
+    this.#reader.wake()
+  }
+
+  /** Follows a re-created topic, and assigns the new partitions of a topic that is consumed as a whole. */
+  #topicChanged(topic: string): void {
+    const view = this.#cluster.topic(topic)
+    if (!this.#started || view === undefined) return
+    for (const partition of this.#reader.partitionsOf(topic)) {
+      if (partition.topicId !== view.topicId) this.#replace(partition, view)
+    }
+    const isWhole = this.#settings.topics.includes(topic)
+    for (const pending of this.#lookup.pending) {
+      const missing = pending.topic === topic ? checkPartition(view, pending.partition) : undefined
+      if (missing !== undefined && this.#lookup.remove(pending) && !isWhole) this.#reader.fail(missing)
+    }
+    if (this.#settings.until !== undefined || !isWhole) return
+    for (const { partition } of view.partitions) {
+      if (this.#has(topic, partition)) continue
+      this.#reader.assign(new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start'))
+    }
+  }
+
+  /** Replaces a partition of a deleted topic by that of the new topic `view`, which is read from its first record. */
+  #replace(deleted: FetchedPartition, view: TopicView): void {
+    const { partition, topic } = deleted
+    const { from, partitions, until } = this.#settings
+    if (until !== undefined) {
+      if (deleted.fetchOffset >= deleted.until) return
+      return this.#reader.fail(weirError('UNKNOWN_TOPIC_ID',
+        `topic ${topic} was deleted and re-created before it was read up to \`until\``, 'create a new consumer'))
+    }
+    this.#reader.unassign(deleted)
+    const named = partitions.find((one) => one.topic === topic && one.partition === partition)
+    const missing = checkPartition(view, partition)
+    if (missing !== undefined) return named === undefined ? undefined : this.#reader.fail(missing)
+    const replacement = new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start')
+    replacement.paused = deleted.paused
+    // A program that starts at an offset stores its offsets itself, and has to learn that they are no longer valid.
+    if (typeof (named?.from ?? from) === 'number') {
+      replacement.error = weirError('OFFSET_OUT_OF_RANGE', `topic ${topic} was deleted and re-created, so offset `
+        + `${deleted.position} of partition ${partition} no longer exists`, 'seek to a position in the new topic')
+    }
+    this.#reader.assign(replacement)
+  }
+}
+
+function checkPartition({ name, partitions: { length } }: TopicView, partition: number): WeirError | undefined {
+  return Number.isInteger(partition) && partition >= 0 && partition < length ? undefined
+    : weirError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} has partitions 0 to ${length - 1}, not ${partition}`)
+}

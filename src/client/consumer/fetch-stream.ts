@@ -1,0 +1,189 @@
+// The fetch stream from one broker, open while a partition is subscribed. The broker sends no more bytes than the
+// credit it was granted.
+
+import { assert } from '../../base/assert.ts'
+import { weirError, type WeirError } from '../../base/error-code.ts'
+import type { Clock, MessageStream, Network, Peer } from '../../ports.ts'
+import type { FetchResult, FetchStreamRequest, FetchStreamResponse, Isolation } from '../../rpc/messages.ts'
+import { methods } from '../../rpc/protos.ts'
+import type { CreditPool } from './fetch-credit.ts'
+import type { FetchedPartition } from './fetched-partition.ts'
+
+const FORM_BATCHES = 1
+const NEXT_SUBSCRIPTION_MAX = 2 ** 31 - 1
+
+/** The credit of one stream, in bytes. It outlives the stream until the consumer has handed out the last of them. */
+export interface Grant {
+  /** The broker may still send these. */
+  outstandingBytes: number
+  /** Handed out by the consumer and not yet granted again. */
+  owedBytes: number
+  /** Fetched and not handed out yet. */
+  bufferedBytes: number
+  open: boolean
+}
+
+export interface FetchStreamEvents {
+  /** One result, possibly with an error status. Its bytes count towards the grant until `handedOut`. */
+  fetched(partition: FetchedPartition, result: FetchResult, grant: Grant): void
+  /** The broker ended the subscription, or the stream is gone. */
+  ended(partition: FetchedPartition, error: WeirError): void
+}
+
+type Stream = MessageStream<FetchStreamRequest, FetchStreamResponse>
+
+export class FetchStream {
+  readonly address: string
+  readonly #isolation: Isolation
+  readonly #network: Network
+  readonly #clock: Clock
+  readonly #pool: CreditPool
+  readonly #events: FetchStreamEvents
+  /** The partitions to fetch from this broker, by subscription number. */
+  readonly #subscriptions = new Map<number, FetchedPartition>()
+  readonly #retryOpen = () => { this.#openIfWanted() }
+  #peer: Peer | undefined
+  #stream: Stream | undefined
+  #grant: Grant | undefined
+  #next = 1
+  #lastMessageMs = 0
+  #closed = false
+
+  constructor(
+    { address, isolation }: { readonly address: string; readonly isolation: Isolation }, network: Network, clock: Clock,
+    pool: CreditPool, events: FetchStreamEvents) {
+    this.address = address
+    this.#isolation = isolation
+    this.#network = network
+    this.#clock = clock
+    this.#pool = pool
+    this.#events = events
+  }
+
+  get subscriptions(): number { return this.#subscriptions.size }
+
+  /** How long nothing has arrived, ms; 0 without subscriptions. */
+  get silentMs(): number { return this.#subscriptions.size === 0 ? 0 : this.#clock.monotonicMs() - this.#lastMessageMs }
+
+  /** Fetches from `partition.fetchOffset` on. Returns the number for `unsubscribe`. */
+  subscribe(partition: FetchedPartition): number {
+    assert(this.#next < NEXT_SUBSCRIPTION_MAX, 'subscription numbers are left')
+    const id = this.#next++
+    if (this.#subscriptions.size === 0) this.#lastMessageMs = this.#clock.monotonicMs()
+    this.#subscriptions.set(id, partition)
+    if (this.#stream === undefined) this.#openIfWanted()
+    else this.#sendSubscribe(this.#stream, id, partition)
+    return id
+  }
+
+  unsubscribe(id: number): void {
+    if (!this.#subscriptions.delete(id) || this.#stream === undefined) return
+    if (this.#subscriptions.size > 0) this.#stream.send({ unsubscribe: id })
+    else this.#endStream('nothing to fetch here')
+  }
+
+  /** Reuses `bytes` of `grant`, which were handed out: as credit for this stream, or in the pool. */
+  handedOut(grant: Grant, bytes: number): void {
+    grant.bufferedBytes -= bytes
+    const held = grant.outstandingBytes + grant.owedBytes + grant.bufferedBytes + bytes
+    if (!grant.open || held > this.#pool.shareBytes) return this.#pool.giveBack(bytes)
+    grant.owedBytes += bytes
+    if (grant.owedBytes < this.#pool.shareBytes / 4 && grant.outstandingBytes > 0) return
+    grant.outstandingBytes += grant.owedBytes
+    this.#stream?.send({ creditBytes: grant.owedBytes })
+    grant.owedBytes = 0
+  }
+
+  /**
+   * Adjusts the credit to the stream's share, which changes with the number of brokers. A broker cannot return credit,
+   * so a stream that has too much is reopened.
+   */
+  adjustCredit(): void {
+    const grant = this.#grant
+    if (grant === undefined) return
+    const unusedBytes = grant.outstandingBytes + grant.owedBytes
+    if (this.#subscriptions.size === 0 || unusedBytes > this.#pool.shareBytes) {
+      this.#endStream('its credit is needed for other streams')
+      return this.#openIfWanted()
+    }
+    const addedBytes = this.#pool.takeMore(this.#pool.shareBytes - unusedBytes - grant.bufferedBytes)
+    if (addedBytes === 0) return
+    grant.outstandingBytes += addedBytes
+    this.#stream?.send({ creditBytes: addedBytes })
+  }
+
+  /** Drops the stream, which ends every subscription. */
+  reset(why: string): void { this.#stream?.destroy(why) }
+
+  close(): void {
+    this.#closed = true
+    this.#subscriptions.clear()
+    this.#pool.forget(this.#retryOpen)
+    this.#endStream('the consumer is closed')
+    this.#peer?.close()
+    this.#peer = undefined
+  }
+
+  #openIfWanted(): void {
+    if (this.#closed || this.#stream !== undefined || this.#subscriptions.size === 0) return
+    const creditBytes = this.#pool.take(this.#retryOpen)
+    if (creditBytes === 0) return
+    this.#peer ??= this.#network.dial(this.address)
+    const stream = this.#peer.open(methods.data.fetchStream)
+    const grant: Grant = { outstandingBytes: creditBytes, owedBytes: 0, bufferedBytes: 0, open: true }
+    this.#stream = stream
+    this.#grant = grant
+    this.#lastMessageMs = this.#clock.monotonicMs()
+    stream.handle({
+      message: (response) => { if (stream === this.#stream) this.#take(response, grant) },
+      end: () => { stream.end() },
+      close: (error) => { if (stream === this.#stream) this.#lost(error?.message ?? 'the broker ended it') }
+    })
+    stream.send({ open: { form: FORM_BATCHES, creditBytes, isolation: this.#isolation } })
+    for (const [id, partition] of this.#subscriptions) this.#sendSubscribe(stream, id, partition)
+  }
+
+  #sendSubscribe(stream: Stream, subscription: number, partition: FetchedPartition): void {
+    stream.send({ subscribe: { subscription, partition: {
+      topic: partition.topic, topicId: partition.topicId, partition: partition.partition, offset: partition.fetchOffset,
+      leaderEpoch: partition.leaderEpoch, maxBytes: 0 } } })
+  }
+
+  #take(response: FetchStreamResponse, grant: Grant): void {
+    this.#lastMessageMs = this.#clock.monotonicMs()
+    for (const result of response.partitions) {
+      const size = result.batches.length
+      grant.outstandingBytes -= size
+      grant.bufferedBytes += size
+      const partition = this.#subscriptions.get(result.subscription)
+      if (partition === undefined) this.handedOut(grant, size)
+      else this.#events.fetched(partition, result, grant)
+    }
+  }
+
+  /** Drops a subscription that the broker has ended. */
+  forget(id: number): void { this.#subscriptions.delete(id) }
+
+  #lost(why: string): void {
+    this.#releaseGrant()
+    const lost = [...this.#subscriptions.values()]
+    this.#subscriptions.clear()
+    const error = weirError('NETWORK_EXCEPTION', `the fetch stream from ${this.address} ended: ${why}`)
+    for (const partition of lost) this.#events.ended(partition, error)
+  }
+
+  #endStream(why: string): void {
+    const stream = this.#stream
+    this.#releaseGrant()
+    stream?.destroy(why)
+  }
+
+  #releaseGrant(): void {
+    const grant = this.#grant
+    this.#stream = undefined
+    this.#grant = undefined
+    if (grant === undefined) return
+    grant.open = false
+    this.#pool.giveBack(grant.outstandingBytes + grant.owedBytes)
+  }
+}

@@ -1,0 +1,276 @@
+// Reads the partitions that a consumer gives it, and hands out their records in the order they arrived. Knows how to
+// seek and pause. `ConsumerFetcher` fetches.
+
+import { deferred } from '../../base/async.ts'
+import { ErrorCode, fault, weirError, WeirError } from '../../base/error-code.ts'
+import { ChunkQueue, type Taken } from './chunk-queue.ts'
+import { ConsumerFetcher } from './consumer-fetcher.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { ConsumerSettings } from './consumer-settings.ts'
+import type { FetchedPartition } from './fetched-partition.ts'
+import { Lifetime } from '../lifetime.ts'
+import { nearestOffset, resolvePositions } from './offset-lookup.ts'
+import type { Isolation } from '../../rpc/messages.ts'
+import type { ConsumedRecord, Position } from '../types.ts'
+
+export interface Handed {
+  readonly partition: FetchedPartition
+  readonly record: ConsumedRecord
+}
+
+/** Reads its fields from the fetched bytes when they are asked for. */
+class CurrentRecord implements ConsumedRecord {
+  taken!: Taken
+  get topic(): string { return this.taken.partition.topic }
+  get partition(): number { return this.taken.partition.partition }
+  get offset(): number { return this.taken.record.offset }
+  get timestamp(): number { return this.taken.record.timestamp }
+  get key(): Uint8Array | null { return this.taken.record.key }
+  get value(): Uint8Array | null { return this.taken.record.value }
+  get headers(): ConsumedRecord['headers'] { return this.taken.record.headers }
+}
+
+export class RecordReader {
+  readonly lifetime: Lifetime
+  readonly #cluster: ClusterClient
+  readonly #fetcher: ConsumerFetcher
+  readonly #isolation: Isolation
+  readonly #maxBufferedBytes: number
+  readonly #chunks: ChunkQueue
+  readonly #current = new CurrentRecord()
+  readonly #partitions = new Map<string, Map<number, FetchedPartition>>()
+  readonly #stopWatching: () => void
+  /** Resolved, and replaced, when there may be records to hand out or reading has ended. */
+  #wakeUp = deferred<void>()
+  /** Why the consumer cannot go on. */
+  #failure: WeirError | undefined
+  /** Decompressed size of all records that were taken so far. */
+  #takenBytes = 0
+
+  constructor(
+    cluster: ClusterClient, settings: Pick<ConsumerSettings, 'isolation' | 'maxBufferedBytes' | 'raw'>,
+    signal: AbortSignal | undefined, topicChanged: (topic: string) => void) {
+    this.#cluster = cluster
+    this.#isolation = settings.isolation
+    this.#maxBufferedBytes = settings.maxBufferedBytes
+    this.lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
+    this.#fetcher = new ConsumerFetcher(cluster, this.lifetime, settings, {
+      fetched: (partition, bytes, nextOffset, source) => {
+        this.#chunks.push({ partition, generation: partition.generation, bytes, nextOffset, source })
+        this.wake()
+      },
+      stopped: (partition, error) => { void this.#stopped(partition, error) },
+      topicChanged
+    })
+    this.#chunks = new ChunkQueue(settings.raw, {
+      released: ({ source, bytes }) => { this.#fetcher.handedOut(source, bytes.length) },
+      finished: (partition) => { this.#fetcher.update(partition) },
+      failed: (partition, error) => { this.#failPartition(partition, error) }
+    })
+    this.#stopWatching = cluster.lifetime.onEnd((error) => {
+      this.#failure = error
+      this.end()
+    })
+    this.#followSignal(signal)
+  }
+
+  // ---- partitions -------------------------------------------------------------------------------------------
+
+  get partitions(): FetchedPartition[] {
+    return [...this.#partitions.values()].flatMap((partitions) => [...partitions.values()])
+  }
+
+  partitionsOf(topic: string): FetchedPartition[] { return [...this.#partitions.get(topic)?.values() ?? []] }
+
+  find(topic: string, partition: number): FetchedPartition | undefined {
+    return this.#partitions.get(topic)?.get(partition)
+  }
+
+  isAssigned(partition: FetchedPartition): boolean {
+    return this.find(partition.topic, partition.partition) === partition
+  }
+
+  assign(partition: FetchedPartition): void {
+    const { topic } = partition
+    const partitions = this.#partitions.get(topic) ?? new Map<number, FetchedPartition>()
+    partitions.set(partition.partition, partition)
+    this.#partitions.set(topic, partitions)
+    this.#fetcher.add(partition)
+  }
+
+  /** Drops what was fetched of the partition. */
+  unassign(partition: FetchedPartition): void {
+    this.#partitions.get(partition.topic)?.delete(partition.partition)
+    partition.generation++
+    this.#fetcher.remove(partition)
+    this.#chunks.purge()
+    this.wake()
+  }
+
+  pause(partition: FetchedPartition): void {
+    if (partition.paused) return
+    partition.paused = true
+    partition.generation++
+    partition.fetchOffset = partition.position
+    this.#fetcher.update(partition)
+    this.#chunks.purge()
+  }
+
+  resume(partition: FetchedPartition): void {
+    partition.paused = false
+    this.#fetcher.update(partition)
+  }
+
+  async seek(partition: FetchedPartition, position: Position): Promise<void> {
+    const { topic, topicId, partition: index } = partition
+    const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
+    const [place] = await this.lifetime.within(
+      resolvePositions(
+        this.#cluster, [{ topic, topicId, partition: index, position, isolation: this.#isolation }], deadlineMs))
+    this.moveTo(partition, place!.offset)
+  }
+
+  moveTo(partition: FetchedPartition, offset: number): void {
+    partition.moveTo(offset)
+    this.#fetcher.unsubscribe(partition)
+    this.#fetcher.update(partition)
+    this.#chunks.purge()
+    this.wake()
+  }
+
+  // ---- handing out ------------------------------------------------------------------------------------------
+
+  next(): Handed | undefined {
+    const taken = this.#take()
+    if (taken === undefined) return undefined
+    const { partition, record: { offset, timestamp, key, value, headers } } = taken
+    return { partition, record: {
+      topic: partition.topic, partition: partition.partition, offset, timestamp, key, value, headers } }
+  }
+
+  /** The next record, but valid only until the one after it is asked for: the same object stands for all. */
+  nextInPlace(): ConsumedRecord | undefined {
+    const taken = this.#take()
+    if (taken === undefined) return undefined
+    this.#current.taken = taken
+    return this.#current
+  }
+
+  #take(): Taken | undefined {
+    const taken = this.lifetime.over === undefined && this.#failure === undefined ? this.#chunks.take() : undefined
+    if (taken !== undefined) this.#takenBytes += taken.record.sizeBytes
+    return taken
+  }
+
+  /**
+   * For callers that collect records. The returned function is true until the records taken from now on reach
+   * `maxBufferedBytes`. Fetch credit does not bound them, because it counts compressed bytes.
+   */
+  limitDecodedBytes(): () => boolean {
+    const endBytes = this.#takenBytes + this.#maxBufferedBytes
+    return () => this.#takenBytes < endBytes
+  }
+
+  /** True when no more records will come. Throws an error that no retry cures. */
+  get isOver(): boolean {
+    if (this.#failure !== undefined) throw this.#failure
+    if (this.lifetime.over !== undefined) return true
+    for (const { error } of this.partitions) if (error !== undefined) throw error
+    return false
+  }
+
+  /** Resolves when there may be something to hand out, or at the deadline. */
+  arrival(deadlineMs: number | undefined): Promise<void> {
+    const { promise } = this.#wakeUp
+    if (deadlineMs === undefined) return promise
+    return new Promise((resolve) => {
+      const cancel = this.lifetime.after(deadlineMs - this.#cluster.nowMs, resolve)
+      void promise.then(() => {
+        cancel()
+        resolve()
+      })
+    })
+  }
+
+  wake(): void {
+    const waiting = this.#wakeUp
+    this.#wakeUp = deferred<void>()
+    waiting.resolve()
+  }
+
+  // ---- end --------------------------------------------------------------------------------------------------
+
+  /** Whoever asks for records gets this error from now on. */
+  fail(error: unknown): void {
+    this.#failure ??= error instanceof WeirError ? error
+      : new WeirError(fault('UNKNOWN_SERVER_ERROR', String(error)), error)
+    this.wake()
+  }
+
+  get failure(): WeirError | undefined { return this.#failure }
+
+  end(): void {
+    if (this.lifetime.over !== undefined) return
+    this.#stopWatching()
+    this.lifetime.end('consumer')
+    this.#fetcher.close()
+    for (const partition of this.partitions) partition.generation++
+    this.#chunks.purge()
+    this.wake()
+  }
+
+  #followSignal(signal: AbortSignal | undefined): void {
+    if (signal === undefined) return
+    const abort = () => {
+      this.#failure = weirError(
+        'INVALID_REQUEST', `the consumer is aborted: ${String(signal.reason)}`, 'make a new one')
+      this.end()
+    }
+    if (signal.aborted) return abort()
+    signal.addEventListener('abort', abort, { once: true })
+    this.lifetime.onEnd(() => { signal.removeEventListener('abort', abort) })
+  }
+
+  // ---- errors of partitions ---------------------------------------------------------------------------------
+
+  async #stopped(partition: FetchedPartition, error: WeirError): Promise<void> {
+    const { fetchOffset, generation, resetTo } = partition
+    if (error.code !== ErrorCode.OFFSET_OUT_OF_RANGE || resetTo === undefined) {
+      return this.#failPartition(partition, error)
+    }
+    // Meanwhile it may be moved, or a new leader may serve it.
+    const isAsItWas = () => partition.generation === generation && partition.fetchOffset === fetchOffset
+    try {
+      const offset = await this.lifetime.within(this.#offsetAfterReset(partition, resetTo))
+      if (isAsItWas()) this.#continue(partition, offset)
+    } catch (failure) {
+      // The consumer drops the partitions of a deleted topic.
+      if (!isAsItWas() || (failure as Partial<WeirError>).code === ErrorCode.UNKNOWN_TOPIC_ID) return
+      this.#failPartition(partition, failure instanceof WeirError ? failure : error)
+    }
+  }
+
+  async #offsetAfterReset(fetched: FetchedPartition, resetTo: Position | 'nearest'): Promise<number> {
+    const { fetchOffset, partition, topic, topicId } = fetched
+    const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
+    const nearest = await nearestOffset(this.#cluster, { topic, topicId, partition }, fetchOffset, deadlineMs)
+    // Only a former leader did not have it.
+    if (nearest === fetchOffset) return nearest
+    if (resetTo === 'nearest') return nearest > fetchOffset ? nearest : Math.min(nearest, fetched.position)
+    const wanted = { topic, topicId, partition, position: resetTo, isolation: this.#isolation }
+    return (await resolvePositions(this.#cluster, [wanted], deadlineMs))[0]!.offset
+  }
+
+  /** Continues fetching at `offset`. Records fetched before it are still handed out first. */
+  #continue(partition: FetchedPartition, offset: number): void {
+    if (offset < partition.fetchOffset || offset >= partition.until) return this.moveTo(partition, offset)
+    partition.fetchOffset = offset
+    this.#fetcher.update(partition)
+  }
+
+  #failPartition(partition: FetchedPartition, error: WeirError): void {
+    partition.error = error
+    this.#fetcher.update(partition)
+    this.wake()
+  }
+}

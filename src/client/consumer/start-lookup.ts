@@ -1,0 +1,147 @@
+// Looks up the offsets at which a consumer starts and stops reading its partitions. A partition without a leader stays
+// pending and is retried, without holding up the others.
+
+import { noop } from '../../base/async.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { ConsumerSettings } from './consumer-settings.ts'
+import { asWeirError, worthRetrying } from '../errors.ts'
+import type { Lifetime } from '../lifetime.ts'
+import { resolvePositions } from './offset-lookup.ts'
+import type { TopicPartition } from '../topic-partition.ts'
+import type { Position } from '../types.ts'
+
+/** Limit of one lookup at one leader, ms. */
+const ATTEMPT_TIMEOUT_MS = 5_000
+/** How long results wait for slower leaders, so that partitions are normally reported together, ms. */
+const BATCH_MS = 1_000
+
+export interface StartRequest extends TopicPartition {
+  /** Undefined: the topic that has the name when the lookup succeeds. */
+  readonly topicId?: string | undefined
+  readonly from: Position
+}
+
+export interface FoundStart<R> {
+  readonly request: R
+  readonly topicId: string
+  readonly start: number
+  /** Exclusive; Infinity without `until`. */
+  readonly end: number
+}
+
+export interface StartLookupEvents<R> {
+  /** The requests stay pending until `remove` is called. Some may have been removed already. */
+  found(starts: readonly FoundStart<R>[]): void
+  /** A lookup failed with an error that is not retriable, or its deadline has passed. */
+  failed(error: unknown): void
+}
+
+export class StartLookup<R extends StartRequest> {
+  readonly #cluster: ClusterClient
+  readonly #lifetime: Lifetime
+  readonly #settings: Pick<ConsumerSettings, 'isolation' | 'until'>
+  readonly #events: StartLookupEvents<R>
+  readonly #pending = new Map<string, R>()
+
+  constructor(cluster: ClusterClient, lifetime: Lifetime, settings: Pick<ConsumerSettings, 'isolation' | 'until'>,
+    events: StartLookupEvents<R>) {
+    this.#cluster = cluster
+    this.#lifetime = lifetime
+    this.#settings = settings
+    this.#events = events
+  }
+
+  get pending(): readonly R[] { return [...this.#pending.values()] }
+
+  get isEmpty(): boolean { return this.#pending.size === 0 }
+
+  find(topic: string, partition: number): R | undefined { return this.#pending.get(keyOf({ topic, partition })) }
+
+  /** Retries until `deadlineMs`, which may be Infinity, or until the requests are removed. */
+  add(requests: readonly R[], deadlineMs: number): void {
+    for (const request of requests) this.#pending.set(keyOf(request), request)
+    this.#run(requests, deadlineMs).catch((error: unknown) => {
+      if (this.#lifetime.over === undefined) this.#events.failed(asWeirError(error))
+    })
+  }
+
+  /** Returns false when the request was no longer pending. */
+  remove(request: R): boolean { return this.#isPending(request) && this.#pending.delete(keyOf(request)) }
+
+  #isPending(request: R): boolean { return this.#pending.get(keyOf(request)) === request }
+
+  async #run(requests: readonly R[], deadlineMs: number): Promise<void> {
+    for (let attempt = 0, left = requests; left.length > 0; attempt++) {
+      const { failed, failure } = await this.#attempt(left, deadlineMs)
+      if (failed.length === 0) return
+      await this.#lifetime.within(this.#cluster.pause(attempt, deadlineMs, failure))
+      await this.#lifetime.within(this.#cluster.refresh().catch(noop))
+      left = failed.filter((request) => this.#isPending(request))
+    }
+  }
+
+  /** Asks all leaders at once. Resolves with the requests to retry, and with one of their errors. */
+  async #attempt(requests: readonly R[], deadlineMs: number):
+    Promise<{ readonly failed: readonly R[]; readonly failure: unknown }> {
+    let found: readonly FoundStart<R>[] = []
+    let failed: readonly R[] = []
+    let failure: unknown
+    let isLate = false
+    const report = () => {
+      isLate = true
+      if (found.length > 0) this.#events.found(found)
+      found = []
+    }
+    const cancel = this.#lifetime.after(BATCH_MS, report)
+    await Promise.all(this.#byLeader(requests).map(async (group) => {
+      try {
+        const starts = await this.#lifetime.within(this.#lookUp(group, deadlineMs))
+        found = [...found, ...starts]
+      } catch (error) {
+        if (!worthRetrying(error)) throw error
+        failed = [...failed, ...group]
+        failure = error
+      }
+      if (isLate) report()
+    })).finally(cancel)
+    report()
+    return { failed, failure }
+  }
+
+  /** A partition that the metadata lacks fails its whole lookup, so such partitions are grouped by topic. */
+  #byLeader(requests: readonly R[]): readonly (readonly R[])[] {
+    const groups = new Map<string, R[]>()
+    for (const request of requests) {
+      const view = this.#cluster.topic(request.topic)
+      const isCurrent = request.topicId === undefined || request.topicId === view?.topicId
+      const address = isCurrent ? view?.partitions[request.partition]?.address : undefined
+      const key = address ?? `topic ${request.topic}`
+      if (!groups.has(key)) groups.set(key, [])
+      groups.get(key)!.push(request)
+    }
+    return [...groups.values()]
+  }
+
+  async #lookUp(requests: readonly R[], deadlineMs: number): Promise<readonly FoundStart<R>[]> {
+    const { isolation, until } = this.#settings
+    const attemptDeadlineMs = () => Math.min(deadlineMs, this.#cluster.nowMs + ATTEMPT_TIMEOUT_MS)
+    const topicIds: string[] = []
+    for (const { topic, topicId } of requests) {
+      const view = await this.#cluster.follow(topic, attemptDeadlineMs())
+      topicIds.push(topicId ?? view.topicId)
+    }
+    const resolve = (position: (request: R) => Position) => resolvePositions(this.#cluster,
+      requests.map((request, index) => ({
+        topic: request.topic, topicId: topicIds[index], partition: request.partition, position: position(request),
+        isolation })), attemptDeadlineMs())
+    // An offset needs no lookup, but a topic id from cached metadata must be confirmed by the leader.
+    await resolve(({ from, topicId }) => (topicId === undefined && typeof from === 'number' ? 'start' : 0))
+    // Resolve the ends first: records written meanwhile can then move only the starts, never an end.
+    const ends = until === undefined ? undefined : await resolve(() => until)
+    const starts = await resolve(({ from }) => from)
+    return requests.map((request, index) => (
+      { request, topicId: topicIds[index]!, start: starts[index]!.offset, end: ends?.[index]!.offset ?? Infinity }))
+  }
+}
+
+function keyOf({ partition, topic }: TopicPartition): string { return `${topic}-${partition}` }

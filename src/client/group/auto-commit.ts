@@ -1,0 +1,58 @@
+// The automatic commits of a group member: on a timer, and before it gives up partitions. A failure is reported and
+// does not stop the member, since the next commit covers the same records.
+
+import { WeirError } from '../../base/error-code.ts'
+import { emitWarning } from '../../os/warning.ts'
+import type { GroupSettings } from '../consumer/consumer-settings.ts'
+import type { FetchedPartition } from '../consumer/fetched-partition.ts'
+import type { GroupOffsets } from './group-offsets.ts'
+import type { Lifetime } from '../lifetime.ts'
+
+/** Longest time for an automatic commit, for which a rebalance waits, ms. */
+const TIMEOUT_MS = 5_000
+
+export class AutoCommit {
+  readonly #lifetime: Lifetime
+  readonly #settings: GroupSettings
+  readonly #offsets: GroupOffsets
+  readonly #fail: (error: unknown) => void
+  #isFailing = false
+
+  /** `fail` gets the errors that `onCommitError` throws. */
+  constructor(lifetime: Lifetime, settings: GroupSettings, offsets: GroupOffsets, fail: (error: unknown) => void) {
+    this.#lifetime = lifetime
+    this.#settings = settings
+    this.#offsets = offsets
+    this.#fail = fail
+    this.#commitLater()
+  }
+
+  /** Commits the processed records of these partitions, or of all, unless the program commits itself. Never rejects. */
+  async commit(only?: readonly FetchedPartition[]): Promise<void> {
+    if (!this.#settings.autoCommit && !this.#settings.atMostOnce) return
+    try {
+      await this.#offsets.commit(only, TIMEOUT_MS)
+      this.#isFailing = false
+    } catch (error) {
+      // Not awaited: the callback may close the consumer, which waits for this commit.
+      if (this.#lifetime.over === undefined) this.#report(error).catch(this.#fail)
+    }
+  }
+
+  async #report(error: unknown): Promise<void> {
+    if (!(error instanceof WeirError)) throw error
+    const { join: { group }, onCommitError } = this.#settings
+    if (onCommitError !== undefined) return onCommitError(error)
+    if (!this.#isFailing) {
+      emitWarning('WEIR_COMMIT_FAILED',
+        `failed to commit the offsets of group ${group}: ${error.name}: ${error.message}`)
+    }
+    this.#isFailing = true
+  }
+
+  #commitLater(): void {
+    this.#lifetime.after(this.#settings.commitIntervalMs, () => {
+      void this.commit().finally(() => { this.#commitLater() })
+    })
+  }
+}

@@ -1,0 +1,48 @@
+// Reports that a group member has been without a coordinator for the connection's `timeoutMs`. The member keeps
+// trying, so that it outlasts an outage.
+
+import { weirError } from '../../base/error-code.ts'
+import { emitWarning } from '../../os/warning.ts'
+import type { GroupSettings } from '../consumer/consumer-settings.ts'
+import type { Lifetime } from '../lifetime.ts'
+
+export class CoordinatorTimeout {
+  readonly #lifetime: Lifetime
+  readonly #settings: GroupSettings
+  readonly #timeoutMs: number
+  readonly #fail: (error: unknown) => void
+  /** Undefined while there is a coordinator. */
+  #cancel: (() => void) | undefined
+  #reason = ''
+  #hasJoined = false
+
+  /** Starts without a coordinator. `fail` gets the errors that `onCoordinatorTimeout` throws. */
+  constructor(lifetime: Lifetime, settings: GroupSettings, timeoutMs: number, fail: (error: unknown) => void) {
+    this.#lifetime = lifetime
+    this.#settings = settings
+    this.#timeoutMs = timeoutMs
+    this.#fail = fail
+    this.lost('no response')
+  }
+
+  /** The coordinator was lost, or another attempt to reach it failed. */
+  lost(reason: string): void {
+    this.#reason = reason
+    this.#cancel ??= this.#lifetime.after(this.#timeoutMs, () => { this.#report().catch(this.#fail) })
+  }
+
+  found(): void {
+    this.#cancel?.()
+    this.#cancel = undefined
+    this.#hasJoined = true
+  }
+
+  async #report(): Promise<void> {
+    const { join: { group }, onCoordinatorTimeout } = this.#settings
+    const error = weirError('REQUEST_TIMED_OUT',
+      `no coordinator of group ${group} was available within ${this.#timeoutMs} ms: ${this.#reason}`,
+      '`weir cluster health` shows what is down')
+    if (onCoordinatorTimeout === undefined) emitWarning('WEIR_COORDINATOR_TIMEOUT', error.message)
+    else await onCoordinatorTimeout(error, { hasJoined: this.#hasJoined })
+  }
+}

@@ -1,0 +1,344 @@
+// A consumer that shares topics with the other members of its group.
+//
+// A record counts as processed when the next one is requested, and only processed records are committed. Partitions are
+// revoked only while no record is being processed and no transaction includes the offsets of this member.
+
+import { noop } from '../../base/async.ts'
+import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
+import type { AssignedPartition, GroupPartition } from '../../rpc/messages.ts'
+import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
+import { AutoCommit } from './auto-commit.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { POLL_RECORDS_MAX } from '../consumer/consumer.ts'
+import { groupSettings, type GroupSettings } from '../consumer/consumer-settings.ts'
+import { CoordinatorTimeout } from './coordinator-timeout.ts'
+import { FetchedPartition } from '../consumer/fetched-partition.ts'
+import { GroupMembership } from './group-membership.ts'
+import { GroupOffsets } from './group-offsets.ts'
+import { PrecommittedRecords } from './precommitted-records.ts'
+import { RecordReader } from '../consumer/record-reader.ts'
+import { StartLookup, type FoundStart, type StartRequest } from '../consumer/start-lookup.ts'
+import type { TopicPartition } from '../topic-partition.ts'
+import { MemberTransactions, type TransactionOffsets } from '../transaction/transaction-offsets.ts'
+import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Position } from '../consumer/consumer-types.ts'
+
+/** An assigned partition whose start offset is not known yet. */
+interface PendingPartition extends AssignedPartition, StartRequest { readonly memberId: string }
+
+export class WeirGroupConsumer implements GroupConsumer {
+  readonly #cluster: ClusterClient
+  readonly #settings: GroupSettings
+  readonly #reader: RecordReader
+  readonly #lookup: StartLookup<PendingPartition>
+  readonly #membership: GroupMembership
+  readonly #offsets: GroupOffsets
+  readonly #autoCommit: AutoCommit
+  readonly #transactions: MemberTransactions
+  /** Stays empty unless delivery is at most once. */
+  readonly #precommitted: PrecommittedRecords
+  /** A revocation that waits for the program. Once it is overdue, it no longer waits for transactions. */
+  #revocation: { isOverdue: boolean; start(): void } | undefined
+  /** Pending while partitions are revoked or assigned, which includes the callbacks. Polls wait for it. */
+  #handover: Promise<void> | undefined
+  /** True while the member renews its session after the event loop was blocked. */
+  #isCatchingUp = false
+  /** The latest rejection of `commit` because this member had lost partitions. */
+  #staleCommit: WeirError | undefined
+  /** Set by `close`, and after a fatal error. */
+  #leaving: Promise<void> | undefined
+  #isClosed = false
+
+  constructor(cluster: ClusterClient, options: GroupConsumerOptions) {
+    this.#cluster = cluster
+    this.#settings = groupSettings(options)
+    const { join, topics } = this.#settings
+    const failed = (error: unknown) => { this.#fail(error) }
+    // The coordinator reacts to changes of topics.
+    this.#reader = new RecordReader(cluster, this.#settings, options.signal, noop)
+    const { lifetime } = this.#reader
+    for (const topic of topics) lifetime.within(cluster.follow(topic, cluster.nowMs + cluster.timeoutMs)).catch(failed)
+    this.#lookup = new StartLookup(cluster, lifetime, this.#settings, {
+      found: (starts) => { this.#membership.runStep(() => this.#runHandover(() => this.#assign(starts))) }, failed })
+    this.#membership = new GroupMembership(cluster, lifetime, join, {
+      coordinator: new CoordinatorTimeout(lifetime, this.#settings, cluster.timeoutMs, failed),
+      held: () => [...this.#reader.partitions, ...this.#lookup.pending],
+      rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned), failed })
+    this.#offsets = new GroupOffsets(cluster, join.group, this.#reader, this.#membership)
+    this.#autoCommit = new AutoCommit(lifetime, this.#settings, this.#offsets, failed)
+    this.#transactions = new MemberTransactions(this.#offsets, { ended: () => { this.#checkIdle() }, failed })
+    this.#precommitted = new PrecommittedRecords(this.#reader, this.#offsets)
+    lifetime.onEnd(() => { this.#markProcessed() })
+  }
+
+  // ---- delivery ---------------------------------------------------------------------------------------------
+
+  async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
+    return this.#take(POLL_RECORDS_MAX, this.#cluster.nowMs + checkMaxWait(maxWaitMs))
+  }
+
+  async* [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
+    try {
+      for (;;) {
+        const [record] = await this.#take(1, undefined)
+        if (record === undefined) return
+        yield record
+      }
+    } finally {
+      if (this.#offsets.isProcessing) this.#transactions.noteLoopLeft()
+      this.#offsets.rewindUnprocessed()
+      this.#checkIdle()
+    }
+  }
+
+  async #take(max: number, deadlineMs: number | undefined): Promise<readonly ConsumedRecord[]> {
+    this.#transactions.notePoll()
+    this.#markProcessed()
+    if (!this.#isCatchingUp && this.#membership.heartbeats.hasStalled) void this.#catchUp()
+    for (;;) {
+      while (this.#handover !== undefined) await this.#handover
+      // The last commit is under way: the next member would get any further record again.
+      if (this.#isClosed) return []
+      if (!this.#isCatchingUp) {
+        const commit = this.#settings.atMostOnce ? this.#precommitted.prepare() : undefined
+        if (commit !== undefined) {
+          // Partitions that this member has lost are about to be revoked.
+          await commit.catch((error: unknown) => { if (!this.#isClosed && !isStale(error)) throw error })
+          continue
+        }
+        const records = this.#settings.atMostOnce ? this.#precommitted.take(max) : this.#takeFetched(max)
+        if (records.length > 0) return records
+      }
+      if (this.#reader.isOver || this.finished || this.#cluster.nowMs >= (deadlineMs ?? Infinity)) return []
+      await this.#reader.arrival(deadlineMs)
+    }
+  }
+
+  #takeFetched(max: number): ConsumedRecord[] {
+    const records: ConsumedRecord[] = []
+    const hasSpace = this.#reader.limitDecodedBytes()
+    while (records.length < max && hasSpace()) {
+      const next = this.#reader.next()
+      if (next === undefined) break
+      this.#offsets.markDelivered(next)
+      records.push(next.record)
+    }
+    return records
+  }
+
+  /** Renews the session and commits, before the next record blocks the event loop again. */
+  async #catchUp(): Promise<void> {
+    this.#isCatchingUp = true
+    await this.#membership.heartbeats.catchUp().then(() => this.#autoCommit.commit(), noop)
+    this.#isCatchingUp = false
+    this.#reader.wake()
+  }
+
+  #markProcessed(): void {
+    this.#offsets.markProcessed()
+    this.#checkIdle()
+  }
+
+  /** Starts whatever had to wait for the end of a record or transaction. */
+  #checkIdle(): void {
+    if (this.#offsets.isProcessing) return
+    if (!this.#transactions.isOpen || this.#revocation?.isOverdue === true) this.#revocation?.start()
+    if (this.#reader.failure === undefined || this.#transactions.isOpen || this.#handover !== undefined) return
+    this.#leaving ??= this.#leave().catch(noop)
+  }
+
+  // ---- partitions -------------------------------------------------------------------------------------------
+
+  async #rebalance(revoked: readonly GroupPartition[], assigned: () => readonly AssignedPartition[]): Promise<void> {
+    const held = revoked.flatMap(({ partition, topic }) => {
+      const pending = this.#lookup.find(topic, partition)
+      if (pending !== undefined) this.#lookup.remove(pending)
+      return this.#reader.find(topic, partition) ?? []
+    })
+    if (held.length > 0) await this.#revokeWhenIdle(held)
+    const { memberId } = this.#membership
+    this.#lookup.add(assigned()
+      .filter(({ partition, topic }) => !(this.#reader.find(topic, partition) ?? this.#lookup.find(topic, partition)))
+      .map((one) => ({ ...one, memberId, from: one.offset < 0 ? this.#settings.from : one.offset })), Infinity)
+    this.#reader.wake()
+  }
+
+  /** Until the revocation starts, polls continue to deliver the records of these partitions. */
+  #revokeWhenIdle(partitions: readonly FetchedPartition[]): Promise<void> {
+    return new Promise((resolve) => {
+      const revocation = {
+        isOverdue: false,
+        start: () => {
+          cancel()
+          this.#revocation = undefined
+          resolve(this.#runHandover(() => this.#revoke(partitions)))
+        }
+      }
+      const cancel = this.#reader.lifetime.after(this.#settings.join.rebalanceTimeoutMs, () => {
+        revocation.isOverdue = true
+        this.#checkIdle()
+      })
+      this.#revocation = revocation
+      this.#checkIdle()
+    })
+  }
+
+  /** Blocks polls at once. A failure of `change` is fatal. */
+  #runHandover(change: () => Promise<void>): Promise<void> {
+    const changed = Promise.resolve().then(change)
+    this.#handover = changed.catch((error: unknown) => { this.#fail(error) }).finally(() => {
+      this.#handover = undefined
+      this.#reader.wake()
+      this.#checkIdle()
+    })
+    return this.#handover.then(() => changed)
+  }
+
+  async #revoke(partitions: readonly FetchedPartition[]): Promise<void> {
+    // Let a transaction that has just ended return first: `onRevoked` may start the next one.
+    await new Promise<void>((resolve) => { this.#cluster.ports.timers.soon(resolve) })
+    // Leaving gives up all partitions.
+    if (this.#leaving !== undefined) return this.#leaving.catch(noop)
+    this.#precommitted.putBack(partitions)
+    try {
+      await this.#settings.onRevoked?.(partitions.map(nameOf))
+    } catch (error) {
+      // The callback cannot know that the partitions are already lost, so a `commit` that finds this out is not fatal.
+      if (!isStale(error) || error !== this.#staleCommit) throw error
+    }
+    await this.#autoCommit.commit(partitions)
+    await this.#membership.commitsSettled()
+    for (const partition of partitions) {
+      this.#transactions.noteRevoked(partition)
+      this.#reader.unassign(partition)
+    }
+  }
+
+  async #assign(starts: readonly FoundStart<PendingPartition>[]): Promise<void> {
+    if (this.#leaving !== undefined) return
+    const added = starts.filter(({ request }) => this.#lookup.remove(request))
+    for (const { end, request, start, topicId } of added) {
+      const partition = new FetchedPartition({ ...request, topicId }, start, end, 'nearest')
+      this.#offsets.track(partition, request.memberId, request.offset)
+      this.#reader.assign(partition)
+    }
+    if (added.length > 0) await this.#settings.onAssigned?.(added.map(({ request }) => nameOf(request)))
+  }
+
+  // ---- offsets ----------------------------------------------------------------------------------------------
+
+  async commit(): Promise<void> {
+    // After a failure the positions may be past records that were to be redelivered.
+    if (this.#reader.failure !== undefined) throw this.#reader.failure
+    this.#markProcessed()
+    try {
+      await this.#offsets.commitPositions()
+    } catch (error) {
+      if (isStale(error)) this.#staleCommit = error
+      throw error
+    }
+  }
+
+  /** The current positions, for a transaction that commits them. See `MemberTransactions.take`. */
+  offsetsForTransaction(earlier: TransactionOffsets | undefined): TransactionOffsets {
+    if (this.#settings.autoCommit || this.#settings.atMostOnce) {
+      throw weirError('INVALID_REQUEST', 'this consumer commits by itself, not with a transaction',
+        'give it autoCommit: false, and no delivery')
+    }
+    if (this.#reader.failure !== undefined) throw this.#reader.failure
+    return this.#transactions.take(earlier)
+  }
+
+  // ---- the rest of a consumer -------------------------------------------------------------------------------
+
+  get finished(): boolean {
+    if (this.#settings.until === undefined || this.#handover !== undefined) return false
+    const { partitions } = this.#reader
+    return this.#lookup.isEmpty && this.#precommitted.isEmpty && partitions.length > 0
+      && partitions.every(({ finished }) => finished)
+  }
+
+  async seek(topic: string, partition: number, position: Position): Promise<void> {
+    checkSeekPosition(position)
+    const found = this.#known(topic, partition)
+    this.#offsets.markProcessed(found)
+    this.#precommitted.putBack([found])
+    await this.#reader.seek(found, position)
+  }
+
+  pause(topic: string, partition: number): void {
+    const found = this.#known(topic, partition)
+    this.#reader.pause(found)
+    this.#precommitted.putBack([found])
+  }
+
+  resume(topic: string, partition: number): void { this.#reader.resume(this.#known(topic, partition)) }
+
+  position(topic: string, partition: number): number | undefined {
+    const found = this.#reader.find(topic, partition)
+    return this.#precommitted.nextOffset(found) ?? found?.position
+  }
+
+  highWatermark(topic: string, partition: number): number | undefined {
+    return this.#reader.find(topic, partition)?.highWatermark
+  }
+
+  get assignment(): readonly TopicPartition[] { return this.#reader.partitions.map(nameOf) }
+
+  close(): Promise<void> {
+    this.#isClosed = true
+    this.#leaving ??= this.#leave()
+    return this.#leaving
+  }
+
+  /** Polls reject from now on, and the member leaves its group as soon as the program is idle. */
+  #fail(error: unknown): void {
+    if (this.#reader.lifetime.over !== undefined) return
+    this.#reader.fail(error)
+    this.#checkIdle()
+  }
+
+  async #leave(): Promise<void> {
+    if (this.#reader.lifetime.over !== undefined) return
+    const { partitions } = this.#reader
+    this.#transactions.noteLeaving()
+    this.#offsets.rewindUnprocessed()
+    this.#precommitted.putBack(partitions)
+    this.#reader.wake()
+    // Lets the caller set `#leaving` before the callback runs.
+    await Promise.resolve()
+    try {
+      if (partitions.length > 0) {
+        await this.#settings.onRevoked?.(partitions.map(nameOf))
+        await this.#autoCommit.commit()
+      }
+      // A stall may have cost the stream, and the coordinator would keep the member until its session expires.
+      const { heartbeats } = this.#membership
+      if (this.#isCatchingUp || heartbeats.hasStalled) await heartbeats.catchUp().catch(noop)
+      await this.#membership.leave()
+    } catch (error) {
+      // The records that were put back are still committed, and would be lost.
+      if (this.#settings.atMostOnce) await this.#autoCommit.commit()
+      throw error
+    } finally {
+      this.#reader.end()
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+
+  /** Calls `run` once when it is closed, for whatever reason. */
+  onEnd(run: () => void): void { this.#reader.lifetime.onEnd(run) }
+
+  #known(topic: string, partition: number): FetchedPartition {
+    const found = this.#reader.find(topic, partition)
+    if (found !== undefined) return found
+    throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `${topic}-${partition} is not assigned to this member`,
+      '`onAssigned` and `onRevoked` say what is')
+  }
+}
+
+function isStale(error: unknown): error is WeirError {
+  return error instanceof WeirError && error.code === ErrorCode.STALE_MEMBER_EPOCH
+}
+
+function nameOf({ partition, topic }: TopicPartition): TopicPartition { return { topic, partition } }

@@ -1,0 +1,155 @@
+// The offsets of a group member: which records were delivered, which of them are processed, and which are committed.
+
+import { weirError } from '../../base/error-code.ts'
+import type { OffsetToCommit, Transaction } from '../../rpc/messages.ts'
+import { methods } from '../../rpc/protos.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import type { FetchedPartition } from '../consumer/fetched-partition.ts'
+import type { GroupMembership } from './group-membership.ts'
+import type { Handed, RecordReader } from '../consumer/record-reader.ts'
+
+interface Progress {
+  /** The member to which the partition was assigned. */
+  readonly memberId: string
+  /** Where that member began to read. */
+  readonly start: number
+  /** Undefined when nothing is committed, or when the outcome of a commit is unknown. */
+  committed: number | undefined
+  /** The offset after the last record that was delivered; -1 before the first. */
+  deliveredEnd: number
+}
+
+export type Positions = ReadonlyMap<FetchedPartition, number>
+
+export class GroupOffsets {
+  readonly #cluster: ClusterClient
+  readonly #group: string
+  readonly #reader: RecordReader
+  readonly #membership: GroupMembership
+  readonly #progress = new WeakMap<FetchedPartition, Progress>()
+  /** For each partition, the offset of the first record that was delivered and is still being processed. */
+  readonly #processing = new Map<FetchedPartition, number>()
+
+  constructor(cluster: ClusterClient, group: string, reader: RecordReader, membership: GroupMembership) {
+    this.#cluster = cluster
+    this.#group = group
+    this.#reader = reader
+    this.#membership = membership
+  }
+
+  /** Starts tracking a partition at its position. `committed` is -1 when the group has no offset for it. */
+  track(partition: FetchedPartition, memberId: string, committed: number): void {
+    this.#progress.set(partition, {
+      memberId, start: partition.position, committed: committed < 0 ? undefined : committed, deliveredEnd: -1 })
+  }
+
+  #of(partition: FetchedPartition): Progress { return this.#progress.get(partition)! }
+
+  // ---- processing -------------------------------------------------------------------------------------------
+
+  get isProcessing(): boolean { return this.#processing.size > 0 }
+
+  /** The partitions with records that are being processed. */
+  get processing(): readonly FetchedPartition[] { return [...this.#processing.keys()] }
+
+  markDelivered({ partition, record: { offset } }: Handed): void {
+    if (!this.#processing.has(partition)) this.#processing.set(partition, offset)
+    this.#of(partition).deliveredEnd = offset + 1
+  }
+
+  /** Marks the delivered records of one partition, or of all, as processed. */
+  markProcessed(partition?: FetchedPartition): void {
+    if (partition === undefined) this.#processing.clear()
+    else this.#processing.delete(partition)
+  }
+
+  /** Moves back to the first records that were not processed, so that they are redelivered. */
+  rewindUnprocessed(): void {
+    for (const [partition, offset] of this.#processing) {
+      if (this.#reader.isAssigned(partition)) this.#reader.moveTo(partition, offset)
+    }
+    this.#processing.clear()
+  }
+
+  hasUncommittedRecords(partition: FetchedPartition): boolean {
+    const { committed, deliveredEnd, start } = this.#of(partition)
+    return Math.min(deliveredEnd, partition.position) > (committed ?? start)
+  }
+
+  // ---- commits ----------------------------------------------------------------------------------------------
+
+  get positions(): Positions {
+    return new Map(this.#reader.partitions.map((partition) => [partition, partition.position]))
+  }
+
+  /** Commits the processed records of these partitions, or of all. */
+  commit(only?: readonly FetchedPartition[], timeoutMs = this.#cluster.timeoutMs): Promise<void> {
+    let sent: Positions = new Map()
+    return this.#membership.commit({
+      pending: () => {
+        sent = this.#uncommitted(new Map((only ?? this.#reader.partitions).map((partition) => (
+          [partition, this.#processing.get(partition) ?? partition.position]))))
+        // The coordinator would accept them if it has assigned the partitions to this client again.
+        for (const partition of sent.keys()) this.#membership.checkIsMember(this.#of(partition).memberId)
+        for (const partition of sent.keys()) this.#of(partition).committed = undefined
+        return [...sent].map(offsetToCommit)
+      },
+      committed: () => { for (const [partition, offset] of sent) this.#of(partition).committed = offset }
+    }, this.#cluster.nowMs + timeoutMs)
+  }
+
+  /** Commits the current positions. Rejects when a partition is revoked before its position is committed. */
+  async commitPositions(): Promise<void> {
+    const { positions } = this
+    await this.commit()
+    for (const [partition, offset] of positions) {
+      if (this.#reader.isAssigned(partition) || (this.#of(partition).committed ?? -1) >= offset) continue
+      throw weirError('STALE_MEMBER_EPOCH', `${partition.topic}-${partition.partition} was revoked before its offset `
+        + 'was committed', 'its uncommitted records are redelivered to its next owner')
+    }
+  }
+
+  /** Leaves out the partitions that are no longer assigned, and the offsets that are committed already. */
+  #uncommitted(positions: Positions): Positions {
+    return new Map([...positions].filter(([partition, offset]) => (
+      this.#reader.isAssigned(partition) && this.#of(partition).committed !== offset)))
+  }
+
+  // ---- transactions -----------------------------------------------------------------------------------------
+
+  /** Adds the offsets to a transaction. Resolves with false when there was nothing to add. */
+  async commitIn(transaction: Transaction, positions: Positions, deadlineMs: number): Promise<boolean> {
+    const pending = [...this.#uncommitted(positions)]
+    for (const memberId of new Set(pending.map(([partition]) => this.#of(partition).memberId))) {
+      const offsets = pending.filter(([partition]) => this.#of(partition).memberId === memberId).map(offsetToCommit)
+      await this.#membership.commitIn(transaction, memberId, offsets, deadlineMs)
+    }
+    return pending.length > 0
+  }
+
+  /** A transaction has committed these offsets. */
+  markCommitted(positions: Positions): void {
+    for (const [partition, offset] of positions) this.#of(partition).committed = offset
+  }
+
+  /** Moves back to the committed offsets. They are fetched, because a failed transaction may still have committed. */
+  async rewindToCommitted(): Promise<void> {
+    const { lifetime, partitions } = this.#reader
+    if (partitions.length === 0 || lifetime.over !== undefined) return
+    const found = await lifetime.within(this.#cluster.callBroker(methods.groups.fetchOffsets,
+      { group: this.#group, partitions: partitions.map(({ partition, topic }) => ({ topic, partition })) },
+      this.#cluster.nowMs + this.#cluster.timeoutMs))
+    for (const [index, { offset }] of found.partitions.entries()) {
+      const partition = partitions[index]!
+      const progress = this.#of(partition)
+      progress.committed = offset < 0 ? undefined : offset
+      progress.deliveredEnd = -1
+      this.#processing.delete(partition)
+      this.#reader.moveTo(partition, progress.committed ?? progress.start)
+    }
+  }
+}
+
+function offsetToCommit([{ partition, topic, topicId }, offset]: readonly [FetchedPartition, number]): OffsetToCommit {
+  return { topic, topicId, partition, offset, metadata: '' }
+}

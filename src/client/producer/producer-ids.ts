@@ -1,0 +1,79 @@
+// The producer ids of one idempotent producer. All partitions share one id; a partition whose sequence numbers must
+// restart at 0 gets a new id.
+
+import type { Transaction } from '../../rpc/messages.ts'
+import { methods } from '../../rpc/protos.ts'
+import type { ProducerIdAndEpoch } from './batches.ts'
+import type { Lifetime } from '../lifetime.ts'
+import type { PartitionQueue } from './partition-queue.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+
+const CALL_TIMEOUT_MS = 10_000
+const RETRY_MAX_MS = 2_000
+
+const NO_TRANSACTIONS = { transactionalId: '', timeoutMs: 0 }
+
+/** Where a sender gets the producer ids of its queues from. */
+export interface ProducerIdSource {
+  /** Why the latest request for an id failed; undefined when it succeeded. */
+  readonly failure: Error | undefined
+  /** To which everything belongs that is sent; undefined without one. */
+  readonly transaction: Transaction | undefined
+  /** An id that `queue` has not used before; undefined while there is none. */
+  take(queue: PartitionQueue): ProducerIdAndEpoch | undefined
+}
+
+export class ProducerIds implements ProducerIdSource {
+  readonly transaction = undefined
+  readonly #cluster: ClusterClient
+  readonly #lifetime: Lifetime
+  /** Called for each queue that `take` left waiting, once an id has arrived. */
+  readonly #onArrival: (queue: PartitionQueue) => void
+  readonly #used = new WeakMap<PartitionQueue, ProducerIdAndEpoch>()
+  readonly #waiting = new Set<PartitionQueue>()
+  #current: ProducerIdAndEpoch | undefined
+  #asking = false
+  #failure: Error | undefined
+
+  constructor(cluster: ClusterClient, lifetime: Lifetime, onArrival: (queue: PartitionQueue) => void) {
+    this.#cluster = cluster
+    this.#lifetime = lifetime
+    this.#onArrival = onArrival
+  }
+
+  get failure(): Error | undefined { return this.#failure }
+
+  take(queue: PartitionQueue): ProducerIdAndEpoch | undefined {
+    if (this.#current !== undefined && this.#used.get(queue) !== this.#current) {
+      this.#used.set(queue, this.#current)
+      return this.#current
+    }
+    this.#waiting.add(queue)
+    if (!this.#asking) void this.#ask()
+    return undefined
+  }
+
+  async #ask(): Promise<void> {
+    this.#asking = true
+    for (let attempt = 0; this.#lifetime.over === undefined; attempt++) {
+      const deadlineMs = this.#cluster.nowMs + CALL_TIMEOUT_MS
+      try {
+        const response = await this.#cluster.callBroker(
+          methods.transactions.initProducerId, NO_TRANSACTIONS, deadlineMs)
+        this.#current = { producerId: response.producerId, producerEpoch: response.producerEpoch }
+        this.#failure = undefined
+        break
+      } catch (error) {
+        // Records that wait for the id have their own deadline.
+        if (!(error instanceof Error)) throw error
+        this.#failure = error
+        const waitMs = Math.min(100 * 2 ** attempt, RETRY_MAX_MS)
+        await this.#lifetime.sleep(waitMs).catch(() => { /* the loop condition sees that the producer ended */ })
+      }
+    }
+    this.#asking = false
+    const waiting = [...this.#waiting]
+    this.#waiting.clear()
+    for (const queue of waiting) this.#onArrival(queue)
+  }
+}

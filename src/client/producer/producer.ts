@@ -1,0 +1,421 @@
+// The producer: accepts records within a memory limit, chooses their partitions and collects them in batches. `Sender`
+// sends the batches.
+
+import { Fifo } from '../../base/fifo.ts'
+import { weirError, WeirError } from '../../base/error-code.ts'
+import { recordSizeUpperBound, type NewRecord } from '../../records/builder.ts'
+import { Batch, RECORD_OVERHEAD_BYTES, type RecordGroup, type Waiter } from './batches.ts'
+import { callUserFunction } from '../callbacks.ts'
+import { FlushTracker } from './flush-tracker.ts'
+import { ProducerIds, type ProducerIdSource } from './producer-ids.ts'
+import { Lifetime } from '../lifetime.ts'
+import { producerSettings, type ProducerSettings } from './producer-settings.ts'
+import { PartitionQueue } from './partition-queue.ts'
+import { partitionForKey, StickyPartition, type PartitionChooser } from './partitioner.ts'
+import type { ClusterClient } from '../cluster/cluster-client.ts'
+import { copyRecord, toRecord } from './to-record.ts'
+import { Sender } from './sender.ts'
+import type { Delivery, OutgoingRecord, Producer, ProducerOptions, ProducerStats, TopicPartition } from '../types.ts'
+
+/** Most `send` calls that may wait for memory; further ones are refused at once. */
+const BLOCKED_MAX = 2_000_000
+const IDLE_TIMEOUT_MS = 5_000
+
+interface Pending {
+  readonly topic: string
+  /** Undefined: chosen once the partitions of the topic are known. */
+  readonly partition: number | undefined
+  readonly count: number
+  readonly bytes: number
+  readonly flushRound: number
+  readonly deadlineMs: number
+}
+interface PendingRecord extends Pending {
+  readonly outgoing: OutgoingRecord
+  readonly record: NewRecord
+  readonly waiter: Waiter
+}
+interface PendingGroup extends Pending {
+  readonly partition: number
+  readonly record: undefined
+  readonly group: RecordGroup
+}
+type PendingEntry = PendingRecord | PendingGroup
+
+interface TopicState {
+  readonly name: string
+  readonly queues: PartitionQueue[]
+  readonly sticky: StickyPartition
+  /** Records that wait for the metadata of the topic, in order. `#placeWaiting` runs while there are any. */
+  readonly waiting: PendingEntry[]
+}
+
+export class WeirProducer implements Producer {
+  readonly #cluster: ClusterClient
+  readonly #lifetime: Lifetime
+  readonly #settings: ProducerSettings
+  readonly #sender: Sender
+  readonly #topics = new Map<string, TopicState>()
+  readonly #blocked = new Fifo<PendingEntry>(BLOCKED_MAX)
+  readonly #flushes = new FlushTracker()
+  readonly #counts = { sent: 0, acknowledged: 0, failed: 0, retries: 0, bufferedBytes: 0 }
+  readonly #stopWatching: () => void
+  #cancelBlockTimer: (() => void) | undefined
+  #flushing = 0
+  #closing: Promise<void> | undefined
+
+  constructor(cluster: ClusterClient, options: ProducerOptions) {
+    this.#cluster = cluster
+    this.#settings = producerSettings(options)
+    this.#lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
+    const producerIds = this.#settings.idempotent
+      ? new ProducerIds(cluster, this.#lifetime, (queue) => { this.#sender.schedule(queue) }) : undefined
+    this.#sender = new Sender(cluster, this.#lifetime, this.#settings, producerIds, {
+      settled: (batch, ok) => { this.#settled(batch, ok) },
+      retried: () => { this.#counts.retries++ },
+      closed: (batch) => { this.#batchClosed(batch) }
+    })
+    this.#stopWatching = cluster.lifetime.onEnd((error) => { this.#end(error) })
+  }
+
+  get stats(): ProducerStats { return { ...this.#counts } }
+
+  send(outgoing: OutgoingRecord): Promise<Delivery> {
+    return new Promise((resolve, reject) => {
+      const over = this.#over()
+      if (over !== undefined) return reject(over)
+      try {
+        this.#take(outgoing, { resolve, reject })
+      } catch (error) {
+        reject(error)
+      }
+    })
+  }
+
+  /**
+   * Sends records that belong together much faster than one by one. Throws as `send` rejects. For the command line.
+   */
+  sendGroup({ topic, partition }: TopicPartition, group: RecordGroup): void {
+    const { count, sizeBytes } = group.records
+    const over = this.#over()
+    if (over !== undefined) return group.settled(0, count, over)
+    this.#enqueue({
+      topic, partition, record: undefined, group, count, bytes: sizeBytes + RECORD_OVERHEAD_BYTES,
+      flushRound: this.#flushes.current, deadlineMs: this.#cluster.nowMs + this.#settings.maxBlockMs })
+  }
+
+  /** Everything that is sent from now on belongs to the transaction of `ids`. Call it after a flush. */
+  beginTransaction(ids: ProducerIdSource): void {
+    for (const { queues } of this.#topics.values()) for (const queue of queues) queue.forgetProducerId()
+    this.#sender.takeIdsFrom(ids)
+  }
+
+  /** Gives up at once: what has no answer yet fails with `error`, and may be in the log. */
+  discard(error: WeirError): void { this.#end(error) }
+
+  /** For a caller of `sendGroup`, which chooses the partitions itself. Waits for the topic as `send` does. */
+  async partitionsOf(name: string): Promise<PartitionChooser> {
+    const { partitions } = await this.#cluster.follow(name, this.#cluster.nowMs + this.#settings.maxBlockMs)
+    const topic = this.#topicState(name)
+    const count = () => (this.#cluster.topic(name)?.partitions ?? partitions).length
+    return { count, withoutKey: () => topic.sticky.choose(() => this.#usable(topic), count()) }
+  }
+
+  async flush(): Promise<void> {
+    this.#flushing++
+    try {
+      this.#closeAllOpen()
+      await this.#lifetime.within(this.#flushes.settled())
+    } finally {
+      this.#flushing--
+    }
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+
+  /** Calls `run` once when it is closed, for whatever reason. */
+  onEnd(run: () => void): void { this.#lifetime.onEnd(run) }
+
+  async #close(): Promise<void> {
+    try {
+      if (this.#lifetime.over === undefined) {
+        await this.flush()
+        await this.#sender.idle(IDLE_TIMEOUT_MS)
+      }
+    } finally {
+      this.#end(weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one'))
+    }
+  }
+
+  #end(error: WeirError): void {
+    if (this.#lifetime.over !== undefined) return
+    this.#stopWatching()
+    this.#lifetime.end('producer')
+    // The blocked records first: memory that becomes free would admit them.
+    for (let entry = this.#blocked.shift(); entry !== undefined; entry = this.#blocked.shift()) {
+      this.#refuse(entry, error)
+    }
+    // The sender does not know a batch that still lingers.
+    this.#closeAllOpen()
+    this.#sender.close(error)
+    for (const { waiting } of this.#topics.values()) {
+      for (const entry of waiting.splice(0)) this.#refuseAdmitted(entry, error)
+    }
+  }
+
+  #over(): WeirError | undefined {
+    return this.#closing === undefined ? this.#lifetime.over
+      : this.#lifetime.over ?? weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one')
+  }
+
+  // ---- memory limit -----------------------------------------------------------------------------------------
+
+  #take(outgoing: OutgoingRecord, waiter: Waiter): void {
+    const record = toRecord(outgoing, this.#cluster.ports.clock, this.#settings.partitioner !== undefined)
+    const bytes = recordSizeUpperBound(record.key, record.value, record.headers) + RECORD_OVERHEAD_BYTES
+    const deadlineMs = this.#cluster.nowMs + this.#settings.maxBlockMs
+    this.#enqueue({
+      topic: outgoing.topic, partition: outgoing.partition ?? undefined, outgoing, record, count: 1, bytes,
+      flushRound: this.#flushes.current, deadlineMs, waiter })
+  }
+
+  /** Throws WeirError when it could never fit into the memory, or too many wait for it. */
+  #enqueue(entry: PendingEntry): void {
+    if (entry.bytes > this.#settings.maxBufferedBytes) {
+      throw weirError('MESSAGE_TOO_LARGE',
+        `a record of about ${entry.bytes} bytes exceeds maxBufferedBytes=${this.#settings.maxBufferedBytes}`,
+        'send smaller records or raise maxBufferedBytes')
+    }
+    if (this.#blocked.length > 0 || !this.#fits(entry.bytes)) {
+      if (!this.#blocked.push(entry)) {
+        throw weirError('THROTTLING_QUOTA_EXCEEDED', `${BLOCKED_MAX} sends wait for room already`, 'await send')
+      }
+      this.#watchBlocked()
+    }
+    this.#counts.sent += entry.count
+    this.#flushes.enter(entry.flushRound, entry.count)
+    if (this.#blocked.length === 0) this.#admit(entry)
+  }
+
+  #fits(bytes: number): boolean { return this.#counts.bufferedBytes + bytes <= this.#settings.maxBufferedBytes }
+
+  #admit(entry: PendingEntry): void {
+    this.#counts.bufferedBytes += entry.bytes
+    const topic = this.#topicState(entry.topic)
+    if (topic.waiting.length === 0 && this.#hasMetadataFor(entry)) return this.#place(topic, entry)
+    // A batch would have copied the bytes by now, so the caller may be about to reuse its buffers.
+    const copy = entry.record === undefined ? entry : { ...entry, record: copyRecord(entry.record) }
+    if (topic.waiting.push(copy) === 1) void this.#placeWaiting(topic)
+  }
+
+  #unblock(): void {
+    for (let head = this.#blocked.peek(); head !== undefined && this.#fits(head.bytes); head = this.#blocked.peek()) {
+      this.#blocked.shift()
+      this.#admit(head)
+    }
+    if (this.#blocked.length === 0) {
+      this.#cancelBlockTimer?.()
+      this.#cancelBlockTimer = undefined
+    }
+  }
+
+  /** Sets one timer, for the first blocked record: all others have later deadlines. */
+  #watchBlocked(): void {
+    const head = this.#blocked.peek()
+    if (head === undefined || this.#cancelBlockTimer !== undefined) return
+    this.#cancelBlockTimer = this.#lifetime.after(head.deadlineMs - this.#cluster.nowMs, () => {
+      this.#cancelBlockTimer = undefined
+      const nowMs = this.#cluster.nowMs
+      let late = this.#blocked.peek()
+      for (; late !== undefined && late.deadlineMs <= nowMs; late = this.#blocked.peek()) {
+        this.#blocked.shift()
+        this.#refuse(late, weirError('REQUEST_TIMED_OUT',
+          `no room within maxBlockMs=${this.#settings.maxBlockMs}: ${this.#counts.bufferedBytes} bytes of ` +
+          `maxBufferedBytes=${this.#settings.maxBufferedBytes} wait for acknowledgement`,
+          'send slower, raise maxBufferedBytes, or look at `weir cluster health`'))
+      }
+      this.#unblock()
+      this.#watchBlocked()
+    })
+  }
+
+  #refuse(entry: PendingEntry, error: WeirError): void {
+    this.#counts.failed += entry.count
+    if (entry.record === undefined) entry.group.settled(0, entry.count, error)
+    else entry.waiter.reject(error)
+    this.#flushes.leave(entry.flushRound, entry.count)
+  }
+
+  // ---- topics and partitions --------------------------------------------------------------------------------
+
+  #topicState(name: string): TopicState {
+    let topic = this.#topics.get(name)
+    if (topic === undefined) {
+      const sticky = new StickyPartition(this.#cluster.ports.random)
+      topic = { name, queues: [], sticky, waiting: [] }
+      this.#topics.set(name, topic)
+    }
+    return topic
+  }
+
+  /** Refreshes metadata of half the maximum age in the background, so that only an idle producer has to wait. */
+  #hasMetadataFor({ topic, partition }: PendingEntry): boolean {
+    const count = this.#cluster.topic(topic)?.partitions.length
+    if (count === undefined || (partition !== undefined && partition >= count)) return false
+    const ageMs = this.#cluster.metadataAgeMs
+    if (ageMs >= this.#settings.metadataMaxAgeMs / 2) this.#cluster.refreshInBackground()
+    return ageMs < this.#settings.metadataMaxAgeMs
+  }
+
+  async #placeWaiting(topic: TopicState): Promise<void> {
+    const { name, waiting } = topic
+    while (waiting.length > 0) {
+      const highest = waiting.reduce((max, { partition = -1 }) => (partition > max ? partition : max), -1)
+      const { deadlineMs } = waiting[0]!
+      try {
+        const { partitions } = await this.#cluster.followLatest(name, deadlineMs, highest)
+        // A record that came meanwhile may name a partition that nobody has asked about.
+        const next = waiting.findIndex(({ partition = -1 }) => partition > highest && partition >= partitions.length)
+        for (const entry of waiting.splice(0, next < 0 ? waiting.length : next)) this.#place(topic, entry)
+      } catch (error) {
+        const why = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
+        this.#refuseUnplaceable(topic, why, Math.max(deadlineMs, this.#cluster.nowMs))
+      }
+      // A record that is admitted to an empty list starts this function again.
+      const isDone = waiting.length === 0
+      this.#unblock()
+      if (isDone) return
+    }
+  }
+
+  /**
+   * After a failed wait for metadata. Without the topic all waiting records fail. Otherwise only those fail that name
+   * an unknown partition and are due by `dueMs`; one that has time left keeps waiting, with the records after it.
+   */
+  #refuseUnplaceable(topic: TopicState, error: WeirError, dueMs: number): void {
+    const count = this.#cluster.topic(topic.name)?.partitions.length ?? 0
+    const isPlaceable = ({ partition = 0 }: PendingEntry) => count > 0 && partition < count
+    const next = count === 0 ? -1 : topic.waiting.findIndex((entry) => !isPlaceable(entry) && entry.deadlineMs > dueMs)
+    for (const entry of topic.waiting.splice(0, next < 0 ? Infinity : next)) {
+      if (isPlaceable(entry)) this.#place(topic, entry)
+      else this.#refuseAdmitted(entry, error)
+    }
+  }
+
+  #refuseAdmitted(entry: PendingEntry, error: WeirError): void {
+    this.#counts.bufferedBytes -= entry.bytes
+    this.#refuse(entry, error)
+  }
+
+  #place(topic: TopicState, entry: PendingEntry): void {
+    let queue: PartitionQueue
+    try {
+      queue = this.#queueOf(topic, this.#partitionFor(topic, entry))
+      if (entry.record === undefined) this.#addGroup(queue, entry)
+      else this.#append(queue, entry)
+    } catch (error) {
+      const why = error instanceof WeirError ? error
+        : weirError('INVALID_REQUEST', error instanceof Error ? error.message : String(error))
+      this.#refuseAdmitted(entry, why)
+    }
+  }
+
+  #partitionFor(topic: TopicState, entry: PendingEntry): number {
+    const count = this.#cluster.topic(topic.name)?.partitions.length ?? topic.queues.length
+    const partition = entry.record === undefined ? entry.partition
+      : entry.partition ?? this.#choose(topic, entry, count)
+    if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition
+    throw weirError('UNKNOWN_TOPIC_OR_PARTITION',
+      `topic ${topic.name} has partitions 0 to ${count - 1}, not ${partition}`,
+      '`weir topic add-partitions` adds some')
+  }
+
+  #choose(topic: TopicState, { outgoing, record }: PendingRecord, count: number): number {
+    const { partitioner } = this.#settings
+    if (partitioner !== undefined) return callUserFunction('partitioner', () => partitioner(outgoing, count))
+    if (record.key !== null) return partitionForKey(record.key, count)
+    return topic.sticky.choose(() => this.#usable(topic), count)
+  }
+
+  #usable(topic: TopicState): readonly number[] {
+    const partitions = this.#cluster.topic(topic.name)?.partitions ?? []
+    return partitions.filter(({ address }) => address !== '').map(({ partition }) => partition)
+  }
+
+  #queueOf(topic: TopicState, partition: number): PartitionQueue {
+    while (topic.queues.length <= partition) {
+      topic.queues.push(new PartitionQueue(topic.name, topic.queues.length, this.#settings))
+    }
+    return topic.queues[partition]!
+  }
+
+  // ---- batches ----------------------------------------------------------------------------------------------
+
+  #append(queue: PartitionQueue, entry: PendingRecord): void {
+    const batchBytes = Math.min(this.#settings.batchBytes, queue.batchBytesMax)
+    let batch = queue.open
+    if (batch !== undefined && batch.sizeBytes + entry.bytes > batchBytes + RECORD_OVERHEAD_BYTES) {
+      this.#closeOpen(queue)
+      batch = undefined
+    }
+    const fresh = batch === undefined
+    batch ??= new Batch(queue.topic, queue.partition, this.#cluster.nowMs + this.#settings.deliveryTimeoutMs)
+    batch.append(entry.record, entry.bytes, entry.flushRound, entry.waiter)
+    if (fresh) {
+      queue.add(batch)
+      this.#linger(queue, batch)
+    }
+    if (batch.sizeBytes >= batchBytes) this.#closeOpen(queue)
+  }
+
+  #addGroup(queue: PartitionQueue, { bytes, flushRound, group }: PendingGroup): void {
+    this.#closeOpen(queue)
+    const { partition, topic } = queue
+    const deadlineMs = this.#cluster.nowMs + this.#settings.deliveryTimeoutMs
+    const batch = Batch.ofGroup({ topic, partition, deadlineMs }, group, bytes, flushRound)
+    queue.add(batch)
+    this.#batchClosed(batch)
+    this.#sender.schedule(queue)
+  }
+
+  #linger(queue: PartitionQueue, batch: Batch): void {
+    const due = () => {
+      batch.due = true
+      this.#sender.schedule(queue)
+    }
+    if (this.#settings.lingerMs === 0 || this.#flushing > 0) due()
+    else batch.cancelLinger = this.#lifetime.after(this.#settings.lingerMs, due)
+  }
+
+  #closeAllOpen(): void {
+    for (const { queues } of this.#topics.values()) for (const queue of queues) this.#closeOpen(queue)
+  }
+
+  #closeOpen(queue: PartitionQueue): void {
+    const batch = queue.open
+    if (batch === undefined) return
+    batch.cancelLinger?.()
+    batch.state = 'waiting'
+    this.#batchClosed(batch)
+    this.#sender.schedule(queue)
+  }
+
+  #batchClosed({ topic: name, partition }: Batch): void {
+    const topic = this.#topicState(name)
+    const count = this.#cluster.topic(name)?.partitions.length ?? topic.queues.length
+    topic.sticky.batchClosed(partition, () => this.#usable(topic), count)
+  }
+
+  #settled(batch: Batch, ok: boolean): void {
+    if (ok) this.#counts.acknowledged += batch.count
+    else this.#counts.failed += batch.count
+    this.#counts.bufferedBytes -= batch.bytes
+    for (const [flushRound, count] of batch.flushRounds) this.#flushes.leave(flushRound, count)
+    this.#unblock()
+  }
+}

@@ -1,0 +1,40 @@
+// Replaces the compiled modules that read files of the package by modules that contain those files. A bundler follows
+// imports only, so this is what lets the nodes, and programs that use the SDK, run from a bundle.
+
+import { build } from 'esbuild'
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+
+import { parseProtos } from '../../rpc/proto-files.ts'
+import { builtPath, repoPath } from '../paths.ts'
+import { replaceFile } from './replace-file.ts'
+
+/** Resolves with the files of other packages that were embedded. */
+export async function embedFiles(): Promise<readonly string[]> {
+  embedProtos()
+  return embedZstd()
+}
+
+function embedProtos(): void {
+  replaceFile(builtPath('src/rpc/proto-root.ts'), [
+    'import protobuf from \'protobufjs\'',
+    `export const protoRoot = protobuf.Root.fromJSON(JSON.parse(${JSON.stringify(JSON.stringify(parseProtos()))}))`,
+    'protoRoot.resolveAll()\n'].join('\n'))
+}
+
+async function embedZstd(): Promise<readonly string[]> {
+  const directory = dirname(createRequire(import.meta.url).resolve('@bokuweb/zstd-wasm'))
+  const wasm = gzipSync(readFileSync(join(directory, 'zstd.wasm'))).toString('base64')
+  const { metafile, outputFiles } = await build({
+    stdin: { resolveDir: directory, contents: `
+      import { gunzipSync } from 'node:zlib'
+      export const loadZstdPackage = () => ({
+        compress: require('./simple/compress.js').compress, decompress: require('./simple/decompress.js').decompress,
+        emscripten: require('./module.js').Module, wasm: gunzipSync(Buffer.from('${wasm}', 'base64')) })` },
+    absWorkingDir: repoPath('.'), bundle: true, platform: 'node', format: 'esm', metafile: true, write: false,
+    logLevel: 'warning' })
+  replaceFile(builtPath('src/records/zstd-package.ts'), outputFiles[0]!.text)
+  return Object.keys(metafile.inputs)
+}

@@ -1,0 +1,57 @@
+// Writes dist/bundle: one script for a broker and one for a controller, each with the packages that it needs to start.
+// To find, read and link hundreds of modules would take most of a start. src/os/bundle.ts runs the scripts.
+
+import { build, type Plugin } from 'esbuild'
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
+
+import { builtPath, repoPath } from '../paths.ts'
+import { embedFiles } from './embedded-files.ts'
+import { replaceFile } from './replace-file.ts'
+
+const TO = repoPath('dist/bundle')
+/** These packages read files beside their own code, so they stay where npm puts them. */
+const EXTERNAL = ['level', '@grpc/proto-loader', '@grpc/reflection', 'grpc-health-check']
+
+/** Our modules keep the URL of their own file: threads and packages that are loaded later are found from there. */
+const ownModules: Plugin = {
+  name: 'own modules',
+  setup: (bundler) => {
+    bundler.onLoad({ filter: /\/dist\/(src|broker|controller)\// }, ({ path }) => {
+      if (!path.startsWith(repoPath('dist'))) return undefined
+      const url = `new URL(${JSON.stringify(relative(TO, path))}, bundleUrl).href`
+      return { contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', url) }
+    })
+  }
+}
+
+/** Resolves with the files that went into it. */
+async function writeBundle(kind: string): Promise<readonly string[]> {
+  const { metafile, outputFiles } = await build({
+    stdin: { resolveDir: repoPath('dist'), contents: `
+      import { configFileOf, runNode } from ${JSON.stringify(builtPath('src/node/run.ts'))}
+      import { ${kind}Program } from ${JSON.stringify(builtPath(`${kind}/program.ts`))}
+      export const run = (args) => runNode(${kind}Program, configFileOf(args, '${kind}'))` },
+    absWorkingDir: repoPath('.'), bundle: true, platform: 'node', format: 'cjs', external: EXTERNAL,
+    // A script from V8's code cache cannot use `import()`.
+    supported: { 'dynamic-import': false }, banner: { js: '"use strict";' },
+    plugins: [ownModules], metafile: true, write: false, logLevel: 'warning' })
+  replaceFile(join(TO, `${kind}.js`), outputFiles[0]!.text)
+  return Object.keys(metafile.inputs)
+}
+
+/** Name, version and licence of each package that `inputs` are from. */
+function licences(inputs: readonly string[]): string {
+  const dirs = new Set(inputs.flatMap((input) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []))
+  return [...dirs].sort().map((dir) => {
+    const read = (file: string) => readFileSync(join(repoPath(dir), file), 'utf8')
+    const { name, version, license = '' } = JSON.parse(read('package.json')) as Record<string, string>
+    const files = readdirSync(repoPath(dir)).filter((file) => /^(licen[cs]e|notice)/i.test(file))
+    return [`==== ${name!} ${version!} ${license}`, ...files.map(read)].join('\n\n')
+  }).join('\n')
+}
+
+mkdirSync(TO, { recursive: true })
+const embedded = await embedFiles()
+const inputs = await Promise.all(['broker', 'controller'].map(writeBundle))
+replaceFile(join(TO, 'licences.txt'), licences([...embedded, ...inputs.flat()]))

@@ -1,0 +1,19 @@
+// Locates files of the repository and their compiled output, for the build scripts and the tests.
+
+import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+/** The compiled tree that this module runs from: `dist`, or another outDir next to it. */
+const builtRoot = fileURLToPath(new URL('../../', import.meta.url))
+
+export const repoRoot = resolve(builtRoot, '..')
+
+/** Resolves a path relative to the repository root: `repoPath('proto')`. */
+export function repoPath(...parts: readonly string[]): string {
+  return join(repoRoot, ...parts)
+}
+
+/** Returns the compiled file of a source file: `builtPath('src/cli/main.ts')` is …/dist/src/cli/main.js. */
+export function builtPath(source: string): string {
+  return join(builtRoot, source.replace(/\.ts$/, '.js'))
+}

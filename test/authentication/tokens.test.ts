@@ -1,0 +1,89 @@
+// Tokens of an identity provider: which are taken, and why others are refused.
+
+import { join } from 'node:path'
+
+import { expect } from 'chai'
+import { SignJWT, UnsecuredJWT } from 'jose'
+
+import { noop } from '../../src/base/async.ts'
+import { Logins } from '../../src/authentication/authenticator.ts'
+import { saslExchange } from '../../src/authentication/sasl.ts'
+import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
+import { tokenCheck } from '../../src/os/token-keys.ts'
+import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
+import { scratch } from '../support/scratch.ts'
+import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from './identity-provider.ts'
+
+const RULES = { issuer: ISSUER, audience: AUDIENCE, nameClaim: 'sub' }
+const PORTS = { clock: systemClock(), logger: { warn: noop } }
+
+describe('a token', () => {
+  const newDir = scratch('tokens')
+  let provider: IdentityProvider
+  let check: ReturnType<typeof tokenCheck>
+  before(async () => {
+    provider = await identityProvider()
+    check = tokenCheck({ ...RULES, keys: provider.publish(join(newDir(), 'keys.json')) }, PORTS)
+  })
+
+  it('names a user until it ends', async () => {
+    const checked = await check(await provider.token({ sub: 'alice' }))
+    expect(checked).to.include({ user: 'alice' })
+    expect((checked as { expiresMs: number }).expiresMs).to.be.within(Date.now() + 3.5e6, Date.now() + 3.7e6)
+  })
+
+  it('expires at a whole, safe number of milliseconds, whatever number its claim has', async () => {
+    for (const [seconds, expiresMs] of [[4_102_444_800.0005, 4_102_444_800_000], [1e300, Number.MAX_SAFE_INTEGER]]) {
+      expect(await check(await provider.token({ sub: 'alice' }, seconds))).to.deep.equal({ user: 'alice', expiresMs })
+    }
+  })
+
+  it('is refused when it is false, over, or for somebody else, and the reason has nothing of it', async () => {
+    const other = await identityProvider()
+    const claims = { sub: 'alice', iss: ISSUER, aud: AUDIENCE }
+    const publicKey = new TextEncoder().encode(JSON.stringify(provider.jwks.keys[0]))
+    const wrong: readonly (readonly [string, string])[] = [
+      ['alg', new UnsecuredJWT(claims).setExpirationTime('1h').encode()],
+      ['alg', await new SignJWT(claims).setProtectedHeader({ alg: 'HS256' }).setExpirationTime('1h').sign(publicKey)],
+      ['signature', await other.token({ sub: 'alice' })],
+      ['iss', await provider.token({ sub: 'alice', iss: 'https://evil.example' })],
+      ['aud', await provider.token({ sub: 'alice', aud: 'another' })],
+      ['exp', await provider.token({ sub: 'alice' }, '-1m')],
+      ['sub', await provider.token({})], ['no name', await provider.token({ sub: '' })],
+      ['JW', 'x.y'], ['JW', ''], ['', 'a.b.c']]
+    for (const [reason, token] of wrong) {
+      const checked = await check(token) as { readonly refused: string }
+      expect(checked.refused, token).to.include(reason)
+      if (token.length > 10) expect(checked.refused).to.not.include(token.slice(-10))
+    }
+  })
+
+  it('logs in by OAUTHBEARER, for as long as it is good', async () => {
+    const clock = systemClock()
+    const logins = new Logins({
+      image: () => EMPTY_IMAGE, random: systemRandom(), clock, timers: systemTimers(), lifetimeMs: 0,
+      checkToken: check, onRefused: noop, acceptsPasswords: false })
+    const login = async (message: string) => saslExchange('OAUTHBEARER', logins, systemRandom()).next(message)
+    const token = await provider.token({ sub: 'alice' })
+    const step = await login(`n,,\u0001auth=Bearer ${token}\u0001\u0001`)
+    if ('refused' in step) throw new Error(step.refused)
+    expect([step.login!.user, logins.isValid(step.login!)]).to.deep.equal(['alice', true])
+    expect(logins.leftMs(step.login!)).to.be.within(3.5e6, 3.7e6)
+    for (const wrong of ['', 'n,,', `n,,\u0001auth=Basic ${token}\u0001\u0001`, `n,,\u0001auth=Bearer x\u0001\u0001`]) {
+      expect(await login(wrong), wrong).to.have.property('refused')
+    }
+  })
+
+  it('is rejected with an authorization id other than its user', async () => {
+    const logins = new Logins({
+      image: () => EMPTY_IMAGE, random: systemRandom(), clock: systemClock(), timers: systemTimers(), lifetimeMs: 0,
+      checkToken: check, onRefused: noop, acceptsPasswords: false })
+    const token = await provider.token({ sub: 'a,b' })
+    const login = (header: string) => (
+      saslExchange('OAUTHBEARER', logins, systemRandom()).next(`${header}\u0001auth=Bearer ${token}\u0001\u0001`))
+    for (const header of ['n,a=admin,', 'n,a=admin', 'n,admin,']) {
+      expect(await login(header), header).to.have.property('refused')
+    }
+    for (const header of ['n,,', 'n,a=,', 'n,a=a=2Cb,']) expect(await login(header), header).to.have.property('login')
+  })
+})
