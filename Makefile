@@ -1,7 +1,7 @@
 # Every task of this repository. Needs Node >= 20.19 with npm, and make; `make test` on a fresh clone does the rest.
 
 MOCHA := node_modules/.bin/mocha
-ROOMS := src controller broker test
+SOURCE_DIRS := src controller broker test
 
 # Tests with a target of their own: those that take minutes each, and those that need third-party clients.
 LONG := 'dist/test/e2e/long/**' 'dist/test/interop/**'
@@ -9,7 +9,7 @@ SUITE := $(addprefix --ignore ,$(LONG)) 'dist/test/**/*.test.js'
 # Test files that run at the same time: two for each core, since many tests wait for clusters.
 TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')
 # The slice of the suite that SHORT=1 runs on the other Nodes: what leans on native code and on the engine.
-SLICE := $(foreach room,base records raft log rpc,'dist/test/$(room)/**/*.test.js')
+SLICE := $(foreach dir,base records raft log rpc,'dist/test/$(dir)/**/*.test.js')
 
 # The same flags as the loader's in src/rpc/protos.ts: types must say what it delivers.
 PROTO_FLAGS := --longs=Number --enums=Number --defaults --oneofs --grpcLib=@grpc/grpc-js
@@ -48,7 +48,7 @@ build: node_modules/.package-lock.json
 	node_modules/.bin/tsc
 	@node dist/src/tools/bundle/main.js
 	@chmod +x dist/src/cli/main.js
-	@find $(addprefix dist/,$(ROOMS)) -name '*.js' 2>/dev/null | while read -r file; do \
+	@find $(addprefix dist/,$(SOURCE_DIRS)) -name '*.js' 2>/dev/null | while read -r file; do \
 		source=$${file#dist/}; [ -e "$${source%.js}.ts" ] || rm -f "$$file" "$$file.map" "$${file%.js}.d.ts"; \
 	done
 
@@ -64,15 +64,17 @@ e2e: build
 	@$(MOCHA) 'dist/test/e2e/**/*.test.js'
 
 lint: node_modules/.package-lock.json
-	node_modules/.bin/oxlint $(ROOMS)
-	node_modules/.bin/depcruise --config .dependency-cruiser.cjs $(ROOMS)
+	node_modules/.bin/biome format
+	node_modules/.bin/oxlint $(SOURCE_DIRS)
+	node_modules/.bin/depcruise --config .dependency-cruiser.cjs $(SOURCE_DIRS)
 
 # Everything that says whether the tree is good; changes no file under version control.
 verify: build lint proto-check test test-slow
 
 # The only target that rewrites sources.
 fix: node_modules/.package-lock.json
-	node_modules/.bin/oxlint --fix $(ROOMS)
+	node_modules/.bin/oxlint --fix $(SOURCE_DIRS)
+	node_modules/.bin/biome format --write
 
 proto: node_modules/.package-lock.json
 	rm -rf $(GENERATED)

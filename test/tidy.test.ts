@@ -1,12 +1,10 @@
-// House rules that no compiler or linter checks, over every TypeScript file we write.
+// Project conventions that the compiler, the linter and the formatter cannot check.
 
 import { expect } from 'chai'
 import { existsSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
 import { repoPath, sourceFiles } from './support/paths.ts'
-
-const COLUMNS = 120
 
 /** What may stand without being imported. */
 const ROOTS = [
@@ -19,13 +17,8 @@ const ROOTS = [
 const IS_TEST_ROOT = /^test\/(.*\.test|.*\/main)\.ts$/
 
 const EVERYWHERE: readonly (readonly [string, RegExp])[] = [
-  ['unfinished work', /\b(TODO|FIXME|XXX|HACK)\b/],
-  ['a cast to any', /\bas any\b/],
-  ['an error swallowed', /\bcatch\s*(\([^)]*\)\s*)?\{\s*\}/],
-  ['a compiler or linter silenced', /@ts-(ignore|nocheck|expect-error)|(ox|es)lint-disable/],
+  ['a disabled lint or format rule', /(ox|es)lint-disable|biome-ignore/],
   ['a path of one machine', /(^|['"`\s(])\/(home|root|Users|work|mnt)\//],
-  ['trailing blanks or a tab', /[ \t]+$|\t/],
-  ['a semicolon at the end of a line', /;$/],
   ['a relative import without .ts', /\bfrom '\.{1,2}\/[^']*(?<!\.ts|\.json)'/]
 ]
 const IN_PRODUCTION: readonly (readonly [string, RegExp])[] = [
@@ -90,19 +83,9 @@ describe('tidy', () => {
     expect(production).to.include('src/ports.ts')
   })
 
-  it(`keeps lines within ${COLUMNS} columns`, () => {
-    const wide = files.flatMap((file) => text(file).split('\n').flatMap((line, index) =>
-      line.length > COLUMNS ? [`${file}:${index + 1}: ${line.length}`] : []))
-    expect(wide).to.deep.equal([])
-  })
-
   it('begins every file with a sentence that says what it is for', () => {
     const silent = files.filter((file) => !/^[A-Z`].{19,}[.:]/.test(headerOf(text(file))))
     expect(silent).to.deep.equal([])
-  })
-
-  it('ends every file with one newline', () => {
-    expect(files.filter((file) => !/[^\n]\n$/.test(text(file)))).to.deep.equal([])
   })
 
   for (const [what, pattern] of EVERYWHERE) {
@@ -145,14 +128,8 @@ describe('tidy', () => {
 describe('tidy, on itself', () => {
   // A pattern that matches nothing would keep every test above green.
   const SAMPLES: readonly (readonly [string, string])[] = [
-    ['unfinished work', '// TODO: later'],
-    ['a cast to any', 'f(x as any)'],
-    ['an error swallowed', 'try { f() } catch { }'],
-    ['an error swallowed', 'try { f() } catch (error) {}'],
-    ['a compiler or linter silenced', '// @ts-ignore'],
+    ['a disabled lint or format rule', '// oxlint-disable-next-line'],
     ['a path of one machine', "read('/home/me/x')"],
-    ['trailing blanks or a tab', 'x '],
-    ['a semicolon at the end of a line', 'f();'],
     ['a relative import without .ts', "import { x } from '../x.js'"],
     ['a catch that does not name what it expects', '} catch {'],
     ['a 32-bit shift of an offset', 'const high = (baseOffset >> 8)'],

@@ -7,14 +7,21 @@ import { transformSync } from '@swc/core'
 
 import type { Edit, Mutant } from './mutant.ts'
 
+/** Matches `code` however the formatter has wrapped it. */
+function ignoringWhitespace(code: string): RegExp {
+  const tokens = code.match(/\w+|\S/g) ?? []
+  return new RegExp(tokens.map((token) => token.replace(/\W/, '\\$&')).join('\\s*'), 'g')
+}
+
 /** The content of each patched file. Throws when an edit does not match exactly once. */
 export function patched(edits: readonly Edit[], root = '.'): ReadonlyMap<string, string> {
   const sources = new Map<string, string>()
   for (const { file, find, replace } of edits) {
     const source = sources.get(file) ?? readFileSync(join(root, file), 'utf8')
-    const places = source.split(find).length - 1
+    const pattern = ignoringWhitespace(find)
+    const places = source.match(pattern)?.length ?? 0
     if (places !== 1) throw new Error(`${file} has ${places} places like this, not one:\n${find}`)
-    sources.set(file, source.replace(find, () => replace))
+    sources.set(file, source.replace(pattern, () => replace))
   }
   return sources
 }
