@@ -12,7 +12,11 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
   table: BROKER_KEYS,
   start: async (config, ports, httpAddress) => {
     const broker = await startBroker(config, ports, {
-      httpAddress, findLocalHost, cleaning: cleaningThread(), recompress: compressionThread() })
+      httpAddress,
+      findLocalHost,
+      cleaning: cleaningThread(),
+      recompress: compressionThread()
+    })
     return {
       address: broker.address,
       health: () => {

@@ -53,7 +53,11 @@ import { transactionsTopic } from './wiring/create-transaction-coordinator.ts'
 
 const CLOSE_GRACE_MS = 500
 const PROTECTION: Readonly<Record<SecurityProtocol, Protection>> = {
-  PLAINTEXT: 'plain', SASL_PLAINTEXT: 'plain', SSL: 'certified', SASL_SSL: 'encrypted' }
+  PLAINTEXT: 'plain',
+  SASL_PLAINTEXT: 'plain',
+  SSL: 'certified',
+  SASL_SSL: 'encrypted'
+}
 /** How long a broker without its directory waits for the controller to fence it. */
 const LOST_DIRECTORY_GRACE_MS = 2_000
 const COPY_TIMEOUT_MS = 3_000
@@ -99,12 +103,22 @@ export interface BrokerOptions {
 
 /** Rejects when the data directory belongs to another node, is in use, or the address cannot be bound. */
 export async function startBroker(
-  config: BrokerConfig, ports: Ports, options: BrokerOptions = {}): Promise<RunningBroker> {
+  config: BrokerConfig,
+  ports: Ports,
+  options: BrokerOptions = {}
+): Promise<RunningBroker> {
   const brokerId = config['node.id']
   const logger = ports.logger.with({ broker: brokerId })
   const logs = await LogManager.open({
-    dir: config['data.dir'], nodeId: brokerId, clusterId: config['cluster.id'],
-    disk: ports.disk, clock: ports.clock, timers: ports.timers, random: ports.random, logger, metrics: ports.metrics,
+    dir: config['data.dir'],
+    nodeId: brokerId,
+    clusterId: config['cluster.id'],
+    disk: ports.disk,
+    clock: ports.clock,
+    timers: ports.timers,
+    random: ports.random,
+    logger,
+    metrics: ports.metrics,
     flushConcurrency: config['log.flush.concurrency'],
     tailCacheBytes: config['log.tail.cache.bytes'],
     checkpointIntervalMs: config['log.checkpoint.interval.ms'],
@@ -112,9 +126,11 @@ export async function startBroker(
     minFreeBytes: config['log.min.free.bytes'],
     scrub: { bytesPerSecond: config['log.scrub.bytes.per.second'], intervalMs: config['log.scrub.interval.ms'] },
     cleaner: {
-      cleaning: options.cleaning ?? new SegmentCleaner(ports), intervalMs: config['log.cleaner.backoff.ms'],
+      cleaning: options.cleaning ?? new SegmentCleaner(ports),
+      intervalMs: config['log.cleaner.backoff.ms'],
       mapBytesMax: config['log.cleaner.dedupe.buffer.size'],
-      ioBytesPerSecond: config['log.cleaner.io.max.bytes.per.second'] }
+      ioBytesPerSecond: config['log.cleaner.io.max.bytes.per.second']
+    }
   })
   const lostFile = await ownershipCheck(ports.disk, config['data.dir'])
   const parts = connect(config, { ...ports, logger }, logs, options)
@@ -124,15 +140,25 @@ export async function startBroker(
     parts.readiness.check()
     if (state === 'active') parts.kafka.serve()
   }
-  parts.readiness.start((ready) => { listener.setServing(ready) })
+  parts.readiness.start((ready) => {
+    listener.setServing(ready)
+  })
   parts.replicas.start()
   parts.lifecycle.start()
   parts.peers.start()
   parts.internalTopics.start()
   parts.groupLag.start()
   const directory = new DataDirectory({
-    dir: config['data.dir'], disk: ports.disk, timers: ports.timers, logger, metrics: ports.metrics, lostFile,
-    onLost: (path) => { void leaveLostDirectory(path, parts, { ...ports, logger }) } })
+    dir: config['data.dir'],
+    disk: ports.disk,
+    timers: ports.timers,
+    logger,
+    metrics: ports.metrics,
+    lostFile,
+    onLost: (path) => {
+      void leaveLostDirectory(path, parts, { ...ports, logger })
+    }
+  })
   void directory.start()
   let closing: Promise<void> | undefined
   return {
@@ -143,8 +169,11 @@ export async function startBroker(
     status: () => {
       const partitions = parts.replicas.partitions()
       return {
-        brokerEpoch: parts.lifecycle.brokerEpoch, metadataOffset: parts.metadata.publishedOffset,
-        leads: partitions.filter(({ role }) => role === 'leader').length, replicas: partitions.length }
+        brokerEpoch: parts.lifecycle.brokerEpoch,
+        metadataOffset: parts.metadata.publishedOffset,
+        leads: partitions.filter(({ role }) => role === 'leader').length,
+        replicas: partitions.length
+      }
     },
     visitorFault: parts.visitorFault,
     close: () => {
@@ -159,7 +188,12 @@ type Parts = ReturnType<typeof connect>
 
 /** Both doors; whoever comes before this broker is active waits, or is told. */
 async function listen(
-  config: BrokerConfig, ports: Ports, parts: Parts, logs: LogManager, options: BrokerOptions): Promise<Listener> {
+  config: BrokerConfig,
+  ports: Ports,
+  parts: Parts,
+  logs: LogManager,
+  options: BrokerOptions
+): Promise<Listener> {
   let listener: Listener | undefined
   try {
     listener = await ports.network.listen(config.listen, parts.handlers)
@@ -167,13 +201,23 @@ async function listen(
     for (const { address, advertised, name, protocol } of kafkaListeners(config)) {
       const isOwn = config['kafka.security'] !== ''
       const bound = await parts.kafka.listen(address, {
-        name, needsLogin: protocol.startsWith('SASL'), ...isOwn ? { protection: PROTECTION[protocol] } : {} })
+        name,
+        needsLogin: protocol.startsWith('SASL'),
+        ...(isOwn ? { protection: PROTECTION[protocol] } : {})
+      })
       kafka.set(name, advertised === 'auto' ? bound : advertised)
     }
     const grpc = config.advertised === 'auto' ? listener.address : config.advertised
-    parts.setAddresses(await advertisedAddresses({ grpc, kafka, http: options.httpAddress ?? '' }, {
-      controllers: config.controllers.map(({ address }) => address), logger: ports.logger,
-      findLocalHost: options.findLocalHost ?? (() => Promise.resolve(undefined)) }))
+    parts.setAddresses(
+      await advertisedAddresses(
+        { grpc, kafka, http: options.httpAddress ?? '' },
+        {
+          controllers: config.controllers.map(({ address }) => address),
+          logger: ports.logger,
+          findLocalHost: options.findLocalHost ?? (() => Promise.resolve(undefined))
+        }
+      )
+    )
   } catch (error) {
     await listener?.close(0)
     await logs.close(undefined)
@@ -192,30 +236,81 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const link = new ControllerLink({ clock, timers, network, logger, controllers })
   const incarnationId = random.id()
   const lifecycle: BrokerLifecycle = new BrokerLifecycle({
-    clock, timers, logger, link, metadata, heartbeatMs: config['broker.heartbeat.interval.ms'], stored: logs.stored,
+    clock,
+    timers,
+    logger,
+    link,
+    metadata,
+    heartbeatMs: config['broker.heartbeat.interval.ms'],
+    stored: logs.stored,
     registration: () => ({
-      clusterId: config['cluster.id'], brokerId, incarnationId, ...addresses, rack: config.rack,
-      previousBrokerEpoch: logs.previousBrokerEpoch, directoryId: logs.directoryId }),
+      clusterId: config['cluster.id'],
+      brokerId,
+      incarnationId,
+      ...addresses,
+      rack: config.rack,
+      previousBrokerEpoch: logs.previousBrokerEpoch,
+      directoryId: logs.directoryId
+    }),
     storage: () => ({
-      full: logs.isFull, replicasMax: config['max.replicas'], failedReplicas: failedReplicas.count,
-      damaged: repairs.ranges }),
-    disconnectedPeers: () => peers.disconnected, onState: (state) => { parts.onState(state) },
-    onRefused: (reason) => { ports.die(`the controller refuses this broker: ${reason}`) }
+      full: logs.isFull,
+      replicasMax: config['max.replicas'],
+      failedReplicas: failedReplicas.count,
+      damaged: repairs.ranges
+    }),
+    disconnectedPeers: () => peers.disconnected,
+    onState: (state) => {
+      parts.onState(state)
+    },
+    onRefused: (reason) => {
+      ports.die(`the controller refuses this broker: ${reason}`)
+    }
   })
   const brokerEpoch = () => lifecycle.brokerEpoch
   const image = () => metadata.image
   const isrUpdates = new IsrUpdates({
-    brokerId, timers, logger, link, brokerEpoch, brokerEpochOf: (id) => image().brokers.get(id)?.epoch ?? -1 })
-  const onUnreachable = (id: number) => { lifecycle.reportUnreachable(id) }
+    brokerId,
+    timers,
+    logger,
+    link,
+    brokerEpoch,
+    brokerEpochOf: (id) => image().brokers.get(id)?.epoch ?? -1
+  })
+  const onUnreachable = (id: number) => {
+    lifecycle.reportUnreachable(id)
+  }
   const failedReplicas = new FailedReplicas({
-    brokerId, clock, timers, logger, link, brokerEpoch,
-    restore: (replica, leaderEpoch) => replicas.restore(replica, leaderEpoch) })
+    brokerId,
+    clock,
+    timers,
+    logger,
+    link,
+    brokerEpoch,
+    restore: (replica, leaderEpoch) => replicas.restore(replica, leaderEpoch)
+  })
   const replicas: ReplicaManager = new ReplicaManager({
-    brokerId, ports, config, logs, image, brokerEpoch, onUnreachable, recompress: options.recompress ?? recompressHere,
-    proposeIsr: (partition, isr) => { isrUpdates.propose(partition, isr) },
+    brokerId,
+    ports,
+    config,
+    logs,
+    image,
+    brokerEpoch,
+    onUnreachable,
+    recompress: options.recompress ?? recompressHere,
+    proposeIsr: (partition, isr) => {
+      isrUpdates.propose(partition, isr)
+    },
     lastControllerResponseMs: () => lifecycle.lastResponseMs,
-    onReplicaFailed: (replica) => { failedReplicas.add(replica) }, isDisconnected: (id) => peers.disconnected.has(id),
-    keepAlive: () => { lifecycle.keepAlive() }, onLead: (partition) => { coordinators.onLead(partition) }
+    onReplicaFailed: (replica) => {
+      failedReplicas.add(replica)
+    },
+    isDisconnected: (id) => peers.disconnected.has(id),
+    keepAlive: () => {
+      lifecycle.keepAlive()
+    },
+    onLead: (partition) => {
+      coordinators.onLead(partition)
+    }
   })
   const { peers, readiness } = monitorsOf(config, ports, { brokerId, metadata, replicas }, lifecycle)
   const brokerCalls = new BrokerCalls({ network, image, brokerId, brokerEpoch })
@@ -224,41 +319,90 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
   const producerIds = new ProducerIdManager({ access: security.access, brokerId, clock, timers, link, brokerEpoch })
   const calls = adminCalls(link, { brokerId, brokerEpoch })
   const coordinators: Coordinators = coordinatorsOf(config, ports, {
-    access: security.access, brokerCalls, calls, image, producerIds,
-    partition: (topicId, index) => replicas.partition(topicId, index) })
+    access: security.access,
+    brokerCalls,
+    calls,
+    image,
+    producerIds,
+    partition: (topicId, index) => replicas.partition(topicId, index)
+  })
   const { groups, groupShards } = coordinators
   metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
   metadata.subscribe((delta, previous, next) => Promise.resolve(groupShards.metadataChanged(delta, previous, next)))
   const internalTopics = new InternalTopics({ brokerId, clock, timers, logger, onInternalError, calls, image }, [
-    offsetsTopic(config), transactionsTopic(config)])
+    offsetsTopic(config),
+    transactionsTopic(config)
+  ])
   const parts = {
-    visitorFault: security.visitorFault, repairs, peers, readiness,
+    visitorFault: security.visitorFault,
+    repairs,
+    peers,
+    readiness,
     logEndReports: new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch }),
     groupLag: new GroupLagMetrics({ clock, timers, metrics: ports.metrics, onInternalError, groups, brokerCalls }),
-    metadata, link, brokerCalls, lifecycle, isrUpdates, failedReplicas, replicas, ...coordinators, internalTopics,
+    metadata,
+    link,
+    brokerCalls,
+    lifecycle,
+    isrUpdates,
+    failedReplicas,
+    replicas,
+    ...coordinators,
+    internalTopics,
     kafka: kafkaListener({
-      ...security, ...coordinators, config: withinFiles(config, ports), ports, replicas, producerIds, internalTopics,
-      calls, image }),
-    onState: (_state: BrokerState): void => { /* replaced once the listener stands */ },
+      ...security,
+      ...coordinators,
+      config: withinFiles(config, ports),
+      ports,
+      replicas,
+      producerIds,
+      internalTopics,
+      calls,
+      image
+    }),
+    onState: (_state: BrokerState): void => {
+      /* replaced once the listener stands */
+    },
     setAddresses: ({ grpc, http, kafka }: BrokerAddresses) => {
       addresses = { address: grpc, httpAddress: http, kafkaAddress: writeListeners(kafka) }
     },
     handlers: grpcHandlers(config, ports, {
-      ...security, ...coordinators, brokerId, replicas, metadata, producerIds, calls, internalTopics, brokerCalls,
-      onUnreachable, peers, readiness, controllers })
+      ...security,
+      ...coordinators,
+      brokerId,
+      replicas,
+      metadata,
+      producerIds,
+      calls,
+      internalTopics,
+      brokerCalls,
+      onUnreachable,
+      peers,
+      readiness,
+      controllers
+    })
   }
   return parts
 }
 
-function monitorsOf(config: BrokerConfig, ports: Ports,
+function monitorsOf(
+  config: BrokerConfig,
+  ports: Ports,
   { brokerId, metadata, replicas }: Pick<GrpcParts, 'brokerId' | 'metadata' | 'replicas'>,
-  lifecycle: BrokerLifecycle): Pick<GrpcParts, 'peers' | 'readiness'> {
+  lifecycle: BrokerLifecycle
+): Pick<GrpcParts, 'peers' | 'readiness'> {
   const readiness: BrokerReadiness = new BrokerReadiness({
-    ...ports, timers: new ErrorBoundary(ports, { task: 'readiness check' }), lifecycle,
+    ...ports,
+    timers: new ErrorBoundary(ports, { task: 'readiness check' }),
+    lifecycle,
     heartbeatMs: config['broker.heartbeat.interval.ms'],
-    arePeersWithoutController: () => peers.areAllWithoutController })
+    arePeersWithoutController: () => peers.areAllWithoutController
+  })
   const peers = new PeerMonitor({
-    ...ports, timers: new ErrorBoundary(ports, { task: 'peer monitor' }), brokerId, image: () => metadata.image,
+    ...ports,
+    timers: new ErrorBoundary(ports, { task: 'peer monitor' }),
+    brokerId,
+    image: () => metadata.image,
     isWithoutController: () => readiness.isWithoutController,
     onChange: () => {
       lifecycle.reportDisconnectedPeers()
@@ -269,16 +413,21 @@ function monitorsOf(config: BrokerConfig, ports: Ports,
   return { peers, readiness }
 }
 
-function repairsOf(ports: Ports, logs: LogManager,
-  { brokerCalls, brokerId, metadata }: Pick<GrpcParts, 'brokerCalls' | 'brokerId' | 'metadata'>): Repairs {
+function repairsOf(
+  ports: Ports,
+  logs: LogManager,
+  { brokerCalls, brokerId, metadata }: Pick<GrpcParts, 'brokerCalls' | 'brokerId' | 'metadata'>
+): Repairs {
   const repairs = new Repairs({
     ...ports,
-    peersOf: (topicId, index) => (
-      partitionOf(metadata.image, topicId, index)?.replicas.filter((id) => id !== brokerId) ?? []),
-    readCopy: (id, request) => (
-      brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS }))
+    peersOf: (topicId, index) =>
+      partitionOf(metadata.image, topicId, index)?.replicas.filter((id) => id !== brokerId) ?? [],
+    readCopy: (id, request) =>
+      brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
   })
-  logs.onDamage = (hosted) => { repairs.add(hosted) }
+  logs.onDamage = (hosted) => {
+    repairs.add(hosted)
+  }
   return repairs
 }
 
@@ -297,34 +446,91 @@ interface GrpcParts extends Security, Coordinators, Pick<NodeServiceNeeds, 'cont
 function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): readonly Handler[] {
   const { clock, disk, metrics, onInternalError, random, timers } = ports
   const {
-    access, brokerCalls, brokerId, calls, groups, internalTopics, joinTransaction, metadata, onMarker, onUnreachable,
-    producerIds, quotas, replicas, transactions
+    access,
+    brokerCalls,
+    brokerId,
+    calls,
+    groups,
+    internalTopics,
+    joinTransaction,
+    metadata,
+    onMarker,
+    onUnreachable,
+    producerIds,
+    quotas,
+    replicas,
+    transactions
   } = parts
   const image = () => metadata.image
   const forUsers = [
     ...dataService({
-      access, quotas, replicas, clock, timers, metrics, onInternalError, image, joinTransaction,
+      access,
+      quotas,
+      replicas,
+      clock,
+      timers,
+      metrics,
+      onInternalError,
+      image,
+      joinTransaction,
       controllerId: () => metadata.controllerId,
-      fetchBytesMax: config['fetch.max.bytes'], fetchWaitMsMax: config['fetch.max.wait.ms'],
-      produceBytesMax: config['max.inflight.produce.bytes'] }),
+      fetchBytesMax: config['fetch.max.bytes'],
+      fetchWaitMsMax: config['fetch.max.wait.ms'],
+      produceBytesMax: config['max.inflight.produce.bytes']
+    }),
     ...logService({
-      access, replicas, timers, image, disk, dir: config['data.dir'], staticConfig: changedByFiles(config) }),
+      access,
+      replicas,
+      timers,
+      image,
+      disk,
+      dir: config['data.dir'],
+      staticConfig: changedByFiles(config)
+    }),
     ...groupService({
-      access, brokerId, clock, timers, random, onInternalError, groups, internalTopics, brokerCalls, image }),
+      access,
+      brokerId,
+      clock,
+      timers,
+      random,
+      onInternalError,
+      groups,
+      internalTopics,
+      brokerCalls,
+      image
+    }),
     ...adminService(calls),
     ...nodeService(parts),
     ...transactionService({
-      access, brokerId, clock, timers, random, brokerCalls, internalTopics, image, onMarker, producerIds, replicas,
-      transactions })
+      access,
+      brokerId,
+      clock,
+      timers,
+      random,
+      brokerCalls,
+      internalTopics,
+      image,
+      onMarker,
+      producerIds,
+      replicas,
+      transactions
+    })
   ]
   const forNodes = replicaService({
-    brokerId, timers, onInternalError, windowBytes: config['replica.fetch.window.bytes'],
-    partition: (topicId, index) => replicas.partition(topicId, index), onFollowerLost: onUnreachable })
+    brokerId,
+    timers,
+    onInternalError,
+    windowBytes: config['replica.fetch.window.bytes'],
+    partition: (topicId, index) => replicas.partition(topicId, index),
+    onFollowerLost: onUnreachable
+  })
   return [
     ...forKnownCallers(ports, parts.logins, forUsers),
     ...forNodesOnly('broker', (ping: PingRequest) => ping.brokerId, [parts.peers.handler]),
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
-      ...forNodes, ...transactionLinks({ access, clock, image, onMarker, replicas, timers, transactions })])
+      ...forNodes,
+      ...transactionLinks({ access, clock, image, onMarker, replicas, timers, transactions })
+    ])
   ]
 }
 
@@ -335,7 +541,10 @@ function withinFiles(config: BrokerConfig, { disk, logger }: Ports): BrokerConfi
   const connections = connectionsWithin(filesMax, wanted)
   if (connections === wanted) return config
   logger.warn('the limit of open files (ulimit -n) allows fewer Kafka clients than max.connections', {
-    openFilesMax: filesMax, maxConnections: wanted, connections })
+    openFilesMax: filesMax,
+    maxConnections: wanted,
+    connections
+  })
   return { ...config, 'max.connections': connections }
 }
 
@@ -349,8 +558,10 @@ async function leaveLostDirectory(path: string, parts: Parts, { clock, timers, l
   parts.lifecycle.fence()
   const deadlineMs = clock.monotonicMs() + LOST_DIRECTORY_GRACE_MS
   while (parts.lifecycle.state === 'active' && clock.monotonicMs() < deadlineMs) await sleep(timers, POLL_MS)
-  die(`${path} was removed or replaced while this broker ran. Started again with an empty data.dir it gets its `
-    + 'replicas from the other brokers')
+  die(
+    `${path} was removed or replaced while this broker ran. Started again with an empty data.dir it gets its ` +
+      'replicas from the other brokers'
+  )
 }
 
 async function stop(config: BrokerConfig, parts: Parts, listener: Listener, logs: LogManager): Promise<void> {

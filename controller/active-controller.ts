@@ -12,7 +12,15 @@
 
 import { assert } from '../src/base/assert.ts'
 import {
-  ErrorCode, fault, ok, refuse, refuseWith, WeirError, weirError, type Fault, type Result
+  ErrorCode,
+  fault,
+  ok,
+  refuse,
+  refuseWith,
+  WeirError,
+  weirError,
+  type Fault,
+  type Result
 } from '../src/base/error-code.ts'
 import { Fifo } from '../src/base/fifo.ts'
 import { decodeRecord, encodeRecord, encodeRecords, joinRecords, splitRecords } from '../src/metadata/codec.ts'
@@ -73,8 +81,16 @@ const COMMAND_BYTES_MAX = 7 * 1024 * 1024
  * the later entries, so each handler orders its records such that the command is then submitted again.
  */
 const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
-  'registerBroker', 'fenceBroker', 'unfenceBroker', 'drainBroker', 'resumeBroker', 'leaveFullBrokers',
-  'avoidDisconnections', 'removeFencedPeers', 'unregisterBroker'])
+  'registerBroker',
+  'fenceBroker',
+  'unfenceBroker',
+  'drainBroker',
+  'resumeBroker',
+  'leaveFullBrokers',
+  'avoidDisconnections',
+  'removeFencedPeers',
+  'unregisterBroker'
+])
 
 /**
  * NOT_CONTROLLER for a command that was proposed here and not committed yet: it may still take effect. Any other
@@ -82,7 +98,10 @@ const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
  */
 export class OutcomeUnknown extends WeirError {}
 
-interface Proposal { readonly delta: MetadataDelta; readonly next: MetadataImage }
+interface Proposal {
+  readonly delta: MetadataDelta
+  readonly next: MetadataImage
+}
 
 /** A command whose reply waits until everything up to `offset` is committed. */
 interface PendingCommand {
@@ -114,15 +133,27 @@ export class ActiveController {
   }
 
   /** Committed and applied. */
-  get image(): MetadataImage { return this.#image }
-  get isActive(): boolean { return this.#role.kind === 'active' }
-  get leadership(): Leadership { return this.#leadership }
-  get pendingCommands(): number { return this.#pending.length }
+  get image(): MetadataImage {
+    return this.#image
+  }
+  get isActive(): boolean {
+    return this.#role.kind === 'active'
+  }
+  get leadership(): Leadership {
+    return this.#leadership
+  }
+  get pendingCommands(): number {
+    return this.#pending.length
+  }
   /** How many commands were decided without any record. */
-  get commandsWithoutEffect(): number { return this.#commandsWithoutEffect }
+  get commandsWithoutEffect(): number {
+    return this.#commandsWithoutEffect
+  }
 
   /** The state on which the next command is decided. It includes proposals that are not committed yet. */
-  get latestImage(): MetadataImage { return this.#role.kind === 'active' ? this.#role.speculative : this.#image }
+  get latestImage(): MetadataImage {
+    return this.#role.kind === 'active' ? this.#role.speculative : this.#image
+  }
 
   // ---- commands -----------------------------------------------------------------------------------------
 
@@ -139,14 +170,23 @@ export class ActiveController {
   submit<C extends Command>(command: C, requestId = ''): Promise<ReplyOf<C['kind']>> {
     if (this.#role.kind !== 'active') return Promise.reject(new WeirError(this.notController()))
     if (this.#pending.full) {
-      return Promise.reject(weirError('THROTTLING_QUOTA_EXCEEDED',
-        `${this.#pending.length} commands wait for their commit (controller.queue.max)`, 'try again later'))
+      return Promise.reject(
+        weirError(
+          'THROTTLING_QUOTA_EXCEEDED',
+          `${this.#pending.length} commands wait for their commit (controller.queue.max)`,
+          'try again later'
+        )
+      )
     }
     const role = this.#role
     const offset = this.#needs.lastIndex()
     if (offset > role.speculative.offset) role.speculative = { ...role.speculative, offset }
-    const { result, proposed } = this.#proposeDecision(role, command, requestId,
-      replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command, this.#needs.keepAlive))
+    const { result, proposed } = this.#proposeDecision(
+      role,
+      command,
+      requestId,
+      replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command, this.#needs.keepAlive)
+    )
     if (!proposed.ok) return Promise.reject(new WeirError(proposed.fault))
     const proposal = proposed.value
     if (proposal === undefined) this.#commandsWithoutEffect++
@@ -176,8 +216,11 @@ export class ActiveController {
     const { leaderId } = this.#leadership
     const known = leaderId !== -1 && leaderId !== nodeId
     return {
-      ...fault('NOT_CONTROLLER', `controller ${nodeId} is not the active one`,
-        known ? `ask controller ${leaderId}` : 'ask again: an election is under way'),
+      ...fault(
+        'NOT_CONTROLLER',
+        `controller ${nodeId} is not the active one`,
+        known ? `ask controller ${leaderId}` : 'ask again: an election is under way'
+      ),
       leader: known
         ? { id: leaderId, address: this.#needs.addressOf(leaderId), leaderEpoch: this.#leadership.term }
         : { id: -1, address: '', leaderEpoch: this.#leadership.term }
@@ -186,7 +229,10 @@ export class ActiveController {
 
   /** The result differs from `result` only when a divisible command was decided again. */
   #proposeDecision<C extends Command>(
-    role: { speculative: MetadataImage }, command: C, requestId: string, result: CommandResult<ReplyOf<C['kind']>>
+    role: { speculative: MetadataImage },
+    command: C,
+    requestId: string,
+    result: CommandResult<ReplyOf<C['kind']>>
   ): { readonly result: CommandResult<ReplyOf<C['kind']>>; readonly proposed: Result<Proposal | undefined> } {
     if (!result.ok || result.value.records.length === 0) return { result, proposed: ok(undefined) }
     const proposed = this.#propose(role.speculative, withReplyRecord(result.value, command, requestId))
@@ -199,7 +245,11 @@ export class ActiveController {
     // The first reply counts all partitions. A broker epoch, however, is the offset of the entry that registers it.
     const keepsReply = rest.ok && command.kind !== 'registerBroker'
     return this.#proposeDecision(
-      role, command, requestId, keepsReply ? ok({ reply: result.value.reply, records: rest.value.records }) : rest)
+      role,
+      command,
+      requestId,
+      keepsReply ? ok({ reply: result.value.reply, records: rest.value.records }) : rest
+    )
   }
 
   #propose(speculative: MetadataImage, records: readonly MetadataRecord[]): Result<Proposal> {
@@ -208,8 +258,11 @@ export class ActiveController {
     const next = delta.apply(speculative.offset + 1)
     const data = joinRecords(this.#keepingAlive(encodeRecords(this.#keepingAlive(records))))
     if (data.length > COMMAND_BYTES_MAX) {
-      return refuse('INVALID_REQUEST',
-        `the command makes ${data.length} bytes of metadata, at most ${COMMAND_BYTES_MAX} are taken`, 'split it')
+      return refuse(
+        'INVALID_REQUEST',
+        `the command makes ${data.length} bytes of metadata, at most ${COMMAND_BYTES_MAX} are taken`,
+        'split it'
+      )
     }
     return this.#needs.propose(data) ? ok({ delta, next }) : refuseWith(this.notController())
   }
@@ -262,8 +315,10 @@ export class ActiveController {
     if (this.#role.kind !== 'active' || head === undefined || head.offset !== entry.index) return undefined
     // The command waits for an entry that Raft added itself.
     if (head.proposal === undefined) return undefined
-    assert(entry.term === this.#leadership.term,
-      () => `entry ${entry.index} of term ${entry.term} is the one proposed here in ${this.#leadership.term}`)
+    assert(
+      entry.term === this.#leadership.term,
+      () => `entry ${entry.index} of term ${entry.term} is the one proposed here in ${this.#leadership.term}`
+    )
     return head.proposal
   }
 
@@ -288,7 +343,9 @@ export class ActiveController {
     for (let next = this.#pending.shift(); next !== undefined; next = this.#pending.shift()) next.fail(error)
     if (!wasActive) return
     this.#needs.logger.info('no longer the active controller', {
-      leaderId: this.#leadership.leaderId, term: this.#leadership.term })
+      leaderId: this.#leadership.leaderId,
+      term: this.#leadership.term
+    })
     this.#needs.deactivated()
   }
 
@@ -324,21 +381,28 @@ function leadingRecords(records: Iterable<MetadataRecord>): readonly MetadataRec
 
 /** The reply that was given to this request before; undefined when it is new. */
 function replayedReply<K extends Command['kind']>(
-  image: MetadataImage, command: Command & { readonly kind: K }, requestId: string
+  image: MetadataImage,
+  command: Command & { readonly kind: K },
+  requestId: string
 ): CommandResult<ReplyOf<K>> | undefined {
   const answered = requestId === '' ? undefined : image.requests.get(requestId)
   if (answered === undefined) return undefined
   if (answered.command !== command.kind) {
-    return refuse('INVALID_REQUEST',
+    return refuse(
+      'INVALID_REQUEST',
       `request id ${requestId} was used for ${answered.command}, now for ${command.kind}`,
-      'use each id for one request')
+      'use each id for one request'
+    )
   }
   return ok({ reply: (JSON.parse(answered.reply) ?? undefined) as ReplyOf<K>, records: [] })
 }
 
 /** The records of a decision, and one more with the reply, for when the request is sent again. */
 function withReplyRecord(
-  { records, reply }: Decision<unknown>, command: Command, requestId: string): readonly MetadataRecord[] {
+  { records, reply }: Decision<unknown>,
+  command: Command,
+  requestId: string
+): readonly MetadataRecord[] {
   if (requestId === '' || records.length === 0) return records
   return [...records, { kind: 'request', requestId, command: command.kind, reply: JSON.stringify(reply ?? null) }]
 }

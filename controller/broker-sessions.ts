@@ -117,9 +117,18 @@ export class BrokerSessions {
   started(brokerId: number, brokerEpoch: number): void {
     if (!this.#running || this.#sessions.get(brokerId)?.brokerEpoch === brokerEpoch) return
     this.#sessions.set(brokerId, {
-      brokerId, brokerEpoch, lastContactMs: this.#nowMs(), metadataOffset: -1, streams: 0, reports: new Map(),
-      storage: UNKNOWN_STORAGE, fullSinceMs: undefined, lastFullMs: -Infinity, disconnectedPeers: [],
-      receivesResponses: false })
+      brokerId,
+      brokerEpoch,
+      lastContactMs: this.#nowMs(),
+      metadataOffset: -1,
+      streams: 0,
+      reports: new Map(),
+      storage: UNKNOWN_STORAGE,
+      fullSinceMs: undefined,
+      lastFullMs: -Infinity,
+      disconnectedPeers: [],
+      receivesResponses: false
+    })
   }
 
   /** The broker was unregistered, or registers anew. */
@@ -169,7 +178,7 @@ export class BrokerSessions {
     const { damaged, failedReplicas, full, replicasMax } = storage
     session.storage = { full, replicasMax, failedReplicas, damaged: damaged.slice(0, DAMAGED_RANGES_MAX) }
     if (storage.full) session.lastFullMs = this.#nowMs()
-    session.fullSinceMs = storage.full ? session.fullSinceMs ?? this.#nowMs() : undefined
+    session.fullSinceMs = storage.full ? (session.fullSinceMs ?? this.#nowMs()) : undefined
   }
 
   /** Comes with each heartbeat. Only brokers with a session are kept, which bounds the list. */
@@ -190,22 +199,30 @@ export class BrokerSessions {
   // ---- what is known ------------------------------------------------------------------------------------
 
   /** Metadata offset that the broker has applied, -1 = unknown. */
-  metadataOffset(brokerId: number): number { return this.#sessions.get(brokerId)?.metadataOffset ?? -1 }
+  metadataOffset(brokerId: number): number {
+    return this.#sessions.get(brokerId)?.metadataOffset ?? -1
+  }
   /** Limits for the placement of new partitions. */
   limits(): BrokerLimits {
     const limited = [...this.#sessions.values()].filter(({ storage }) => storage.replicasMax > 0)
     return {
       replicas: new Map(limited.map(({ brokerId, storage }) => [brokerId, storage.replicasMax])),
-      full: this.fullFor(0) }
+      full: this.fullFor(0)
+    }
   }
   disconnectedPeers(brokerId: number): readonly number[] {
     return this.#sessions.get(brokerId)?.disconnectedPeers ?? []
   }
-  failedReplicas(brokerId: number): number { return this.#sessions.get(brokerId)?.storage.failedReplicas ?? 0 }
-  damaged(brokerId: number): readonly DamagedRange[] { return this.#sessions.get(brokerId)?.storage.damaged ?? [] }
+  failedReplicas(brokerId: number): number {
+    return this.#sessions.get(brokerId)?.storage.failedReplicas ?? 0
+  }
+  damaged(brokerId: number): readonly DamagedRange[] {
+    return this.#sessions.get(brokerId)?.storage.damaged ?? []
+  }
   /** Brokers whose volume was full at some time within the last so many ms. */
   fullWithin(ms: number): readonly number[] {
-    return [...this.#sessions.values()].filter(({ lastFullMs }) => this.#nowMs() - lastFullMs <= ms)
+    return [...this.#sessions.values()]
+      .filter(({ lastFullMs }) => this.#nowMs() - lastFullMs <= ms)
       .map(({ brokerId }) => brokerId)
   }
   /** Brokers whose volume has been full for at least so many ms. */
@@ -219,10 +236,13 @@ export class BrokerSessions {
     const session = this.#sessions.get(brokerId)
     return session !== undefined && this.#nowMs() - session.lastContactMs < this.#needs.sessionTimeoutMs
   }
-  isConnected(brokerId: number): boolean { return (this.#sessions.get(brokerId)?.streams ?? 0) > 0 }
+  isConnected(brokerId: number): boolean {
+    return (this.#sessions.get(brokerId)?.streams ?? 0) > 0
+  }
   /** Brokers that exchange messages with this controller in both directions at present. They may be fenced. */
   responsive(): readonly number[] {
-    return [...this.#sessions.values()].filter((session) => session.receivesResponses && !this.#isSilent(session))
+    return [...this.#sessions.values()]
+      .filter((session) => session.receivesResponses && !this.#isSilent(session))
       .map(({ brokerId }) => brokerId)
   }
 
@@ -232,7 +252,8 @@ export class BrokerSessions {
   whenAt(offset: number, brokers: Iterable<number>, timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const waiter: Waiter = {
-        brokers: new Set(brokers), offset,
+        brokers: new Set(brokers),
+        offset,
         done: () => {
           this.#needs.timers.cancel(timer)
           resolve()
@@ -284,7 +305,9 @@ export class BrokerSessions {
 
   #schedule(): void {
     this.#dueMs = this.#nowMs() + TICK_MS
-    this.#timer = this.#needs.timers.after(TICK_MS, () => { this.#checkSessions() })
+    this.#timer = this.#needs.timers.after(TICK_MS, () => {
+      this.#checkSessions()
+    })
   }
 
   #checkSessions(): void {
@@ -328,5 +351,7 @@ export class BrokerSessions {
     this.#needs.expire(session.brokerId, session.brokerEpoch, reason)
   }
 
-  #nowMs(): number { return this.#needs.clock.monotonicMs() }
+  #nowMs(): number {
+    return this.#needs.clock.monotonicMs()
+  }
 }

@@ -56,9 +56,11 @@ export class DisconnectionMonitor {
   current(): Disconnections {
     const { brokers } = this.#needs.image()
     const reportedBy = (id: number) => (brokers.get(id)?.fenced === false ? this.#needs.reportedBy(id) : [])
-    return new Map([...brokers.keys()]
-      .map((id) => [id, reportedBy(id).filter((other) => other !== id && reportedBy(other).includes(id))] as const)
-      .filter(([, others]) => others.length > 0))
+    return new Map(
+      [...brokers.keys()]
+        .map((id) => [id, reportedBy(id).filter((other) => other !== id && reportedBy(other).includes(id))] as const)
+        .filter(([, others]) => others.length > 0)
+    )
   }
 
   #check(): void {
@@ -70,13 +72,17 @@ export class DisconnectionMonitor {
     }
     if (++this.#checks < CHECKS_MIN) return
     const pairs = [...disconnections]
-      .flatMap(([id, others]) => others.filter((other) => id < other).map((other) => `${id}-${other}`)).sort().join()
+      .flatMap(([id, others]) => others.filter((other) => id < other).map((other) => `${id}-${other}`))
+      .sort()
+      .join()
     const { offset } = this.#needs.image()
     if (this.#handled?.pairs !== pairs) this.#needs.logger.warn('brokers cannot reach each other', { pairs })
     else if (this.#handled.offset === offset) return
     this.#handled = { pairs, offset }
-    this.#needs.boundary.spawn(this.#needs.avoid(disconnections).then((isCommitted) => {
-      if (!isCommitted) this.#handled = undefined
-    }))
+    this.#needs.boundary.spawn(
+      this.#needs.avoid(disconnections).then((isCommitted) => {
+        if (!isCommitted) this.#handled = undefined
+      })
+    )
   }
 }

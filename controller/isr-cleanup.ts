@@ -35,7 +35,9 @@ export class IsrCleanup {
   }
 
   /** Called when a broker is unregistered. */
-  forget(brokerId: number): void { this.#dueMs.delete(brokerId) }
+  forget(brokerId: number): void {
+    this.#dueMs.delete(brokerId)
+  }
 
   /** Called for each heartbeat. */
   heartbeat(brokerId: number, isResponsive: boolean): void {
@@ -49,9 +51,11 @@ export class IsrCleanup {
     if (!isResponsive || nowMs < (this.#dueMs.get(brokerId) ?? Infinity)) return
     this.#dueMs.delete(brokerId)
     if (![...brokers.values()].some(({ fenced }) => fenced)) return
-    boundary.spawn(this.#needs.removeFencedPeers(brokerId).then((isCommitted) => {
-      if (!isCommitted) this.#schedule(brokerId)
-    }))
+    boundary.spawn(
+      this.#needs.removeFencedPeers(brokerId).then((isCommitted) => {
+        if (!isCommitted) this.#schedule(brokerId)
+      })
+    )
   }
 
   #schedule(brokerId: number): void {

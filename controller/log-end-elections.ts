@@ -8,7 +8,11 @@ import type { ReportLogEndsRequest } from '../src/rpc/messages.ts'
 import type { ActiveController } from './active-controller.ts'
 import type { ReportedLogEnd } from './state/recovered-metadata.ts'
 
-interface Reported { readonly topicId: string; readonly partition: number; readonly ends: Map<number, ReportedLogEnd> }
+interface Reported {
+  readonly topicId: string
+  readonly partition: number
+  readonly ends: Map<number, ReportedLogEnd>
+}
 
 export class LogEndElections {
   readonly #controller: ActiveController

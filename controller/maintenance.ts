@@ -41,27 +41,58 @@ export class Maintenance {
     this.#needs = needs
     this.#boundary = timers
     this.sessions = new BrokerSessions({
-      clock, timers, logger, sessionTimeoutMs, hints: fenceOnHints, graceMs,
-      expire: (brokerId, brokerEpoch, reason) => { this.#fence(brokerId, brokerEpoch, reason) },
-      onHeartbeat: (brokerId, isResponsive) => { this.#isrCleanup.heartbeat(brokerId, isResponsive) } })
+      clock,
+      timers,
+      logger,
+      sessionTimeoutMs,
+      hints: fenceOnHints,
+      graceMs,
+      expire: (brokerId, brokerEpoch, reason) => {
+        this.#fence(brokerId, brokerEpoch, reason)
+      },
+      onHeartbeat: (brokerId, isResponsive) => {
+        this.#isrCleanup.heartbeat(brokerId, isResponsive)
+      }
+    })
     this.#isrCleanup = new IsrCleanup({
-      boundary: timers, clock, sessionTimeoutMs, image: () => needs.controller().image,
-      removeFencedPeers: (brokerId) => this.#submit({ kind: 'removeFencedPeers', brokerId }) })
-    const submit = (command: Command) => { timers.spawn(this.#submit(command)) }
+      boundary: timers,
+      clock,
+      sessionTimeoutMs,
+      image: () => needs.controller().image,
+      removeFencedPeers: (brokerId) => this.#submit({ kind: 'removeFencedPeers', brokerId })
+    })
+    const submit = (command: Command) => {
+      timers.spawn(this.#submit(command))
+    }
     this.#disconnections = new DisconnectionMonitor({
-      boundary: timers, logger, image: () => needs.controller().image,
+      boundary: timers,
+      logger,
+      image: () => needs.controller().image,
       reportedBy: (brokerId) => this.sessions.disconnectedPeers(brokerId),
-      avoid: (disconnections) => this.#submit({ kind: 'avoidDisconnections', disconnections }) })
+      avoid: (disconnections) => this.#submit({ kind: 'avoidDisconnections', disconnections })
+    })
     this.#rebalancer = new PreferredLeaderRebalancer({
-      clock, timers, delayMs: rebalanceDelayMs, image: () => needs.controller().image,
+      clock,
+      timers,
+      delayMs: rebalanceDelayMs,
+      image: () => needs.controller().image,
       disconnected: () => this.#disconnections.current().keys(),
       fullFor: (ms) => this.sessions.fullFor(ms),
       fullWithin: (ms) => this.sessions.fullWithin(ms),
-      leaveFullBrokers: (full, notTo) => { submit({ kind: 'leaveFullBrokers', full, notTo }) },
-      damaged: () => [...needs.controller().image.brokers.keys()].flatMap((brokerId) => (
-        this.sessions.damaged(brokerId).map((range) => ({ brokerId, ...range })))),
-      leaveDamagedReplicas: (damaged) => { submit({ kind: 'leaveDamagedReplicas', damaged }) },
-      rebalance: (brokers, max) => { submit({ kind: 'rebalanceLeaders', brokers, max }) } })
+      leaveFullBrokers: (full, notTo) => {
+        submit({ kind: 'leaveFullBrokers', full, notTo })
+      },
+      damaged: () =>
+        [...needs.controller().image.brokers.keys()].flatMap((brokerId) =>
+          this.sessions.damaged(brokerId).map((range) => ({ brokerId, ...range }))
+        ),
+      leaveDamagedReplicas: (damaged) => {
+        submit({ kind: 'leaveDamagedReplicas', damaged })
+      },
+      rebalance: (brokers, max) => {
+        submit({ kind: 'rebalanceLeaders', brokers, max })
+      }
+    })
   }
 
   /** Called when this controller becomes active. */
@@ -111,10 +142,12 @@ export class Maintenance {
     this.#needs.metrics.count('weir_broker_fences_total')
     this.#fencing.add(brokerId)
     const responsive = this.sessions.responsive()
-    this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId, brokerEpoch, responsive }).finally(() => {
-      this.#fencing.delete(brokerId)
-      this.#isrCleanup.scheduleExcept(responsive)
-    }))
+    this.#boundary.spawn(
+      this.#submit({ kind: 'fenceBroker', brokerId, brokerEpoch, responsive }).finally(() => {
+        this.#fencing.delete(brokerId)
+        this.#isrCleanup.scheduleExcept(responsive)
+      })
+    )
   }
 
   /** Resolves with false when the command is refused. It is submitted again by the next check. */

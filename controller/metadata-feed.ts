@@ -39,7 +39,9 @@ export interface FeedLimits {
 }
 
 export const FEED_LIMITS: FeedLimits = {
-  ringEntriesMax: 10_000, ringBytesMax: 8 * 1024 * 1024, batchBytes: 1024 * 1024
+  ringEntriesMax: 10_000,
+  ringBytesMax: 8 * 1024 * 1024,
+  batchBytes: 1024 * 1024
 }
 
 interface Entry {
@@ -69,7 +71,9 @@ export class MetadataFeed {
     this.#limits = limits
   }
 
-  get endOffset(): number { return this.#end }
+  get endOffset(): number {
+    return this.#end
+  }
 
   /** Adds a committed entry, with the image after it. `flush` sends it to the readers. */
   append(data: Uint8Array, image: MetadataImage): void {
@@ -115,7 +119,9 @@ export class MetadataFeed {
       const batch = this.#next(after)
       return batch === undefined ? [] : partsOf(batch, partBytes)
     }
-    const reader = new FeedReader(offset, send, next, () => { this.#readers.delete(reader) })
+    const reader = new FeedReader(offset, send, next, () => {
+      this.#readers.delete(reader)
+    })
     this.#readers.add(reader)
     return reader
   }
@@ -169,7 +175,10 @@ export class FeedReader {
   #unsent: FeedPart[] = []
 
   constructor(
-    cursor: number, send: (part: FeedPart) => boolean, next: (after: number) => FeedPart[], leave: () => void
+    cursor: number,
+    send: (part: FeedPart) => boolean,
+    next: (after: number) => FeedPart[],
+    leave: () => void
   ) {
     this.#cursor = cursor
     this.#send = send
@@ -178,10 +187,14 @@ export class FeedReader {
   }
 
   /** `send` returned false and `resume` was not called yet. */
-  get blocked(): boolean { return this.#blocked }
+  get blocked(): boolean {
+    return this.#blocked
+  }
 
   /** Metadata offset up to which everything was sent. */
-  get cursor(): number { return this.#cursor }
+  get cursor(): number {
+    return this.#cursor
+  }
 
   /** Sends all there is. True when at least one part was sent. */
   pump(): boolean {

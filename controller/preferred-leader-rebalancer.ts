@@ -87,7 +87,10 @@ export class PreferredLeaderRebalancer {
     // Damage that all replicas have may stay for long, and no other leader is better.
     const repairing = this.#needs.damaged().filter(({ noGoodCopy }) => !noGoodCopy)
     const unfit = new Set([
-      ...this.#needs.fullFor(0), ...this.#needs.disconnected(), ...repairing.map(({ brokerId }) => brokerId)])
+      ...this.#needs.fullFor(0),
+      ...this.#needs.disconnected(),
+      ...repairing.map(({ brokerId }) => brokerId)
+    ])
     for (const { id, epoch, fenced, draining } of image.brokers.values()) {
       const known = this.#unfencedSince.get(id)
       if (fenced || draining || unfit.has(id)) this.#unfencedSince.delete(id)
@@ -95,8 +98,9 @@ export class PreferredLeaderRebalancer {
       else if (nowMs - known.atMs >= this.#needs.delayMs) ready.push(id)
     }
     if (ready.length === 0 || image.topics === this.#balanced) return
-    const isBalanced = [...image.topics.values()].every(({ partitions }) => (
-      partitions.every(({ leader, replicas }) => leader === replicas[0])))
+    const isBalanced = [...image.topics.values()].every(({ partitions }) =>
+      partitions.every(({ leader, replicas }) => leader === replicas[0])
+    )
     if (isBalanced) this.#balanced = image.topics
     else this.#needs.rebalance(ready, MOVES_MAX)
   }

@@ -39,11 +39,16 @@ export interface RecoveryPlan {
  * and with INVALID_REQUEST when there is nothing to recover from.
  */
 export async function recoverQuorum(
-  options: RaftStoreOptions, wallMs: number, confirm: (plan: RecoveryPlan) => Promise<boolean>
+  options: RaftStoreOptions,
+  wallMs: number,
+  confirm: (plan: RecoveryPlan) => Promise<boolean>
 ): Promise<RecoveryPlan & { readonly recovered: boolean }> {
-  const empty = weirError('INVALID_REQUEST', `data.dir ${options.dir} holds no metadata`,
-    'run this on a controller that has kept its disk')
-  if (!await options.disk.exists(identityPathIn(options.dir))) throw empty
+  const empty = weirError(
+    'INVALID_REQUEST',
+    `data.dir ${options.dir} holds no metadata`,
+    'run this on a controller that has kept its disk'
+  )
+  if (!(await options.disk.exists(identityPathIn(options.dir)))) throw empty
   const store = await RaftStore.open({ ...options, forRecovery: true })
   try {
     // Fail on a full volume, and do not wait for space.
@@ -77,6 +82,9 @@ function imageOf({ snapshot, entries }: Loaded): MetadataImage {
 function nextEpoch(highest: number, wallMs: number): number {
   const epoch = Math.max(highest + RECOVERY_GAP, Math.min(Math.floor(wallMs / 1000) - CLOCK_ZERO, CLOCK_MAX))
   if (epoch <= EPOCH_MAX) return epoch
-  throw weirError('INVALID_REQUEST', `a recovery would need epoch ${epoch}, and the highest is ${EPOCH_MAX}`,
-    'copy the records to a new cluster while the brokers run')
+  throw weirError(
+    'INVALID_REQUEST',
+    `a recovery would need epoch ${epoch}, and the highest is ${EPOCH_MAX}`,
+    'copy the records to a new cluster while the brokers run'
+  )
 }

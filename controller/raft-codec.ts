@@ -15,8 +15,16 @@ export function encodeMessage(message: Message): RaftMessage[] {
   const encoded: RaftMessage[] = []
   for (let position = 0; position === 0 || position < data.length; position += CHUNK_BYTES) {
     const end = Math.min(position + CHUNK_BYTES, data.length)
-    encoded.push(encodeFields('snapshot', message, {
-      index, term, position, totalBytes: data.length, data: data.subarray(position, end), done: end === data.length }))
+    encoded.push(
+      encodeFields('snapshot', message, {
+        index,
+        term,
+        position,
+        totalBytes: data.length,
+        data: data.subarray(position, end),
+        done: end === data.length
+      })
+    )
   }
   return encoded
 }
@@ -24,8 +32,22 @@ export function encodeMessage(message: Message): RaftMessage[] {
 function encodeFields(kind: MessageKind, message: MessageFields, snapshot: RaftSnapshotChunk | null): RaftMessage {
   const { from, to, term, index, logTerm, commit, reject, rejectHint, hintTerm, context, entries } = message
   return {
-    kind: kind === 'bootstrap-probe' ? BOOTSTRAP_PROBE : kind, from, to, term, index, logTerm, commit, reject,
-    rejectHint, hintTerm, context, entries, snapshot, mark: message.storeId, voiceless: message.nonVoting }
+    kind: kind === 'bootstrap-probe' ? BOOTSTRAP_PROBE : kind,
+    from,
+    to,
+    term,
+    index,
+    logTerm,
+    commit,
+    reject,
+    rejectHint,
+    hintTerm,
+    context,
+    entries,
+    snapshot,
+    mark: message.storeId,
+    voiceless: message.nonVoting
+  }
 }
 
 /** Joins the chunks of a snapshot that arrives on one stream. */
@@ -52,8 +74,15 @@ export class SnapshotAssembly {
 
   #follows({ index, term, position, totalBytes, data }: RaftSnapshotChunk): boolean {
     const first = this.#first
-    return first !== undefined && first.index === index && first.term === term && first.totalBytes === totalBytes
-      && totalBytes <= SNAPSHOT_BYTES_MAX && position === this.#bytes && position + data.length <= totalBytes
+    return (
+      first !== undefined &&
+      first.index === index &&
+      first.term === term &&
+      first.totalBytes === totalBytes &&
+      totalBytes <= SNAPSHOT_BYTES_MAX &&
+      position === this.#bytes &&
+      position + data.length <= totalBytes
+    )
   }
 
   #begin(first: RaftSnapshotChunk | undefined): void {
@@ -82,8 +111,22 @@ export function decodeMessage(encoded: RaftMessage, assembly: SnapshotAssembly):
   const entries = encoded.entries.map((entry) => ({ ...entry, data: new Uint8Array(entry.data) }))
   // It has every property already: V8 is slow to add one to the copy that a spread makes.
   const fields = {
-    from, to, term, index, logTerm, commit, reject, rejectHint, hintTerm, context, entries, storeId: encoded.mark,
-    nonVoting: encoded.voiceless, kind, snapshot: undefined }
+    from,
+    to,
+    term,
+    index,
+    logTerm,
+    commit,
+    reject,
+    rejectHint,
+    hintTerm,
+    context,
+    entries,
+    storeId: encoded.mark,
+    nonVoting: encoded.voiceless,
+    kind,
+    snapshot: undefined
+  }
   if (kind !== 'snapshot') return { ...fields, kind }
   const snapshot = encoded.snapshot === null ? undefined : assembly.add(encoded.snapshot)
   return snapshot === undefined ? undefined : { ...fields, kind, snapshot }

@@ -81,22 +81,44 @@ export class RaftDriver {
     this.#tuning = { ...TUNING, ...needs.tuning }
     const tickMs = needs.heartbeatIntervalMs / HEARTBEAT_TICKS
     this.#node = new RaftNode({
-      id: needs.nodeId, voters: needs.voters,
+      id: needs.nodeId,
+      voters: needs.voters,
       electionTicks: Math.max(HEARTBEAT_TICKS + 1, Math.ceil(needs.electionTimeoutMs / tickMs)),
-      heartbeatTicks: HEARTBEAT_TICKS, ...this.#tuning,
-      random: (bound) => needs.random.below(bound), hardState, voterState, entries, snapshot,
-      applied: this.#applied.index })
-    this.#ticker = new RaftTicker({ timers: needs.timers, tickMs, node: this.#node, tick: () => { this.#tick() } })
+      heartbeatTicks: HEARTBEAT_TICKS,
+      ...this.#tuning,
+      random: (bound) => needs.random.below(bound),
+      hardState,
+      voterState,
+      entries,
+      snapshot,
+      applied: this.#applied.index
+    })
+    this.#ticker = new RaftTicker({
+      timers: needs.timers,
+      tickMs,
+      node: this.#node,
+      tick: () => {
+        this.#tick()
+      }
+    })
   }
 
-  start(): void { this.#ticker.start() }
+  start(): void {
+    this.#ticker.start()
+  }
 
-  status(): ReturnType<RaftNode['status']> { return this.#node.status() }
+  status(): ReturnType<RaftNode['status']> {
+    return this.#node.status()
+  }
   /** The part of `status` that is cheap to read. */
-  get raft(): Pick<RaftNode, 'term' | 'role' | 'commit'> { return this.#node }
+  get raft(): Pick<RaftNode, 'term' | 'role' | 'commit'> {
+    return this.#node
+  }
 
   /** Index of the last entry in the log, committed or not. */
-  get lastIndex(): number { return this.#node.last }
+  get lastIndex(): number {
+    return this.#node.last
+  }
 
   /**
    * Appends one entry to the Raft log. False when this node does not lead, or leads in another term than the state
@@ -118,8 +140,9 @@ export class RaftDriver {
     const read = deferred<void>()
     this.#reads.set(context, read)
     this.#schedule()
-    return withTimeout(this.#needs.timers, read.promise, READ_TIMEOUT_MS, notLeading)
-      .finally(() => { this.#reads.delete(context) })
+    return withTimeout(this.#needs.timers, read.promise, READ_TIMEOUT_MS, notLeading).finally(() => {
+      this.#reads.delete(context)
+    })
   }
 
   /** Transfers leadership to voter `to`. False when this node does not lead, or `to` may not. */
@@ -135,10 +158,14 @@ export class RaftDriver {
     if (this.#closed) return
     const node = this.#node
     const isNew = !node.canVote
-    this.#orDie(() => { for (const message of messages) node.step(message) })
+    this.#orDie(() => {
+      for (const message of messages) node.step(message)
+    })
     // A new cluster has no leader to wait for.
     if (isNew && node.canVote && node.term === 0 && this.#needs.nodeId === this.#needs.voters[0]) {
-      this.#orDie(() => { node.campaign() })
+      this.#orDie(() => {
+        node.campaign()
+      })
     }
     const fromLeader = messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term)
     // A deposed leader whose write hangs needs a tick to stand down.
@@ -149,19 +176,25 @@ export class RaftDriver {
   /** The connection from `nodeId` to this node broke. */
   connectionLost(nodeId: number): void {
     if (this.#closed) return
-    this.#orDie(() => { this.#node.leaderLost(nodeId) })
+    this.#orDie(() => {
+      this.#node.leaderLost(nodeId)
+    })
     this.#ticker.changed(false)
   }
 
   unreachable(nodeId: number): void {
     if (this.#closed) return
-    this.#orDie(() => { this.#node.reportUnreachable(nodeId) })
+    this.#orDie(() => {
+      this.#node.reportUnreachable(nodeId)
+    })
     this.#schedule()
   }
 
   snapshotSent(nodeId: number, ok: boolean): void {
     if (this.#closed) return
-    this.#orDie(() => { this.#node.reportSnapshot(nodeId, ok) })
+    this.#orDie(() => {
+      this.#node.reportSnapshot(nodeId, ok)
+    })
     this.#schedule()
   }
 
@@ -214,13 +247,19 @@ export class RaftDriver {
   #logWhyNonVoting(): void {
     if (this.#node.canVote || ++this.#nonVotingTicks % REMINDER_TICKS !== 0) return
     const { leaderId, unheard, replaced } = this.#node.status()
-    const waitsFor = leaderId > 0 ? 'to catch up with the leader'
-      : replaced.length > 0 ? 'a leader: a data.dir was emptied. If this cluster never worked, empty those of all '
-        + 'controllers; else start the controllers that have their data. If no majority has, run '
-        + '`weir quorum recover` on one that has, and empty the others'
-        : 'all controllers: the first start of a cluster needs each of them, later a majority will do'
+    const waitsFor =
+      leaderId > 0
+        ? 'to catch up with the leader'
+        : replaced.length > 0
+          ? 'a leader: a data.dir was emptied. If this cluster never worked, empty those of all ' +
+            'controllers; else start the controllers that have their data. If no majority has, run ' +
+            '`weir quorum recover` on one that has, and empty the others'
+          : 'all controllers: the first start of a cluster needs each of them, later a majority will do'
     this.#needs.logger.warn('no vote yet', {
-      waitsFor, unheard: unheard.join(), replaced: replaced.join() })
+      waitsFor,
+      unheard: unheard.join(),
+      replaced: replaced.join()
+    })
   }
 
   /** Runs the loop in a later turn of the event loop, so that everything of this turn shares one Ready. */
@@ -252,7 +291,11 @@ export class RaftDriver {
     this.#reportLeadership(ready)
     if (this.#needsSync(ready)) {
       await this.#needs.store.save({
-        hardState: ready.hardState, voterState: ready.voterState, entries: ready.entries, snapshot: ready.snapshot })
+        hardState: ready.hardState,
+        voterState: ready.voterState,
+        entries: ready.entries,
+        snapshot: ready.snapshot
+      })
       if (this.#closed) return
     }
     if (ready.messages.length > 0) this.#needs.send(ready.messages)
@@ -319,13 +362,17 @@ export class RaftDriver {
     this.#snapshotIndex = index
     this.#bytesSinceSnapshot = 0
     this.#snapshotting = this.#saveSnapshot({ index, term: this.#applied.term, data })
-      .catch((error: unknown) => { this.#die(error) })
-      .finally(() => { this.#snapshotting = undefined })
+      .catch((error: unknown) => {
+        this.#die(error)
+      })
+      .finally(() => {
+        this.#snapshotting = undefined
+      })
   }
 
   async #saveSnapshot(snapshot: Snapshot): Promise<void> {
     const keepFrom = Math.max(1, snapshot.index + 1 - this.#tuning.tailEntries)
-    if (!await this.#needs.store.compactTo(snapshot, keepFrom)) {
+    if (!(await this.#needs.store.compactTo(snapshot, keepFrom))) {
       this.#needs.logger.warn('no space for a snapshot: the next one is tried later', { bytes: snapshot.data.length })
       return
     }

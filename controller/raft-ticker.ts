@@ -26,7 +26,9 @@ export class RaftTicker {
     this.#needs = needs
   }
 
-  start(): void { this.#sleep(1) }
+  start(): void {
+    this.#sleep(1)
+  }
 
   stop(): void {
     if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)

@@ -71,16 +71,28 @@ export class RaftTransport {
     for (const to of needs.voters) {
       if (to === needs.nodeId) continue
       this.#links.set(to, {
-        to, peer: undefined, stream: undefined, blocked: false, chunks: [], carriedSnapshot: false, retryAtMs: -1,
-        nearlyFull: false, recoveryEpoch: 0 })
+        to,
+        peer: undefined,
+        stream: undefined,
+        blocked: false,
+        chunks: [],
+        carriedSnapshot: false,
+        retryAtMs: -1,
+        nearlyFull: false,
+        recoveryEpoch: 0
+      })
     }
   }
 
   /** When a controller was last heard, monotonic ms. */
-  lastHeardMs(nodeId: number): number | undefined { return this.#lastHeardMs.get(nodeId) }
+  lastHeardMs(nodeId: number): number | undefined {
+    return this.#lastHeardMs.get(nodeId)
+  }
 
   /** Whether a controller has an open stream to this one. */
-  isConnected(nodeId: number): boolean { return [...this.#accepted.values()].includes(nodeId) }
+  isConnected(nodeId: number): boolean {
+    return [...this.#accepted.values()].includes(nodeId)
+  }
 
   /** Whether the volume of a controller was nearly full when that one was last heard. */
   isNearlyFull(nodeId: number): boolean {
@@ -131,13 +143,17 @@ export class RaftTransport {
     link.chunks = []
     link.carriedSnapshot = false
     stream.handle({
-      message: () => { /* receipts say nothing */ },
+      message: () => {
+        /* receipts say nothing */
+      },
       drain: () => {
         if (link.stream !== stream) return
         link.blocked = false
         sendChunks(link)
       },
-      end: () => { stream.end() },
+      end: () => {
+        stream.end()
+      },
       close: (error) => {
         if (link.stream !== stream) return
         link.stream = undefined
@@ -155,14 +171,20 @@ export class RaftTransport {
     return stream
   }
 
-  get #recoveryEpoch(): number { return this.#needs.recovery?.epoch ?? 0 }
+  get #recoveryEpoch(): number {
+    return this.#needs.recovery?.epoch ?? 0
+  }
 
   #hello(to: number): RaftHello {
     const { nodeId, clusterId, recovery, voters } = this.#needs
     const recoveryEpoch = this.#recoveryEpoch
     return {
-      from: nodeId, to, clusterId, votersHash: quorumName(voters, recoveryEpoch),
-      ...recoveryEpoch === 0 ? {} : { recoveryEpoch, canVote: recovery?.canVote === true } }
+      from: nodeId,
+      to,
+      clusterId,
+      votersHash: quorumName(voters, recoveryEpoch),
+      ...(recoveryEpoch === 0 ? {} : { recoveryEpoch, canVote: recovery?.canVote === true })
+    }
   }
 
   /** Takes the stream that another controller opened. */
@@ -192,11 +214,16 @@ export class RaftTransport {
         if (nearlyFull) this.#nearlyFull.add(from)
         else this.#nearlyFull.delete(from)
         const sender = from
-        const received = messages.filter((one) => one.from === sender).map((one) => decodeMessage(one, assembly))
-          .filter((message) => message !== undefined).filter((message) => this.#needs.recovery?.passes(message) ?? true)
+        const received = messages
+          .filter((one) => one.from === sender)
+          .map((one) => decodeMessage(one, assembly))
+          .filter((message) => message !== undefined)
+          .filter((message) => this.#needs.recovery?.passes(message) ?? true)
         if (received.length > 0) this.#needs.receive(received)
       },
-      end: () => { stream.end() },
+      end: () => {
+        stream.end()
+      },
       close: (error) => {
         this.#accepted.delete(stream)
         if (error !== undefined && from !== undefined && !this.#closed) this.#needs.connectionLost(from)

@@ -20,8 +20,12 @@ export class RecoveryGate {
     this.#needs = needs
   }
 
-  get epoch(): number { return this.#needs.store.recoveryEpoch }
-  get canVote(): boolean { return this.#needs.status().canVote }
+  get epoch(): number {
+    return this.#needs.store.recoveryEpoch
+  }
+  get canVote(): boolean {
+    return this.#needs.status().canVote
+  }
 
   /** Why the sender of `hello` is refused; undefined when it is not. An empty store joins a later recovery. */
   admit({ from, recoveryEpoch = 0, canVote }: RaftHello): string | undefined {

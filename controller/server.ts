@@ -74,18 +74,31 @@ export interface ControllerOptions {
  * damaged, or when the address cannot be bound.
  */
 export async function startController(
-  config: ControllerConfig, ports: Ports, options: ControllerOptions = {}): Promise<RunningController> {
+  config: ControllerConfig,
+  ports: Ports,
+  options: ControllerOptions = {}
+): Promise<RunningController> {
   const nodeId = config['node.id']
   const logger = ports.logger.with({ controller: nodeId })
   const voters = config.controllers.map(({ id }) => id)
   if (!voters.includes(nodeId)) {
-    throw weirError('INVALID_CONFIG', `node.id=${nodeId} is none of controllers=${formatValue(config.controllers)}`,
-      'correct one of the two: `controllers` is the same on every controller')
+    throw weirError(
+      'INVALID_CONFIG',
+      `node.id=${nodeId} is none of controllers=${formatValue(config.controllers)}`,
+      'correct one of the two: `controllers` is the same on every controller'
+    )
   }
   const store = await RaftStore.open({
-    disk: ports.disk, openKeyValueStore: ports.openKeyValueStore, dir: config['data.dir'], nodeId,
-    clusterId: config['cluster.id'], votersHash: votersHash(voters), logger, timers: ports.timers,
-    random: ports.random })
+    disk: ports.disk,
+    openKeyValueStore: ports.openKeyValueStore,
+    dir: config['data.dir'],
+    nodeId,
+    clusterId: config['cluster.id'],
+    votersHash: votersHash(voters),
+    logger,
+    timers: ports.timers,
+    random: ports.random
+  })
   let parts: Parts
   let listener: Listener
   try {
@@ -97,7 +110,9 @@ export async function startController(
     throw error
   }
   listener.setServing(false)
-  parts.readiness.onChange = (ready) => { listener.setServing(ready && closing === undefined) }
+  parts.readiness.onChange = (ready) => {
+    listener.setServing(ready && closing === undefined)
+  }
   let closing: Promise<void> | undefined
   parts.driver.start()
   void parts.directory.start()
@@ -125,17 +140,34 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const addressOf = (id: number) => controllers().find((one) => one.id === id)?.address ?? ''
   const brokerStreams = new Set<BrokerStream>()
   const maintenance = new Maintenance({
-    clusterId: config['cluster.id'], clock, timers, logger,
-    metrics: ports.metrics, onInternalError: ports.onInternalError, controller: () => controller,
+    clusterId: config['cluster.id'],
+    clock,
+    timers,
+    logger,
+    metrics: ports.metrics,
+    onInternalError: ports.onInternalError,
+    controller: () => controller,
     sessionTimeoutMs: config['broker.session.timeout.ms'],
-    fenceOnHints: config['broker.fence.on.connection.loss'], graceMs: config['broker.connection.loss.grace.ms'],
-    rebalanceDelayMs: config['leader.rebalance.delay.ms'] })
+    fenceOnHints: config['broker.fence.on.connection.loss'],
+    graceMs: config['broker.connection.loss.grace.ms'],
+    rebalanceDelayMs: config['leader.rebalance.delay.ms']
+  })
   const { sessions } = maintenance
   const controller: ActiveController = new ActiveController({
-    nodeId, logger, metrics: ports.metrics, queueMax: config['controller.queue.max'], addressOf,
-    propose: (data) => driver.propose(data), lastIndex: () => driver.lastIndex,
-    readBarrier: () => driver.readBarrier(), keepAlive: () => { keepAlive.step() },
-    activated: () => { maintenance.begin() },
+    nodeId,
+    logger,
+    metrics: ports.metrics,
+    queueMax: config['controller.queue.max'],
+    addressOf,
+    propose: (data) => driver.propose(data),
+    lastIndex: () => driver.lastIndex,
+    readBarrier: () => driver.readBarrier(),
+    keepAlive: () => {
+      keepAlive.step()
+    },
+    activated: () => {
+      maintenance.begin()
+    },
     deactivated: () => {
       maintenance.end()
       for (const stream of [...brokerStreams]) stream.redirect()
@@ -144,9 +176,16 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
       feed.append(data, image)
       if (controller.isActive) maintenance.committed(delta)
     },
-    restored: (image) => { feed.restart(image) } })
+    restored: (image) => {
+      feed.restart(image)
+    }
+  })
   const feed = new MetadataFeed(controller.image)
-  const readiness = { onChange: (_ready: boolean): void => { /* replaced once there is a listener */ } }
+  const readiness = {
+    onChange: (_ready: boolean): void => {
+      /* replaced once there is a listener */
+    }
+  }
   const machine: StateMachine = {
     leadershipChanged: (leadership) => {
       controller.leadershipChanged(leadership)
@@ -157,10 +196,17 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
       feed.flush()
     },
     takeSnapshot: () => controller.takeSnapshot(),
-    restore: (index, data) => { controller.restore(index, data) } }
+    restore: (index, data) => {
+      controller.restore(index, data)
+    }
+  }
   const directory = dataDirectory(config, ports, store)
   const { driver, keepAlive, recovery, transport } = connectRaft(config, ports, {
-    store, machine, addressOf, isNearlyFull: () => directory.isNearlyFull })
+    store,
+    machine,
+    addressOf,
+    isNearlyFull: () => directory.isNearlyFull
+  })
   const delays = new CancellableDelays(timers)
   const audit = new Audit({ clock, logger })
   const authorizer = authorizerBy(config, () => controller.image, audit)
@@ -169,39 +215,111 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   const loginTimers = new ErrorBoundary(ports, { task: 'authentication' })
   const logins = loginsBy(config, { ...ports, timers: loginTimers }, () => controller.image, audit)
   const services = {
-    access, authorizer, config, controller, controllers, delays, driver, feed, brokerStreams, forwarder, logins,
-    quotas: new Quotas(clock, () => controller.image.quotas), recovery, sessions, transport }
+    access,
+    authorizer,
+    config,
+    controller,
+    controllers,
+    delays,
+    driver,
+    feed,
+    brokerStreams,
+    forwarder,
+    logins,
+    quotas: new Quotas(clock, () => controller.image.quotas),
+    recovery,
+    sessions,
+    transport
+  }
   return {
-    config, controller, directory, driver, transport, forwarder, delays, brokerStreams, readiness,
-    handlers: handlersOf({ ...ports, logger }, services), visitorFault: visitorFault(logins, access) }
+    config,
+    controller,
+    directory,
+    driver,
+    transport,
+    forwarder,
+    delays,
+    brokerStreams,
+    readiness,
+    handlers: handlersOf({ ...ports, logger }, services),
+    visitorFault: visitorFault(logins, access)
+  }
 }
 
-function connectRaft(config: ControllerConfig, ports: Ports, { addressOf, isNearlyFull, machine, store }: {
-  readonly store: RaftStore; readonly machine: StateMachine
-  readonly addressOf: (id: number) => string; readonly isNearlyFull: () => boolean
-}) {
+function connectRaft(
+  config: ControllerConfig,
+  ports: Ports,
+  {
+    addressOf,
+    isNearlyFull,
+    machine,
+    store
+  }: {
+    readonly store: RaftStore
+    readonly machine: StateMachine
+    readonly addressOf: (id: number) => string
+    readonly isNearlyFull: () => boolean
+  }
+) {
   const { clock, die, logger, metrics, network, timers } = ports
   const nodeId = config['node.id']
   const voters = config.controllers.map(({ id }) => id)
   const heartbeatIntervalMs = config['raft.heartbeat.interval.ms']
   const recovery: RecoveryGate = new RecoveryGate({ store, logger, status: () => driver.status(), die })
   const transport: RaftTransport = new RaftTransport({
-    nodeId, clusterId: config['cluster.id'], voters, clock, network, recovery, logger, addressOf, isNearlyFull,
-    receive: (messages) => { driver.step(messages) },
-    unreachable: (id) => { driver.unreachable(id) },
-    connectionLost: (id) => { driver.connectionLost(id) },
-    snapshotSent: (id, ok) => { driver.snapshotSent(id, ok) } })
+    nodeId,
+    clusterId: config['cluster.id'],
+    voters,
+    clock,
+    network,
+    recovery,
+    logger,
+    addressOf,
+    isNearlyFull,
+    receive: (messages) => {
+      driver.step(messages)
+    },
+    unreachable: (id) => {
+      driver.unreachable(id)
+    },
+    connectionLost: (id) => {
+      driver.connectionLost(id)
+    },
+    snapshotSent: (id, ok) => {
+      driver.snapshotSent(id, ok)
+    }
+  })
   const keepAlive: RaftKeepAlive = new RaftKeepAlive({
-    nodeId, voters, clock, heartbeatIntervalMs, raft: () => driver.raft,
-    send: (messages) => { transport.send(messages) } })
-  const driver: RaftDriver = new RaftDriver({
-    nodeId, voters, timers, random: ports.random.fork('raft'), logger, metrics, store, heartbeatIntervalMs, die,
-    electionTimeoutMs: config['raft.election.timeout.ms'], snapshotBytes: config['raft.snapshot.bytes'],
-    snapshotEntries: config['raft.snapshot.entries'],
+    nodeId,
+    voters,
+    clock,
+    heartbeatIntervalMs,
+    raft: () => driver.raft,
     send: (messages) => {
-      keepAlive.sent(messages)
       transport.send(messages)
-    } }, machine)
+    }
+  })
+  const driver: RaftDriver = new RaftDriver(
+    {
+      nodeId,
+      voters,
+      timers,
+      random: ports.random.fork('raft'),
+      logger,
+      metrics,
+      store,
+      heartbeatIntervalMs,
+      die,
+      electionTimeoutMs: config['raft.election.timeout.ms'],
+      snapshotBytes: config['raft.snapshot.bytes'],
+      snapshotEntries: config['raft.snapshot.entries'],
+      send: (messages) => {
+        keepAlive.sent(messages)
+        transport.send(messages)
+      }
+    },
+    machine
+  )
   return { driver, keepAlive, recovery, transport }
 }
 
@@ -230,8 +348,11 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
   const stranded = strandedBrokers(ports, of)
   return [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
-    ...forNodesOnly('broker', ({ brokerId }: WatchRequest) => brokerId,
-      brokerService({ ...ports, ...of, nodeId, stranded })),
+    ...forNodesOnly(
+      'broker',
+      ({ brokerId }: WatchRequest) => brokerId,
+      brokerService({ ...ports, ...of, nodeId, stranded })
+    ),
     ...forKnownCallers(ports, logins, [
       ...topicService({ ...of, random }),
       ...configService({ ...of, network }),
@@ -240,10 +361,21 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
       ...accessService(of),
       ...nodeService({ access, nodeId, controller, controllers }),
       ...clusterService({
-        access, nodeId, controller, sessions, quorum: driver, forwarder, clock, delays, controllers,
-        isOpen: config['tls.mode'] !== 'required', electionTimeoutMs: config['raft.election.timeout.ms'],
+        access,
+        nodeId,
+        controller,
+        sessions,
+        quorum: driver,
+        forwarder,
+        clock,
+        delays,
+        controllers,
+        isOpen: config['tls.mode'] !== 'required',
+        electionTimeoutMs: config['raft.election.timeout.ms'],
         isConnected: (id) => transport.isConnected(id),
-        lastHeardMs: (id) => transport.lastHeardMs(id), isNearlyFull: (id) => transport.isNearlyFull(id) })
+        lastHeardMs: (id) => transport.lastHeardMs(id),
+        isNearlyFull: (id) => transport.isNearlyFull(id)
+      })
     ])
   ]
 }
@@ -262,18 +394,33 @@ function strandedBrokers(ports: Ports, { config, controller, controllers }: Serv
       peer.close()
     }
   }
-  return new StrandedBrokers({ clock, logger, controller, takeOver: (id) => { boundary.spawn(takeOver(id)) } })
+  return new StrandedBrokers({
+    clock,
+    logger,
+    controller,
+    takeOver: (id) => {
+      boundary.spawn(takeOver(id))
+    }
+  })
 }
 
 function dataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore): DataDirectory {
   return new DataDirectory({
-    dir: config['data.dir'], disk: ports.disk, timers: ports.timers, logger: ports.logger, metrics: ports.metrics,
-    lostFile: () => store.lostFile(), measured: (space) => store.measured(space),
+    dir: config['data.dir'],
+    disk: ports.disk,
+    timers: ports.timers,
+    logger: ports.logger,
+    metrics: ports.metrics,
+    lostFile: () => store.lostFile(),
+    measured: (space) => store.measured(space),
     // Its votes and acknowledgements are lost, so it must send nothing more.
     onLost: (path) => {
-      ports.die(`${path} was removed or replaced while this controller ran. Started again with an empty data.dir it `
-        + 'votes when it has caught up with the other controllers; with a part of its files left it refuses to start')
-    } })
+      ports.die(
+        `${path} was removed or replaced while this controller ran. Started again with an empty data.dir it ` +
+          'votes when it has caught up with the other controllers; with a part of its files left it refuses to start'
+      )
+    }
+  })
 }
 
 async function stop(parts: Parts, ports: Ports, listener: Listener, store: RaftStore): Promise<void> {
@@ -295,8 +442,9 @@ async function handOver({ config, driver, controller, transport, delays }: Parts
   const nodeId = config['node.id']
   if (controller.leadership.leaderId !== nodeId) return
   const sinceMs = clock.monotonicMs() - config['raft.election.timeout.ms']
-  const [next] = driver.status().followers
-    .filter(({ id, canVote }) => canVote && (transport.lastHeardMs(id) ?? -Infinity) >= sinceMs)
+  const [next] = driver
+    .status()
+    .followers.filter(({ id, canVote }) => canVote && (transport.lastHeardMs(id) ?? -Infinity) >= sinceMs)
     .sort((a, b) => b.match - a.match)
   if (next === undefined || !driver.transfer(next.id)) return
   const deadlineMs = clock.monotonicMs() + HANDOVER_WAIT_MS

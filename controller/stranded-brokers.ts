@@ -53,7 +53,14 @@ export class StrandedBrokers {
 
   /** Called when this standby sends a broker to the active controller. */
   redirected(brokerId: number, incarnationId: string | undefined): void {
-    const { clock, controller: { image, leadership: { leaderId, term } }, logger } = this.#needs
+    const {
+      clock,
+      controller: {
+        image,
+        leadership: { leaderId, term }
+      },
+      logger
+    } = this.#needs
     if (!image.brokers.has(brokerId) || leaderId === -1) return
     const nowMs = clock.monotonicMs()
     for (const [id, one] of this.#redirects) {

@@ -45,7 +45,9 @@ export class ErrorBoundary implements Timers {
 
   /** Takes a promise that nobody awaits. */
   spawn(task: Promise<unknown>): void {
-    task.catch((error: unknown) => { this.fail(error) })
+    task.catch((error: unknown) => {
+      this.fail(error)
+    })
   }
 
   fail(error: unknown): void {
@@ -57,14 +59,23 @@ export class ErrorBoundary implements Timers {
     }
   }
 
-  after(delayMs: number, fire: () => void): Timer { return this.#needs.timers.after(delayMs, this.guard(fire)) }
-  cancel(timer: Timer): void { this.#needs.timers.cancel(timer) }
-  soon(run: () => void): void { this.#needs.timers.soon(this.guard(run)) }
+  after(delayMs: number, fire: () => void): Timer {
+    return this.#needs.timers.after(delayMs, this.guard(fire))
+  }
+  cancel(timer: Timer): void {
+    this.#needs.timers.cancel(timer)
+  }
+  soon(run: () => void): void {
+    this.#needs.timers.soon(this.guard(run))
+  }
 }
 
 /** An error ends `stream`, and nothing else. */
 export function streamBoundary(
-  needs: BoundaryNeeds, method: string, stream: Pick<MessageStream<never, never>, 'destroy'>): ErrorBoundary {
+  needs: BoundaryNeeds,
+  method: string,
+  stream: Pick<MessageStream<never, never>, 'destroy'>
+): ErrorBoundary {
   return new ErrorBoundary(needs, { method }, () => {
     stream.destroy(`${INTERNAL_ERROR.message}: ${INTERNAL_ERROR.hint}`)
   })

@@ -17,7 +17,9 @@ export interface Clock {
   wallMs(): number
 }
 
-export interface Timer { readonly id: unknown }
+export interface Timer {
+  readonly id: unknown
+}
 
 export interface Timers {
   /** Calls `fire` once, not before `delayMs` (>= 0) has passed. `fire` must not throw. */
@@ -82,9 +84,14 @@ export interface Disk {
 }
 
 /** `usableBytes` is what this process may still write. */
-export interface DiskSpace { readonly totalBytes: number; readonly usableBytes: number }
+export interface DiskSpace {
+  readonly totalBytes: number
+  readonly usableBytes: number
+}
 
-export interface DiskLock { release(): Promise<void> }
+export interface DiskLock {
+  release(): Promise<void>
+}
 
 export interface DiskFile {
   /** Current length in bytes, as this handle's writes and truncates left it. */
@@ -125,7 +132,10 @@ export type KvOp =
   | { readonly kind: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: 'delete'; readonly key: Uint8Array }
 
-export interface KvEntry { readonly key: Uint8Array; readonly value: Uint8Array }
+export interface KvEntry {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+}
 
 /** Ordered by unsigned byte comparison of keys. Failures reject with `DiskError`; a failed write may have happened. */
 export interface KeyValueStore {
@@ -242,19 +252,31 @@ interface Authenticating {
   readonly authenticate?: (caller: Caller) => Promise<unknown>
 }
 
-export type Handler = Authenticating & (
-  | { readonly kind: 'unary'; readonly method: Method<never, never>
-    readonly run: (request: never, caller: Caller) => Promise<unknown> }
-  | { readonly kind: 'stream'; readonly method: Method<never, never>
-    readonly run: (stream: MessageStream<never, never>, caller: Caller) => void })
+export type Handler = Authenticating &
+  (
+    | {
+        readonly kind: 'unary'
+        readonly method: Method<never, never>
+        readonly run: (request: never, caller: Caller) => Promise<unknown>
+      }
+    | {
+        readonly kind: 'stream'
+        readonly method: Method<never, never>
+        readonly run: (stream: MessageStream<never, never>, caller: Caller) => void
+      }
+  )
 
 /** Typed constructors for Handler. `run` may reject with WeirError: the caller gets that code. */
 export function unary<Req, Res>(
-  method: Method<Req, Res>, run: (request: Req, caller: Caller) => Promise<Res>): Handler {
+  method: Method<Req, Res>,
+  run: (request: Req, caller: Caller) => Promise<Res>
+): Handler {
   return { kind: 'unary', method: method as unknown as Method<never, never>, run }
 }
 export function stream<Req, Res>(
-  method: Method<Req, Res>, run: (stream: MessageStream<Res, Req>, caller: Caller) => void): Handler {
+  method: Method<Req, Res>,
+  run: (stream: MessageStream<Res, Req>, caller: Caller) => void
+): Handler {
   return { kind: 'stream', method: method as unknown as Method<never, never>, run }
 }
 
@@ -281,8 +303,7 @@ export interface Peer {
    * connection lost: outcome unknown) or TIMEOUT after `timeoutMs` (required, > 0). `forwarded`: the call is made for
    * somebody else.
    */
-  call<Req, Res>(
-    method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res>
+  call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res>
   open<Req, Res>(method: Method<Req, Res>): MessageStream<Req, Res>
   /** Ends the connection; open calls fail with UNAVAILABLE. */
   close(): void
@@ -313,8 +334,11 @@ export interface Tcp {
    * Serves host:port; port 0 = any free one. Rejects with NetworkError (code EADDRINUSE …). `protection`: of the
    * connections, when it differs from that of the whole node.
    */
-  listen(address: string, accept: (connection: Connection) => ConnectionHandlers, protection?: Protection):
-    Promise<TcpListener>
+  listen(
+    address: string,
+    accept: (connection: Connection) => ConnectionHandlers,
+    protection?: Protection
+  ): Promise<TcpListener>
 }
 
 /** No TLS; TLS; or TLS with a certificate of the client. */

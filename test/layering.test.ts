@@ -9,8 +9,15 @@ import { dirname, join } from 'node:path'
 
 import { makeTempDir, repoPath, repoRoot, sourceFiles } from './support/paths.ts'
 
-interface Violation { readonly from: string; readonly to: string; readonly rule: { readonly name: string } }
-interface Module { readonly source: string; readonly dependencies: readonly { readonly resolved: string }[] }
+interface Violation {
+  readonly from: string
+  readonly to: string
+  readonly rule: { readonly name: string }
+}
+interface Module {
+  readonly source: string
+  readonly dependencies: readonly { readonly resolved: string }[]
+}
 interface Cruise {
   readonly modules: readonly Module[]
   readonly summary: { readonly totalCruised: number; readonly violations: readonly Violation[] }
@@ -121,9 +128,11 @@ const ALLOWED: readonly (readonly [string, string])[] = [
 
 function cruise(cwd: string): Cruise {
   const binary = repoPath('node_modules/dependency-cruiser/bin/dependency-cruise.mjs')
-  const run = spawnSync(process.execPath,
+  const run = spawnSync(
+    process.execPath,
     [binary, '--config', configFile, '--output-type', 'json', 'src', 'controller', 'broker', 'test'],
-    { cwd, encoding: 'utf8', maxBuffer: 64 << 20 })
+    { cwd, encoding: 'utf8', maxBuffer: 64 << 20 }
+  )
   expect(run.stdout, run.stderr).to.match(/^\{/)
   return JSON.parse(run.stdout) as Cruise
 }
@@ -166,8 +175,9 @@ describe('layering', () => {
       ])
       const { violations } = cruise(tree.path).summary
       const seen = new Set(violations.map((violation) => `${violation.from}: ${violation.rule.name}`))
-      expect(PLANTED.map(([file, , rule]) => `${file}: ${rule}`).filter((wanted) => !seen.has(wanted)))
-        .to.deep.equal([])
+      expect(PLANTED.map(([file, , rule]) => `${file}: ${rule}`).filter((wanted) => !seen.has(wanted))).to.deep.equal(
+        []
+      )
     } finally {
       tree.remove()
     }
@@ -194,8 +204,14 @@ describe('layering', () => {
     const sources = sourceFiles().filter((file) => !file.startsWith('test/'))
     const cruised = new Set(modules.map((module) => module.source))
     expect(summary.totalCruised).to.be.greaterThan(0)
-    expect(sources.filter((source) => !cruised.has(source)), 'files the tool did not read').to.deep.equal([])
-    expect(modules.some((module) => module.dependencies.length > 0), 'imports were seen').to.equal(true)
+    expect(
+      sources.filter((source) => !cruised.has(source)),
+      'files the tool did not read'
+    ).to.deep.equal([])
+    expect(
+      modules.some((module) => module.dependencies.length > 0),
+      'imports were seen'
+    ).to.equal(true)
     expect(summary.violations.map(show)).to.deep.equal([])
   })
 })

@@ -8,11 +8,17 @@ import { repoPath, sourceFiles } from './support/paths.ts'
 
 /** What may stand without being imported. */
 const ROOTS = [
-  'controller/main.ts', 'broker/main.ts', 'src/cli/main.ts', 'src/cli/drill-member/main.ts', 'src/client/index.ts',
+  'controller/main.ts',
+  'broker/main.ts',
+  'src/cli/main.ts',
+  'src/cli/drill-member/main.ts',
+  'src/client/index.ts',
   'src/testing/cluster.ts',
-  'src/tools/bundle/main.ts', 'src/tools/commonjs/main.ts',
+  'src/tools/bundle/main.ts',
+  'src/tools/commonjs/main.ts',
   // The bundles begin with these.
-  'controller/program.ts', 'broker/program.ts'
+  'controller/program.ts',
+  'broker/program.ts'
 ]
 const IS_TEST_ROOT = /^test\/(.*\.test|.*\/main)\.ts$/
 
@@ -30,11 +36,14 @@ const IN_PRODUCTION: readonly (readonly [string, RegExp])[] = [
 /** Code of a node that may start a promise outside an error boundary, so that its failure ends the process. */
 const OUTSIDE_BOUNDARIES = [
   // The log and its directory.
-  /^broker\/log\//, /^(broker|controller)\/server\.ts$/, /^src\/observe\/data-directory\.ts$/,
+  /^broker\/log\//,
+  /^(broker|controller)\/server\.ts$/,
+  /^src\/observe\/data-directory\.ts$/,
   // Replication.
   /^broker\/replica\/(partition|partition-leader|isr-updates|repairs|failed-replicas|replica-(manager|follower))\.ts$/,
   // Raft, and how a broker follows its log.
-  /^controller\/raft-driver\.ts$/, /^broker\/cluster\/(broker-lifecycle|metadata-loader|log-end-reports)\.ts$/,
+  /^controller\/raft-driver\.ts$/,
+  /^broker\/cluster\/(broker-lifecycle|metadata-loader|log-end-reports)\.ts$/,
   // Its promise never rejects.
   /^broker\/transaction\/marker-queue\.ts$/
 ]
@@ -51,14 +60,18 @@ function text(file: string): string {
 
 /** Lines of `among` that match, as `file:line: what`. */
 function offences(among: readonly string[], what: string, pattern: RegExp): string[] {
-  return among.flatMap((file) => text(file).split('\n').flatMap((line, index) =>
-    pattern.test(line) ? [`${file}:${index + 1}: ${what}`] : []))
+  return among.flatMap((file) =>
+    text(file)
+      .split('\n')
+      .flatMap((line, index) => (pattern.test(line) ? [`${file}:${index + 1}: ${what}`] : []))
+  )
 }
 
 /** The files that `file` imports by relative path. */
 function importsOf(file: string): string[] {
-  return [...text(file).matchAll(/\b(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g)]
-    .map((match) => posix.join(posix.dirname(file), match[1] ?? ''))
+  return [...text(file).matchAll(/\b(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g)].map((match) =>
+    posix.join(posix.dirname(file), match[1] ?? '')
+  )
 }
 
 function reachable(from: readonly string[]): Set<string> {
@@ -74,7 +87,10 @@ function headerOf(source: string): string {
   if (lines[0]?.startsWith('//usr/bin/env') === true) lines.shift()
   const end = lines.findIndex((line) => !line.startsWith('//'))
   const comment = end < 0 ? lines : lines.slice(0, end)
-  return comment.map((line) => line.replace(/^\/\/ ?/, '')).join(' ').trim()
+  return comment
+    .map((line) => line.replace(/^\/\/ ?/, ''))
+    .join(' ')
+    .trim()
 }
 
 describe('tidy', () => {
@@ -89,7 +105,9 @@ describe('tidy', () => {
   })
 
   for (const [what, pattern] of EVERYWHERE) {
-    it(`has nowhere ${what}`, () => { expect(offences(unquoted, what, pattern)).to.deep.equal([]) })
+    it(`has nowhere ${what}`, () => {
+      expect(offences(unquoted, what, pattern)).to.deep.equal([])
+    })
   }
   for (const [what, pattern] of IN_PRODUCTION) {
     it(`has in production nowhere ${what}`, () => {
@@ -98,15 +116,21 @@ describe('tidy', () => {
   }
 
   it('has no promise in a node that neither a caller nor an error boundary takes', () => {
-    const guarded = production.filter((file) => /^(broker|controller|src\/(access|authentication|observe|rpc))\//.test(file)
-      && !OUTSIDE_BOUNDARIES.some((pattern) => pattern.test(file)))
+    const guarded = production.filter(
+      (file) =>
+        /^(broker|controller|src\/(access|authentication|observe|rpc))\//.test(file) &&
+        !OUTSIDE_BOUNDARIES.some((pattern) => pattern.test(file))
+    )
     expect(offences(guarded, 'void', /\bvoid [\w(]/)).to.deep.equal([])
   })
 
   it('gives no file a name that could mean anything', () => {
     const drawer = /\/(utils?|helpers?|common|misc|shared|index)((\.test)?\.ts$|\/)/
     expect(files.filter((file) => drawer.test(`/${file}`) && !ROOTS.includes(file))).to.deep.equal([])
-    expect(files.filter((file) => !/^[a-z0-9/.-]+$/.test(file)), 'kebab-case').to.deep.equal([])
+    expect(
+      files.filter((file) => !/^[a-z0-9/.-]+$/.test(file)),
+      'kebab-case'
+    ).to.deep.equal([])
   })
 
   it('has the roots this test knows', () => {
@@ -138,16 +162,16 @@ describe('tidy, on itself', () => {
   const patterns = [...EVERYWHERE, ...IN_PRODUCTION]
 
   it('knows a sample for every pattern, and refuses it', () => {
-    expect(patterns.map(([what]) => what).filter((what) => !SAMPLES.some(([known]) => known === what)))
-      .to.deep.equal([])
+    expect(patterns.map(([what]) => what).filter((what) => !SAMPLES.some(([known]) => known === what))).to.deep.equal(
+      []
+    )
     for (const [what, sample] of SAMPLES) {
       expect(patterns.find(([name]) => name === what)?.[1].test(sample), `${what}: ${sample}`).to.equal(true)
     }
   })
 
   it('reads headers and imports as they are written', () => {
-    expect(headerOf('#!/usr/bin/env node\n// One thing,\n// twice.\n\nimport x\n'))
-      .to.equal('One thing, twice.')
+    expect(headerOf('#!/usr/bin/env node\n// One thing,\n// twice.\n\nimport x\n')).to.equal('One thing, twice.')
     expect(headerOf('import x\n')).to.equal('')
     expect(importsOf('src/base/fifo.ts')).to.deep.equal(['src/base/assert.ts'])
   })

@@ -16,7 +16,10 @@ export interface BrokerCallsNeeds extends BrokerIdentity {
 /** For whom a call is made, and how long it waits. */
 export type CallFor = Pick<Caller, 'principal' | 'timeoutMs'>
 
-interface Place { readonly topic: string; readonly partition: number }
+interface Place {
+  readonly topic: string
+  readonly partition: number
+}
 
 export class BrokerCalls {
   readonly #needs: BrokerCallsNeeds
@@ -28,37 +31,57 @@ export class BrokerCalls {
 
   /** Rejects with WeirError. After NETWORK_EXCEPTION and REQUEST_TIMED_OUT the outcome is unknown. */
   async call<Req, Res>(
-    brokerId: number, method: Method<Req, Res>, request: Req, { principal, timeoutMs }: CallFor): Promise<Res> {
+    brokerId: number,
+    method: Method<Req, Res>,
+    request: Req,
+    { principal, timeoutMs }: CallFor
+  ): Promise<Res> {
     const address = this.#needs.image().brokers.get(brokerId)?.address ?? ''
     if (address === '') throw weirError('NETWORK_EXCEPTION', `the address of broker ${brokerId} is unknown`, 'retry')
     const brokerEpoch = this.#needs.brokerEpoch()
     try {
-      return await this.#peer(brokerId, address).call(method, request, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS),
-        { principal, brokerId: this.#needs.brokerId, brokerEpoch })
+      return await this.#peer(brokerId, address).call(method, request, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS), {
+        principal,
+        brokerId: this.#needs.brokerId,
+        brokerEpoch
+      })
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      throw weirError(error.code === 'TIMEOUT' ? 'REQUEST_TIMED_OUT' : 'NETWORK_EXCEPTION',
-        `broker ${brokerId} at ${address}: ${error.message}`, 'retry')
+      throw weirError(
+        error.code === 'TIMEOUT' ? 'REQUEST_TIMED_OUT' : 'NETWORK_EXCEPTION',
+        `broker ${brokerId} at ${address}: ${error.message}`,
+        'retry'
+      )
     }
   }
 
   /** The answer about each of `places`, in their order, or why there is none. */
   async askLeaders<P extends Place, R>(
     method: Method<{ readonly partitions: readonly P[] }, { readonly partitions: readonly R[] }>,
-    places: readonly P[], caller: CallFor): Promise<readonly (R | Fault)[]> {
-    const answers: (R | Fault)[] = places.map(({ partition, topic }) => (
+    places: readonly P[],
+    caller: CallFor
+  ): Promise<readonly (R | Fault)[]> {
+    const answers: (R | Fault)[] = places.map(({ partition, topic }) =>
       topicByName(this.#needs.image(), topic)?.partitions[partition] === undefined
         ? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${topic.slice(0, 249)}-${partition}`)
-        : fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader now`, 'retry')))
-    await Promise.all([...this.#byLeader(places)].map(async ([leader, indices]) => {
-      try {
-        const { partitions } = await this.call(leader, method, { partitions: indices.map((at) => places[at]!) }, caller)
-        for (const [at, index] of indices.entries()) answers[index] = partitions[at]!
-      } catch (error) {
-        if (!(error instanceof WeirError)) throw error
-        for (const index of indices) answers[index] = error.fault()
-      }
-    }))
+        : fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader now`, 'retry')
+    )
+    await Promise.all(
+      [...this.#byLeader(places)].map(async ([leader, indices]) => {
+        try {
+          const { partitions } = await this.call(
+            leader,
+            method,
+            { partitions: indices.map((at) => places[at]!) },
+            caller
+          )
+          for (const [at, index] of indices.entries()) answers[index] = partitions[at]!
+        } catch (error) {
+          if (!(error instanceof WeirError)) throw error
+          for (const index of indices) answers[index] = error.fault()
+        }
+      })
+    )
     return answers
   }
 

@@ -63,14 +63,22 @@ export class BrokerLifecycle {
     this.#needs = needs
   }
 
-  get state(): BrokerState { return this.#state }
+  get state(): BrokerState {
+    return this.#state
+  }
   /** This process's registration; -1 before the first answer. */
-  get brokerEpoch(): number { return this.#brokerEpoch }
+  get brokerEpoch(): number {
+    return this.#brokerEpoch
+  }
   /** When the active controller last sent a message, on the monotonic clock. */
-  get lastResponseMs(): number { return this.#lastResponseMs }
+  get lastResponseMs(): number {
+    return this.#lastResponseMs
+  }
 
   /** Runs until `close`. */
-  start(): void { void this.#run() }
+  start(): void {
+    void this.#run()
+  }
 
   /** A replication connection to `brokerId` was refused or reset: tells the controller now. */
   reportUnreachable(brokerId: number): void {
@@ -80,7 +88,9 @@ export class BrokerLifecycle {
   }
 
   /** Sends `disconnectedPeers` now instead of with the next heartbeat. */
-  reportDisconnectedPeers(): void { this.#heartbeat() }
+  reportDisconnectedPeers(): void {
+    this.#heartbeat()
+  }
 
   /** Call it within long work: sends the heartbeat whose timer cannot fire, so that a busy broker is not fenced. */
   keepAlive(): void {
@@ -120,18 +130,21 @@ export class BrokerLifecycle {
 
   async #run(): Promise<void> {
     while (this.#state !== 'stopped') {
-      if (this.#brokerEpoch < 0 && !await this.#register()) {
+      if (this.#brokerEpoch < 0 && !(await this.#register())) {
         await sleep(this.#needs.timers, RETRY_MS)
         continue
       }
-      if (await this.#watch() === 'later') await sleep(this.#needs.timers, RETRY_MS)
+      if ((await this.#watch()) === 'later') await sleep(this.#needs.timers, RETRY_MS)
     }
   }
 
   async #register(): Promise<boolean> {
     try {
       const response = await this.#needs.link.call(
-        methods.brokerLink.register, { ...this.#needs.registration(), ...this.#heldState() }, REGISTER_TIMEOUT_MS)
+        methods.brokerLink.register,
+        { ...this.#needs.registration(), ...this.#heldState() },
+        REGISTER_TIMEOUT_MS
+      )
       const code = response.status?.code ?? 0
       if (code !== 0) {
         this.#registrationRefused(code, response.status?.message ?? '')
@@ -190,7 +203,9 @@ export class BrokerLifecycle {
             void this.#reportPublished()
           } else stream.destroy(code === 0 ? 'the feed does not fit' : errorName(code))
         },
-        end: () => { stream.end() },
+        end: () => {
+          stream.end()
+        },
         close: (error) => {
           this.#stopHeartbeats()
           this.#stream = undefined

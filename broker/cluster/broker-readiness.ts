@@ -48,9 +48,13 @@ export class BrokerReadiness {
   }
 
   /** What other brokers are told. It turns true early, so that they know it by the time they need it. */
-  get isWithoutController(): boolean { return this.#silenceMs > this.#silenceMaxMs / 2 }
+  get isWithoutController(): boolean {
+    return this.#silenceMs > this.#silenceMaxMs / 2
+  }
 
-  get #silenceMs(): number { return this.#needs.clock.monotonicMs() - this.#needs.lifecycle.lastResponseMs }
+  get #silenceMs(): number {
+    return this.#needs.clock.monotonicMs() - this.#needs.lifecycle.lastResponseMs
+  }
 
   /** Calls `onChange` whenever readiness changes, until `close`. A broker is not ready at first. */
   start(onChange: (ready: boolean) => void): void {

@@ -4,7 +4,14 @@ import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
 import { sleep } from '../../src/base/async.ts'
 import { LogThrottle } from '../../src/base/log-throttle.ts'
 import {
-  NetworkError, type Clock, type ForwardedCaller, type Logger, type Method, type Network, type Peer, type Timers
+  NetworkError,
+  type Clock,
+  type ForwardedCaller,
+  type Logger,
+  type Method,
+  type Network,
+  type Peer,
+  type Timers
 } from '../../src/ports.ts'
 
 const RETRY_MS = 25
@@ -61,7 +68,9 @@ export class ControllerLink {
     const { clock, logger } = this.#needs
     if (this.#closed || !this.#logThrottle.allows(address, clock.monotonicMs())) return
     logger.warn('cannot reach controller, retrying; check that it is running and the controllers setting', {
-      address, error: error.message })
+      address,
+      error: error.message
+    })
   }
 
   /**
@@ -69,14 +78,24 @@ export class ControllerLink {
    * refused, or REQUEST_TIMED_OUT) or NetworkError. A call whose connection was lost has an unknown outcome: it is sent
    * again only when it `mayRepeat`.
    */
-  async call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, options: {
-    readonly mayRepeat?: boolean; readonly forwarded?: ForwardedCaller } = {}): Promise<Res> {
+  async call<Req, Res>(
+    method: Method<Req, Res>,
+    request: Req,
+    timeoutMs: number,
+    options: {
+      readonly mayRepeat?: boolean
+      readonly forwarded?: ForwardedCaller
+    } = {}
+  ): Promise<Res> {
     const deadlineMs = this.#needs.clock.monotonicMs() + timeoutMs
     for (;;) {
       const leftMs = deadlineMs - this.#needs.clock.monotonicMs()
       if (leftMs <= 0) {
-        throw weirError('REQUEST_TIMED_OUT', `no active controller answered within ${timeoutMs} ms`,
-          '`weir cluster health` shows which controllers are down')
+        throw weirError(
+          'REQUEST_TIMED_OUT',
+          `no active controller answered within ${timeoutMs} ms`,
+          '`weir cluster health` shows which controllers are down'
+        )
       }
       const peer = this.current()
       try {

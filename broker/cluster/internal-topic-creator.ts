@@ -12,7 +12,9 @@ import { createMissingTopics, type MissingTopic, type TopicCreationNeeds } from 
 /** Time between two looks whether a topic could have more replicas. */
 const CHECK_MS = 1_000
 
-export interface InternalTopicsNeeds extends TopicCreationNeeds, BoundaryNeeds { readonly brokerId: number }
+export interface InternalTopicsNeeds extends TopicCreationNeeds, BoundaryNeeds {
+  readonly brokerId: number
+}
 
 export class InternalTopics {
   readonly #needs: InternalTopicsNeeds
@@ -36,7 +38,9 @@ export class InternalTopics {
     })
   }
 
-  close(): void { if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer) }
+  close(): void {
+    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+  }
 
   /** Resolves when this broker knows the topic, or when it could not be made in time. */
   async ensure(name: string): Promise<void> {
@@ -44,14 +48,17 @@ export class InternalTopics {
     if (topic !== undefined && !this.#isThere(name)) await this.#create(topic)
   }
 
-  #isThere(name: string): boolean { return coordinatorTopic(this.#needs.image(), name) !== undefined }
+  #isThere(name: string): boolean {
+    return coordinatorTopic(this.#needs.image(), name) !== undefined
+  }
 
   #create(topic: MissingTopic): Promise<void> {
     const { name } = topic
     let creation = this.#underWay.get(name)
     if (creation === undefined) {
-      creation = createMissingTopics(this.#needs, [topic], NODE, () => this.#isThere(name))
-        .finally(() => { this.#underWay.delete(name) })
+      creation = createMissingTopics(this.#needs, [topic], NODE, () => this.#isThere(name)).finally(() => {
+        this.#underWay.delete(name)
+      })
       this.#underWay.set(name, creation)
     }
     return creation
@@ -62,8 +69,10 @@ export class InternalTopics {
     const image = this.#needs.image()
     const partitions = coordinatorTopic(image, name)?.partitions ?? []
     if (partitions[0]?.leader !== this.#needs.brokerId) return false
-    return partitions.some((state) => (
-      state.replicas.length < replicationFactor && !isReassigning(state) && hasOtherBroker(image, state.replicas)))
+    return partitions.some(
+      (state) =>
+        state.replicas.length < replicationFactor && !isReassigning(state) && hasOtherBroker(image, state.replicas)
+    )
   }
 }
 

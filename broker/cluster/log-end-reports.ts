@@ -63,7 +63,9 @@ export class LogEndReports {
 
   #schedule(): void {
     if (this.#closed || this.#timer !== undefined || this.#waiting.size === 0) return
-    this.#timer = this.#needs.timers.after(REPORT_EVERY_MS, () => { void this.#report() })
+    this.#timer = this.#needs.timers.after(REPORT_EVERY_MS, () => {
+      void this.#report()
+    })
   }
 
   async #report(): Promise<void> {

@@ -32,18 +32,28 @@ export class MetadataLoader {
   }
 
   /** The newest image that is published, or just being published. */
-  get image(): MetadataImage { return this.#image }
+  get image(): MetadataImage {
+    return this.#image
+  }
   /** Last metadata offset that every subsystem acts on; -1 before the first image. */
-  get publishedOffset(): number { return this.#publishedOffset }
-  get receivedOffset(): number { return this.#receivedOffset }
+  get publishedOffset(): number {
+    return this.#publishedOffset
+  }
+  get receivedOffset(): number {
+    return this.#receivedOffset
+  }
   /** How long the subsystems have been applying the current change; 0 when they are done. */
   get publishingMs(): number {
     return this.#image.offset > this.#publishedOffset ? this.#clock.monotonicMs() - this.#publishStartMs : 0
   }
-  get controllerId(): number { return this.#controllerId }
+  get controllerId(): number {
+    return this.#controllerId
+  }
 
   /** Called in the order given here. */
-  subscribe(publish: Publish): void { this.#subscribers.push(publish) }
+  subscribe(publish: Publish): void {
+    this.#subscribers.push(publish)
+  }
 
   /**
    * Accepts one message of the feed. False after a gap, or from a controller of an older epoch: the caller must open
@@ -56,7 +66,9 @@ export class MetadataLoader {
     if (message.toOffset <= this.#receivedOffset && !message.image) return true
     if (!message.image && message.fromOffset !== this.#receivedOffset) {
       this.#logger.warn('gap in the metadata feed: asks again', {
-        fromOffset: message.fromOffset, receivedOffset: this.#receivedOffset })
+        fromOffset: message.fromOffset,
+        receivedOffset: this.#receivedOffset
+      })
       return false
     }
     if (message.image && message.toOffset < this.#receivedOffset) return true
@@ -93,5 +105,7 @@ export class MetadataLoader {
   }
 
   /** Resolves when everything accepted so far is published. */
-  idle(): Promise<void> { return this.#queue.idle() }
+  idle(): Promise<void> {
+    return this.#queue.idle()
+  }
 }

@@ -9,7 +9,15 @@
 import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import {
-  stream, type Handler, type Logger, type MessageStream, type Metrics, type Network, type Peer, type Timer, type Timers
+  stream,
+  type Handler,
+  type Logger,
+  type MessageStream,
+  type Metrics,
+  type Network,
+  type Peer,
+  type Timer,
+  type Timers
 } from '../../src/ports.ts'
 import type { PingRequest, PingResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -59,14 +67,19 @@ export class PeerMonitor {
   }
 
   /** Broker ids. */
-  get disconnected(): ReadonlySet<number> { return this.#disconnected }
+  get disconnected(): ReadonlySet<number> {
+    return this.#disconnected
+  }
 
   /** True when there are other unfenced brokers, and all of them respond that they have no controller. */
   get areAllWithoutController(): boolean {
-    const others = [...this.#needs.image().brokers.values()]
-      .filter(({ fenced, id }) => !fenced && id !== this.#needs.brokerId)
-    return others.length > 0
-      && others.every(({ id }) => this.#peers.get(id)?.isWithoutController === true && !this.#disconnected.has(id))
+    const others = [...this.#needs.image().brokers.values()].filter(
+      ({ fenced, id }) => !fenced && id !== this.#needs.brokerId
+    )
+    return (
+      others.length > 0 &&
+      others.every(({ id }) => this.#peers.get(id)?.isWithoutController === true && !this.#disconnected.has(id))
+    )
   }
 
   /** Responds to the pings of other brokers. */
@@ -82,8 +95,12 @@ export class PeerMonitor {
           peer.roundsWithoutPing = 0
           this.#update(brokerId)
         },
-        end: () => { incoming.end() },
-        close: () => { this.#incoming.delete(incoming) }
+        end: () => {
+          incoming.end()
+        },
+        close: () => {
+          this.#incoming.delete(incoming)
+        }
       })
     })
   }
@@ -123,8 +140,14 @@ export class PeerMonitor {
 
   #ping({ address, epoch, fenced, id }: BrokerImage): void {
     const peer = this.#peers.get(id) ?? {
-      brokerEpoch: epoch, connection: this.#needs.network.dial(address), pings: undefined, roundsWithoutResponse: 0,
-      roundsWithoutPing: 0, supportsPing: true, isWithoutController: false }
+      brokerEpoch: epoch,
+      connection: this.#needs.network.dial(address),
+      pings: undefined,
+      roundsWithoutResponse: 0,
+      roundsWithoutPing: 0,
+      supportsPing: true,
+      isWithoutController: false
+    }
     this.#peers.set(id, peer)
     if (!peer.supportsPing) return
     if (!fenced || peer.roundsWithoutResponse % FENCED_DIAL_ROUNDS === 0) peer.pings ??= this.#open(id, peer)
@@ -143,7 +166,9 @@ export class PeerMonitor {
         peer.isWithoutController = withoutController
         this.#update(id)
       },
-      end: () => { pings.end() },
+      end: () => {
+        pings.end()
+      },
       close: (error) => {
         peer.pings = undefined
         if (!(error?.cause instanceof WeirError) || error.cause.code !== ErrorCode.UNSUPPORTED_VERSION) return
@@ -156,8 +181,8 @@ export class PeerMonitor {
 
   #update(id: number): void {
     const peer = this.#peers.get(id)
-    const isDisconnected = peer?.supportsPing === true
-      && Math.max(peer.roundsWithoutResponse, peer.roundsWithoutPing) > SILENT_ROUNDS_MAX
+    const isDisconnected =
+      peer?.supportsPing === true && Math.max(peer.roundsWithoutResponse, peer.roundsWithoutPing) > SILENT_ROUNDS_MAX
     if (isDisconnected === this.#disconnected.has(id)) return
     const { logger, metrics } = this.#needs
     if (isDisconnected) {

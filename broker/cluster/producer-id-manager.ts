@@ -43,7 +43,9 @@ export class ProducerIdManager {
         throw weirError('REQUEST_TIMED_OUT', `no producer ids from the controller within ${timeoutMs} ms`, 'retry')
       }
       // Callers that arrive together share one request.
-      this.#allocation ??= this.#allocate(leftMs).finally(() => { this.#allocation = undefined })
+      this.#allocation ??= this.#allocate(leftMs).finally(() => {
+        this.#allocation = undefined
+      })
       await this.#allocation
     }
     return this.#next++
@@ -52,9 +54,14 @@ export class ProducerIdManager {
   /** One attempt: a controller that is silent must not use up the caller's time. */
   async #allocate(timeoutMs: number): Promise<void> {
     try {
-      const block = await this.#needs.link.call(methods.brokerLink.allocateProducerIds, {
-        brokerId: this.#needs.brokerId, brokerEpoch: this.#needs.brokerEpoch()
-      }, Math.min(timeoutMs, ATTEMPT_TIMEOUT_MS))
+      const block = await this.#needs.link.call(
+        methods.brokerLink.allocateProducerIds,
+        {
+          brokerId: this.#needs.brokerId,
+          brokerEpoch: this.#needs.brokerEpoch()
+        },
+        Math.min(timeoutMs, ATTEMPT_TIMEOUT_MS)
+      )
       const refused = errorOf(block.status)
       if (refused !== undefined) throw refused
       this.#next = block.first
@@ -68,6 +75,8 @@ export class ProducerIdManager {
 
 /** Another attempt may succeed: no controller to be found, or this broker is just registering. */
 function isPassing(error: unknown): boolean {
-  return error instanceof NetworkError
-    || (error instanceof WeirError && (error.retriable || error.code === ErrorCode.STALE_BROKER_EPOCH))
+  return (
+    error instanceof NetworkError ||
+    (error instanceof WeirError && (error.retriable || error.code === ErrorCode.STALE_BROKER_EPOCH))
+  )
 }

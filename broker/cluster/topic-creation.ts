@@ -28,8 +28,12 @@ export interface MissingTopic {
 }
 
 /** Resolves when this broker knows the topics that could be made, or after two seconds. */
-export async function createMissingTopics(needs: TopicCreationNeeds, topics: readonly MissingTopic[],
-  principal: Principal, isKnown = (name: string) => needs.image().topicIdByName.has(name)): Promise<void> {
+export async function createMissingTopics(
+  needs: TopicCreationNeeds,
+  topics: readonly MissingTopic[],
+  principal: Principal,
+  isKnown = (name: string) => needs.image().topicIdByName.has(name)
+): Promise<void> {
   const { clock, timers } = needs
   const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
   const made = await create(needs, topics, principal)
@@ -37,17 +41,29 @@ export async function createMissingTopics(needs: TopicCreationNeeds, topics: rea
 }
 
 async function create(
-  needs: TopicCreationNeeds, missing: readonly MissingTopic[], principal: Principal): Promise<readonly string[]> {
+  needs: TopicCreationNeeds,
+  missing: readonly MissingTopic[],
+  principal: Principal
+): Promise<readonly string[]> {
   try {
-    const { topics } = await needs.calls.createTopics({
-      topics: missing.map((topic) => ({ configs: [], ...topic, assignment: [] })), validateOnly: false, requestId: ''
-    }, { principal, timeoutMs: TIMEOUT_MS })
-    return topics.flatMap(({ name, status }) => (
-      status?.code === 0 || status?.name === 'TOPIC_ALREADY_EXISTS' ? [name] : []))
+    const { topics } = await needs.calls.createTopics(
+      {
+        topics: missing.map((topic) => ({ configs: [], ...topic, assignment: [] })),
+        validateOnly: false,
+        requestId: ''
+      },
+      { principal, timeoutMs: TIMEOUT_MS }
+    )
+    return topics.flatMap(({ name, status }) =>
+      status?.code === 0 || status?.name === 'TOPIC_ALREADY_EXISTS' ? [name] : []
+    )
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
     needs.logger.warn('topics could not be made for a client', {
-      names: missing.map(({ name }) => name).join(','), error: error.name, reason: error.message })
+      names: missing.map(({ name }) => name).join(','),
+      error: error.name,
+      reason: error.message
+    })
     return []
   }
 }

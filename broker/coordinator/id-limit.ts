@@ -20,7 +20,9 @@ export interface IdLimitOptions {
 export type IdLimit = () => Fault | undefined
 
 export function idLimit(
-  options: IdLimitOptions, { clock, logger }: { readonly clock: Clock; readonly logger: Logger }): IdLimit {
+  options: IdLimitOptions,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger }
+): IdLimit {
   const { error, max, noun, setting } = options
   let loggedMs = -Infinity
   return () => {
@@ -31,7 +33,10 @@ export function idLimit(
       loggedMs = clock.monotonicMs()
       logger.warn('coordinator limit reached, rejecting new ids', { setting, max, count })
     }
-    return fault(error, `this broker coordinates ${count} ${noun}: at most ${setting}=${max}`,
-      `use fewer ${noun}, or raise the setting`)
+    return fault(
+      error,
+      `this broker coordinates ${count} ${noun}: at most ${setting}=${max}`,
+      `use fewer ${noun}, or raise the setting`
+    )
   }
 }

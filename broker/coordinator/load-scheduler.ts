@@ -20,10 +20,11 @@ export class Turns {
    */
   begin(): () => Promise<void> {
     const load = ++this.#loads
-    return () => new Promise((resolve) => {
-      this.#waiting.set(load, resolve)
-      this.#schedule()
-    })
+    return () =>
+      new Promise((resolve) => {
+        this.#waiting.set(load, resolve)
+        this.#schedule()
+      })
   }
 
   #schedule(): void {

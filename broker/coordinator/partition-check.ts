@@ -4,8 +4,10 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 
 export function checkPartitionExists(
-  image: MetadataImage, { partition, topic }: { readonly topic: string; readonly partition: number }
+  image: MetadataImage,
+  { partition, topic }: { readonly topic: string; readonly partition: number }
 ): Fault | undefined {
-  return topicByName(image, topic)?.partitions[partition] !== undefined ? undefined
+  return topicByName(image, topic)?.partitions[partition] !== undefined
+    ? undefined
     : fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${topic.slice(0, 249)}-${partition}`)
 }

@@ -25,7 +25,11 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
 
 /** `reader` is behind the version number. */
 export function readFields(
-  shape: Shape, version: number, flexible: boolean, reader: ByteReader): Record<string, unknown> {
+  shape: Shape,
+  version: number,
+  flexible: boolean,
+  reader: ByteReader
+): Record<string, unknown> {
   // Whatever was written must load, so only the size of the record limits its elements.
   const source = { reader, elementsLeft: Infinity, itemSurcharge: 0, stringBytes: 0, isOneSlice: false }
   return codecFor(shape, { version, flexible }).read(source) as Record<string, unknown>

@@ -6,7 +6,14 @@
 import { assert } from '../../src/base/assert.ts'
 import { deferred, noop, sleep } from '../../src/base/async.ts'
 import {
-  ErrorCode, fault, ok, refuse, refuseWith, WeirError, type Fault, type Result
+  ErrorCode,
+  fault,
+  ok,
+  refuse,
+  refuseWith,
+  WeirError,
+  type Fault,
+  type Result
 } from '../../src/base/error-code.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryNeeds } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -73,23 +80,39 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     const { clock, random, metrics } = needs
     const logger = needs.logger.with({ topic: needs.topic, partition: partition.index })
     this.#shard = needs.newShard({
-      partition: partition.index, leaderEpoch: partition.leaderEpoch, clock, timers: this.#timers, random, logger,
-      metrics, image: () => needs.image(), spawn: (task) => { this.#boundary.spawn(task) },
+      partition: partition.index,
+      leaderEpoch: partition.leaderEpoch,
+      clock,
+      timers: this.#timers,
+      random,
+      logger,
+      metrics,
+      image: () => needs.image(),
+      spawn: (task) => {
+        this.#boundary.spawn(task)
+      },
       write: (records, producer) => this.#write(records, producer),
       replicated: () => this.#replicated()
     })
   }
 
-  get isServing(): boolean { return this.#state === 'serving' }
+  get isServing(): boolean {
+    return this.#state === 'serving'
+  }
 
   /** Replays the whole log, then lets the shard serve. */
-  start(): void { this.#boundary.spawn(this.#load()) }
+  start(): void {
+    this.#boundary.spawn(this.#load())
+  }
 
   stop(): void {
     const wasServing = this.isServing
     this.#state = 'stopped'
     this.#timers.close()
-    if (wasServing) this.#boundary.run(() => { this.#shard.stop() })
+    if (wasServing)
+      this.#boundary.run(() => {
+        this.#shard.stop()
+      })
   }
 
   call<T>(use: (shard: S) => T, refused: (reason: Fault) => T): T {
@@ -105,7 +128,9 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   async callAsync<T>(use: (shard: S) => Promise<T>, refused: (reason: Fault) => T): Promise<T> {
     if (!this.isServing) return refused(NOT_COORDINATOR)
     const { promise, reject, resolve } = deferred<T>()
-    const end = () => { resolve(refused(NOT_COORDINATOR)) }
+    const end = () => {
+      resolve(refused(NOT_COORDINATOR))
+    }
     this.#requests.add(end)
     try {
       use(this.#shard).then(resolve, reject)
@@ -142,7 +167,12 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     this.#state = 'serving'
     this.#shard.start()
     logger.debug('coordinator serves', {
-      topic, partition: index, leaderEpoch, records, ms: Math.round(clock.monotonicMs() - startMs) })
+      topic,
+      partition: index,
+      leaderEpoch,
+      records,
+      ms: Math.round(clock.monotonicMs() - startMs)
+    })
   }
 
   /** Replays the records in `read` that count, and resolves with the number of all. */
@@ -200,8 +230,8 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   }
 
   #decoded({ offset, key, value }: KeyedRecord): R | undefined {
-    const decoded: Result<R | undefined> = key === null
-      ? refuse('INVALID_RECORD', 'a record without a key') : this.#needs.codec.decode(key, value)
+    const decoded: Result<R | undefined> =
+      key === null ? refuse('INVALID_RECORD', 'a record without a key') : this.#needs.codec.decode(key, value)
     if (decoded.ok) return decoded.value
     this.#reportUnreadable(offset, decoded.fault)
     return undefined
@@ -210,13 +240,19 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   /** A marker was appended to the partition. */
   endTransaction(producer: number, isCommitted: boolean): void {
     // While it loads it will find the marker in the log.
-    this.call((shard) => { shard.endTransaction?.(producer, isCommitted) }, noop)
+    this.call((shard) => {
+      shard.endTransaction?.(producer, isCommitted)
+    }, noop)
   }
 
   /** Only what is written there is lost: the other groups go on. */
   #reportUnreadable(offset: number, { message }: { readonly message: string }): void {
     this.#needs.logger.error('records of a coordinator cannot be read, and are left out', {
-      topic: this.#needs.topic, partition: this.#partition.index, offset, reason: message })
+      topic: this.#needs.topic,
+      partition: this.#partition.index,
+      offset,
+      reason: message
+    })
   }
 
   // ---- write ------------------------------------------------------------------------------------------------
@@ -249,7 +285,9 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   async #replicated(): Promise<Result<undefined>> {
     const [replicated, leads] = await Promise.all([
-      this.#awaitReplicas(this.#partition.logEndOffset), this.#confirmLeadership()])
+      this.#awaitReplicas(this.#partition.logEndOffset),
+      this.#confirmLeadership()
+    ])
     return replicated.ok ? leads : replicated
   }
 
@@ -257,13 +295,21 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     return new Promise((resolve) => {
       const { timers, topic, writeTimeoutMs } = this.#needs
       const timer = timers.after(writeTimeoutMs, () => {
-        resolve(refuse('COORDINATOR_NOT_AVAILABLE', `the replicas of ${topic}-${this.#partition.index} did not say `
-          + `within offsets.commit.timeout.ms=${writeTimeoutMs} who leads it`, 'retry'))
+        resolve(
+          refuse(
+            'COORDINATOR_NOT_AVAILABLE',
+            `the replicas of ${topic}-${this.#partition.index} did not say ` +
+              `within offsets.commit.timeout.ms=${writeTimeoutMs} who leads it`,
+            'retry'
+          )
+        )
       })
-      this.#boundary.spawn(this.#partition.confirmLeadership().then((leads) => {
-        timers.cancel(timer)
-        resolve(leads ? ok(undefined) : refuseWith(NOT_COORDINATOR))
-      }))
+      this.#boundary.spawn(
+        this.#partition.confirmLeadership().then((leads) => {
+          timers.cancel(timer)
+          resolve(leads ? ok(undefined) : refuseWith(NOT_COORDINATOR))
+        })
+      )
     })
   }
 
@@ -272,8 +318,14 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       const { timers, topic, writeTimeoutMs } = this.#needs
       const timer = timers.after(writeTimeoutMs, () => {
         giveUp?.()
-        resolve(refuse('COORDINATOR_NOT_AVAILABLE', `the replicas of ${topic}-${this.#partition.index} did not confirm `
-          + `within offsets.commit.timeout.ms=${writeTimeoutMs}`, 'retry'))
+        resolve(
+          refuse(
+            'COORDINATOR_NOT_AVAILABLE',
+            `the replicas of ${topic}-${this.#partition.index} did not confirm ` +
+              `within offsets.commit.timeout.ms=${writeTimeoutMs}`,
+            'retry'
+          )
+        )
       })
       const giveUp = this.#partition.awaitReplicas(endOffset, (code) => {
         timers.cancel(timer)

@@ -57,7 +57,9 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     const running = new RunningShard(this.#needs, this.#turns, partition, () => {
       const attempt = clock.monotonicMs() - startedMs < STABLE_MS ? failures : 0
       const delayMs = backoffMs({ ...RELOAD_BACKOFF, attempt, unit: random.uint32() / 2 ** 32 })
-      slot.reload = timers.after(delayMs, () => { this.#load(partition, attempt + 1) })
+      slot.reload = timers.after(delayMs, () => {
+        this.#load(partition, attempt + 1)
+      })
     })
     const slot: Slot<R, S> = { partition, running, startedMs, isReload: failures > 0, reload: undefined }
     this.#unload(partition.index)
@@ -98,7 +100,9 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
       const found = this.find(id)
       const isLoading = !found.ok && found.fault.code === LOADING.code
       if (!isLoading || clock.monotonicMs() >= deadlineMs) return found
-      this.#nextLook ??= sleep(timers, POLL_MS).finally(() => { this.#nextLook = undefined })
+      this.#nextLook ??= sleep(timers, POLL_MS).finally(() => {
+        this.#nextLook = undefined
+      })
       await this.#nextLook
     }
   }
@@ -123,8 +127,10 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
   /** The shards that have not recovered from a failure, or have been loading for `loadingMs`. */
   countUnavailable(loadingMs: number): number {
     const nowMs = this.#needs.clock.monotonicMs()
-    return [...this.#slots.values()].filter(({ isReload, reload, running, startedMs }) => (
-      !running.isServing && (isReload || reload !== undefined || nowMs - startedMs >= loadingMs))).length
+    return [...this.#slots.values()].filter(
+      ({ isReload, reload, running, startedMs }) =>
+        !running.isServing && (isReload || reload !== undefined || nowMs - startedMs >= loadingMs)
+    ).length
   }
 
   #serving(): ShardHandle<S>[] {
@@ -133,7 +139,10 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
 
   /** Metadata subscriber. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
-    for (const handle of this.#serving()) handle.call((shard) => { shard.metadataChanged(delta, previous, next) }, noop)
+    for (const handle of this.#serving())
+      handle.call((shard) => {
+        shard.metadataChanged(delta, previous, next)
+      }, noop)
   }
 
   close(): void {

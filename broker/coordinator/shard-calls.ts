@@ -11,14 +11,22 @@ export interface ShardHandle<S> {
 }
 
 export function callShard<S, T>(
-  found: Result<ShardHandle<S>>, use: (shard: S) => T, refused: (reason: Fault) => NoInfer<T>): T {
+  found: Result<ShardHandle<S>>,
+  use: (shard: S) => T,
+  refused: (reason: Fault) => NoInfer<T>
+): T {
   return found.ok ? found.value.call(use, refused) : refused(found.fault)
 }
 
 export function callShardAsync<S, T>(
-  found: Result<ShardHandle<S>>, use: (shard: S) => Promise<T>, refused: (reason: Fault) => NoInfer<T>): Promise<T> {
+  found: Result<ShardHandle<S>>,
+  use: (shard: S) => Promise<T>,
+  refused: (reason: Fault) => NoInfer<T>
+): Promise<T> {
   return found.ok ? found.value.callAsync(use, refused) : Promise.resolve(refused(found.fault))
 }
 
 /** For requests whose result is the error itself. */
-export function asFault(reason: Fault): Fault { return reason }
+export function asFault(reason: Fault): Fault {
+  return reason
+}

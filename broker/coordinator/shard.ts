@@ -25,7 +25,10 @@ export interface Shard<R> {
 }
 
 /** Whoever has an open transaction in the partition. */
-export interface TransactionalProducer { readonly producerId: number; readonly producerEpoch: number }
+export interface TransactionalProducer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
 
 /** What a shard may use. */
 export interface ShardContext<R> {

@@ -14,8 +14,21 @@ import { refusedJoin } from './classic/classic-join.ts'
 import type { GroupShard } from './group-shard.ts'
 import type { GroupRecord } from './group-records.ts'
 import type {
-  CommitAnswer, CommitRequest, ConsumerHeartbeat, ConsumerHeartbeatAnswer, FetchedOffset, GroupClient, GroupListing,
-  JoinAnswer, JoinRequest, LeavingMember, LeftMember, MemberIdentity, OffsetFetchRequest, SyncAnswer, SyncRequest
+  CommitAnswer,
+  CommitRequest,
+  ConsumerHeartbeat,
+  ConsumerHeartbeatAnswer,
+  FetchedOffset,
+  GroupClient,
+  GroupListing,
+  JoinAnswer,
+  JoinRequest,
+  LeavingMember,
+  LeftMember,
+  MemberIdentity,
+  OffsetFetchRequest,
+  SyncAnswer,
+  SyncRequest
 } from './requests.ts'
 import { visibleDescription, type VisibleDescription } from './visible-description.ts'
 
@@ -29,7 +42,10 @@ const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
 
 type FoundShard = Result<ShardHandle<GroupShard>>
 
-interface Place { readonly topic: string; readonly partition: number }
+interface Place {
+  readonly topic: string
+  readonly partition: number
+}
 
 /** In which transaction offsets are committed, and by whom. */
 export interface CommitTransaction extends TransactionalProducer {
@@ -41,8 +57,11 @@ export interface CommitTransaction extends TransactionalProducer {
 /** Lets producers write to the partition in which a group keeps its offsets. */
 export interface GroupAdmission {
   mustWait(producer: TransactionalProducer): boolean
-  run(producer: TransactionalProducer, ask: () => Promise<Fault | undefined>,
-    admit: (refused: Fault | undefined) => void): Promise<void>
+  run(
+    producer: TransactionalProducer,
+    ask: () => Promise<Fault | undefined>,
+    admit: (refused: Fault | undefined) => void
+  ): Promise<void>
   ask(transaction: CommitTransaction, producer: TransactionalProducer): Promise<Fault | undefined>
 }
 
@@ -53,8 +72,12 @@ export class GroupCoordinator {
   readonly #admission: (groupId: string) => GroupAdmission | undefined
 
   /** `admission`: that of the partition with the offsets of a group; undefined when it is not on this broker. */
-  constructor(runtime: CoordinatorRuntime<GroupRecord, GroupShard>, access: Access,
-    admission: (groupId: string) => GroupAdmission | undefined, timers: Timers) {
+  constructor(
+    runtime: CoordinatorRuntime<GroupRecord, GroupShard>,
+    access: Access,
+    admission: (groupId: string) => GroupAdmission | undefined,
+    timers: Timers
+  ) {
     this.#timers = timers
     this.#runtime = runtime
     this.#access = access
@@ -79,7 +102,11 @@ export class GroupCoordinator {
   }
 
   /** Calls `use` in this turn, or as soon as the shard of the group is loaded, if it is about to be. */
-  #whenLoaded<T>(who: Principal, action: ActionName, groupId: string, use: (shard: FoundShard) => Promise<T>
+  #whenLoaded<T>(
+    who: Principal,
+    action: ActionName,
+    groupId: string,
+    use: (shard: FoundShard) => Promise<T>
   ): Promise<T> {
     const shard = this.#shardFor(who, action, groupId, action !== 'joinGroup')
     const isLoading = !shard.ok && shard.fault.code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
@@ -89,8 +116,13 @@ export class GroupCoordinator {
   // ---- classic protocol -------------------------------------------------------------------------------------
 
   join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
-    return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) => callShardAsync(
-      shard, ({ groups }) => groups.join(request, client), (refused) => refusedJoin(refused, request.memberId)))
+    return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) =>
+      callShardAsync(
+        shard,
+        ({ groups }) => groups.join(request, client),
+        (refused) => refusedJoin(refused, request.memberId)
+      )
+    )
   }
 
   sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
@@ -106,7 +138,10 @@ export class GroupCoordinator {
   leave(groupId: string, members: readonly LeavingMember[], who: Principal): Result<readonly LeftMember[]> {
     const shard = this.#shardFor(who, 'joinGroup', groupId)
     const left = callShard(
-      shard, ({ groups }): Result<readonly LeftMember[]> => ok(groups.leave(groupId, members)), refuseWith)
+      shard,
+      ({ groups }): Result<readonly LeftMember[]> => ok(groups.leave(groupId, members)),
+      refuseWith
+    )
     if (!left.ok) return left
     for (const [index, member] of members.entries()) {
       // A member that leaves by itself gives its member id.
@@ -127,8 +162,9 @@ export class GroupCoordinator {
       forbidden = this.#access.fault(client.principal, 'describeTopic', names[index])
     }
     if (forbidden !== undefined) return refuseWith(forbidden)
-    return this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) => (
-      callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), refuseWith)))
+    return this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) =>
+      callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), refuseWith)
+    )
   }
 
   /**
@@ -137,40 +173,61 @@ export class GroupCoordinator {
    */
   watchMember(groupId: string, memberId: string, onChange: () => void): () => void {
     const shard = this.#shard(groupId)
-    const unwatch = callShard(shard, ({ groups }) => groups.watchMember(groupId, memberId, onChange), () => undefined)
+    const unwatch = callShard(
+      shard,
+      ({ groups }) => groups.watchMember(groupId, memberId, onChange),
+      () => undefined
+    )
     if (unwatch !== undefined) return unwatch
     let isWatching = true
-    queueMicrotask(() => { if (isWatching) onChange() })
-    return () => { isWatching = false }
+    queueMicrotask(() => {
+      if (isWatching) onChange()
+    })
+    return () => {
+      isWatching = false
+    }
   }
 
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   /** With `transaction` the offsets count once it is committed. */
-  async commit(request: CommitRequest, who: Principal, transaction?: CommitTransaction):
-    Promise<Result<readonly CommitAnswer[]>> {
+  async commit(
+    request: CommitRequest,
+    who: Principal,
+    transaction?: CommitTransaction
+  ): Promise<Result<readonly CommitAnswer[]>> {
     const refused = transaction && this.#access.fault(who, 'commitInTransaction', transaction.transactionalId)
     if (refused !== undefined) return refuseWith(refused)
     const faults = request.offsets.map(({ topic }) => this.#access.fault(who, 'fetch', topic))
     const allowed = { ...request, offsets: request.offsets.filter((_offset, index) => faults[index] === undefined) }
-    const committed = await this.#whenLoaded(who, 'commitOffsets', request.groupId, (found) => (
-      this.#commit(found, allowed, transaction)))
+    const committed = await this.#whenLoaded(who, 'commitOffsets', request.groupId, (found) =>
+      this.#commit(found, allowed, transaction)
+    )
     return committed.ok ? ok(answersFor(request.offsets, faults, committed.value, refusedPartition)) : committed
   }
 
-  #commit(found: FoundShard, request: CommitRequest, transaction: CommitTransaction | undefined):
-    Promise<Result<readonly CommitAnswer[]>> {
-    const commit = (producer?: TransactionalProducer) => (
-      callShardAsync(found, (shard) => shard.commit(request, producer), refuseWith))
+  #commit(
+    found: FoundShard,
+    request: CommitRequest,
+    transaction: CommitTransaction | undefined
+  ): Promise<Result<readonly CommitAnswer[]>> {
+    const commit = (producer?: TransactionalProducer) =>
+      callShardAsync(found, (shard) => shard.commit(request, producer), refuseWith)
     if (transaction === undefined || !found.ok) return commit()
     const admission = this.#admission(request.groupId)
     if (admission === undefined) return Promise.resolve(refuseWith(MOVED))
     const producer = { producerId: transaction.producerId, producerEpoch: transaction.producerEpoch }
     if (!admission.mustWait(producer)) return commit(producer)
     return new Promise((resolve, reject) => {
-      admission.run(producer, () => admission.ask(transaction, producer), (refused) => {
-        resolve(refused === undefined ? commit(producer) : refuseWith(refused))
-      }).catch(reject)
+      admission
+        .run(
+          producer,
+          () => admission.ask(transaction, producer),
+          (refused) => {
+            resolve(refused === undefined ? commit(producer) : refuseWith(refused))
+          }
+        )
+        .catch(reject)
     })
   }
 
@@ -178,16 +235,27 @@ export class GroupCoordinator {
     const { groupId, partitions } = request
     const faults = partitions?.map(({ topic }) => this.#access.fault(who, 'describeTopic', topic)) ?? []
     const allowed = partitions?.filter((_place, index) => faults[index] === undefined) ?? null
-    const fetched = await this.#whenLoaded(who, 'fetchOffsets', groupId, (found) => (
-      callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), refuseWith)))
+    const fetched = await this.#whenLoaded(who, 'fetchOffsets', groupId, (found) =>
+      callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), refuseWith)
+    )
     if (!fetched.ok) return fetched
-    return ok(partitions === null ? fetched.value.filter(({ topic }) => this.#access.may(who, 'describeTopic', topic))
-      : answersFor(partitions, faults, fetched.value, (place, refused) => (
-        { ...refusedPartition(place, refused), offset: -1, leaderEpoch: -1, metadata: '' })))
+    return ok(
+      partitions === null
+        ? fetched.value.filter(({ topic }) => this.#access.may(who, 'describeTopic', topic))
+        : answersFor(partitions, faults, fetched.value, (place, refused) => ({
+            ...refusedPartition(place, refused),
+            offset: -1,
+            leaderEpoch: -1,
+            metadata: ''
+          }))
+    )
   }
 
-  async deleteOffsets(groupId: string, partitions: readonly Place[], who: Principal):
-    Promise<Result<readonly CommitAnswer[]>> {
+  async deleteOffsets(
+    groupId: string,
+    partitions: readonly Place[],
+    who: Principal
+  ): Promise<Result<readonly CommitAnswer[]>> {
     const found = this.#shardFor(who, 'deleteOffsets', groupId)
     if (!found.ok) return found
     const faults = partitions.map(({ topic }) => this.#access.fault(who, 'fetch', topic))
@@ -213,11 +281,16 @@ export class GroupCoordinator {
   }
 
   describe(groupId: string, who: Principal): Result<VisibleDescription> {
-    return callShard(this.#shardFor(who, 'describeGroup', groupId, true), (shard) => {
-      const group = shard.describe(groupId)
-      return group === undefined ? refuseWith(noGroup(groupId))
-        : ok(visibleDescription(group, (topic) => this.#access.may(who, 'describeTopic', topic)))
-    }, refuseWith)
+    return callShard(
+      this.#shardFor(who, 'describeGroup', groupId, true),
+      (shard) => {
+        const group = shard.describe(groupId)
+        return group === undefined
+          ? refuseWith(noGroup(groupId))
+          : ok(visibleDescription(group, (topic) => this.#access.may(who, 'describeTopic', topic)))
+      },
+      refuseWith
+    )
   }
 
   async delete(groupId: string, who: Principal): Promise<Fault | undefined> {
@@ -230,7 +303,11 @@ export class GroupCoordinator {
 
   /** Whether the request has an offset below the one that the group has committed. */
   movesBack(request: CommitRequest): boolean {
-    return callShard(this.#shard(request.groupId, true), (shard) => shard.movesBack(request), () => false)
+    return callShard(
+      this.#shard(request.groupId, true),
+      (shard) => shard.movesBack(request),
+      () => false
+    )
   }
 
   /**
@@ -238,7 +315,9 @@ export class GroupCoordinator {
    * `isLogged` returns false for the outcome.
    */
   async reset(
-    request: CommitRequest, who: Principal, isLogged: (outcome: Result<readonly CommitAnswer[]>) => boolean = () => true
+    request: CommitRequest,
+    who: Principal,
+    isLogged: (outcome: Result<readonly CommitAnswer[]>) => boolean = () => true
   ): Promise<Result<readonly CommitAnswer[]>> {
     const { groupId, offsets } = request
     const isCoordinator = this.#shard(groupId, true).ok

@@ -30,65 +30,136 @@ const ofMember = { group: string, memberId: string }
 
 export const RECORD_FORMATS: readonly RecordFormat[] = [
   {
-    kind: 'offset', keys: [0, 1], key: { group: string, topic: string, partition: int32 },
-    latest: 4, written: 4, flexibleFrom: 4,
+    kind: 'offset',
+    keys: [0, 1],
+    key: { group: string, topic: string, partition: int32 },
+    latest: 4,
+    written: 4,
+    flexibleFrom: 4,
     value: {
-      offset: int64, leaderEpoch: int32.from(3).or(-1), metadata: string, commitTimestamp: int64,
-      expireTimestamp: int64.from(1).to(1).or(-1), topicId: uuid.from(4).tagged(0)
+      offset: int64,
+      leaderEpoch: int32.from(3).or(-1),
+      metadata: string,
+      commitTimestamp: int64,
+      expireTimestamp: int64.from(1).to(1).or(-1),
+      topicId: uuid.from(4).tagged(0)
     }
   },
   {
-    kind: 'classicGroup', keys: [2], key: ofGroup, latest: 4, written: 3, flexibleFrom: 4,
+    kind: 'classicGroup',
+    keys: [2],
+    key: ofGroup,
+    latest: 4,
+    written: 3,
+    flexibleFrom: 4,
     value: {
-      protocolType: string, generation: int32, protocol: string.nullable(), leader: string.nullable(),
+      protocolType: string,
+      generation: int32,
+      protocol: string.nullable(),
+      leader: string.nullable(),
       currentStateTimestamp: int64.from(2).or(-1),
       members: list({
-        memberId: string, groupInstanceId: string.from(3).nullable(), clientId: string, clientHost: string,
-        rebalanceTimeout: int32.from(1).or(-1), sessionTimeout: int32, subscription: bytes, assignment: bytes
+        memberId: string,
+        groupInstanceId: string.from(3).nullable(),
+        clientId: string,
+        clientHost: string,
+        rebalanceTimeout: int32.from(1).or(-1),
+        sessionTimeout: int32,
+        subscription: bytes,
+        assignment: bytes
       })
     }
   },
   {
-    kind: 'groupEpoch', keys: [3], key: ofGroup, latest: 0, written: 0, flexibleFrom: 0,
+    kind: 'groupEpoch',
+    keys: [3],
+    key: ofGroup,
+    latest: 0,
+    written: 0,
+    flexibleFrom: 0,
     value: { epoch: int32, metadataHash: int64.tagged(0) }
   },
   {
-    kind: 'partitionMetadata', keys: [4], key: ofGroup, latest: 0, written: 0, flexibleFrom: 0,
+    kind: 'partitionMetadata',
+    keys: [4],
+    key: ofGroup,
+    latest: 0,
+    written: 0,
+    flexibleFrom: 0,
     value: {
       topics: list({
-        topicId: uuid, topicName: string, numPartitions: int32,
+        topicId: uuid,
+        topicName: string,
+        numPartitions: int32,
         partitionMetadata: list({ partition: int32, racks: list(string) })
       })
     }
   },
   {
-    kind: 'member', keys: [5], key: ofMember, latest: 0, written: 0, flexibleFrom: 0,
+    kind: 'member',
+    keys: [5],
+    key: ofMember,
+    latest: 0,
+    written: 0,
+    flexibleFrom: 0,
     value: {
-      instanceId: string.nullable(), rackId: string.nullable(), clientId: string, clientHost: string,
-      subscribedTopicNames: list(string), subscribedTopicRegex: string.nullable(), rebalanceTimeoutMs: int32.or(-1),
+      instanceId: string.nullable(),
+      rackId: string.nullable(),
+      clientId: string,
+      clientHost: string,
+      subscribedTopicNames: list(string),
+      subscribedTopicRegex: string.nullable(),
+      rebalanceTimeoutMs: int32.or(-1),
       serverAssignor: string.nullable(),
       classicMemberMetadata: struct({
-        sessionTimeoutMs: int32, supportedProtocols: list({ name: string, metadata: bytes }) }).nullable().tagged(0)
+        sessionTimeoutMs: int32,
+        supportedProtocols: list({ name: string, metadata: bytes })
+      })
+        .nullable()
+        .tagged(0)
     }
   },
   {
-    kind: 'targetAssignmentEpoch', keys: [6], key: ofGroup, latest: 0, written: 0, flexibleFrom: 0,
+    kind: 'targetAssignmentEpoch',
+    keys: [6],
+    key: ofGroup,
+    latest: 0,
+    written: 0,
+    flexibleFrom: 0,
     value: { assignmentEpoch: int32 }
   },
   {
-    kind: 'targetAssignment', keys: [7], key: ofMember, latest: 0, written: 0, flexibleFrom: 0,
+    kind: 'targetAssignment',
+    keys: [7],
+    key: ofMember,
+    latest: 0,
+    written: 0,
+    flexibleFrom: 0,
     value: { topicPartitions }
   },
   {
-    kind: 'currentAssignment', keys: [8], key: ofMember, latest: 0, written: 0, flexibleFrom: 0,
+    kind: 'currentAssignment',
+    keys: [8],
+    key: ofMember,
+    latest: 0,
+    written: 0,
+    flexibleFrom: 0,
     value: {
-      memberEpoch: int32, previousMemberEpoch: int32, state: int8, assignedPartitions: topicPartitions,
+      memberEpoch: int32,
+      previousMemberEpoch: int32,
+      state: int8,
+      assignedPartitions: topicPartitions,
       partitionsPendingRevocation: topicPartitions
     }
   },
   {
-    kind: 'regularExpression', keys: [16], key: { group: string, regularExpression: string }, latest: 0, written: 0,
-    flexibleFrom: 0, value: { topics: list(string), version: int64, timestamp: int64 }
+    kind: 'regularExpression',
+    keys: [16],
+    key: { group: string, regularExpression: string },
+    latest: 0,
+    written: 0,
+    flexibleFrom: 0,
+    value: { topics: list(string), version: int64, timestamp: int64 }
   }
 ]
 
@@ -109,7 +180,9 @@ const SUBSCRIBER_VERSION = 0
 
 /** The value of a tagged field that was left out. */
 const ABSENT: Readonly<Partial<Record<Kind, Fields>>> = {
-  offset: { topicId: '' }, groupEpoch: { metadataHash: 0 }, member: { classicMemberMetadata: null }
+  offset: { topicId: '' },
+  groupEpoch: { metadataHash: 0 },
+  member: { classicMemberMetadata: null }
 }
 
 /** Kinds of records with fields that are read as views. */
@@ -138,8 +211,8 @@ export const recordCodec: RecordCodec<GroupRecord> = {
     if (version < 0 || version > format.latest) {
       reader.fail(`version ${version} of ${format.kind}, known are 0 to ${format.latest}`)
     }
-    const value = reader.fault !== undefined ? {}
-      : readFields(format.value, version, version >= format.flexibleFrom, reader)
+    const value =
+      reader.fault !== undefined ? {} : readFields(format.value, version, version >= format.flexibleFrom, reader)
     if (format.kind === 'offset' && version === RETENTION_VERSION && reader.remaining > 0) {
       Object.assign(value, readFields(TOPIC_ID_SUFFIX, version, false, reader))
     }
@@ -162,14 +235,18 @@ function encodeValue({ flexibleFrom, kind, value: shape, written }: RecordFormat
 }
 
 function writeSubscriber({ host = '', name, type }: Principal): Uint8Array {
-  return writeVersioned(SUBSCRIBER_VERSION, SUBSCRIBER_SUFFIX,
-    { type: Buffer.from(type), name: Buffer.from(name), host: Buffer.from(host) }, false)
+  return writeVersioned(
+    SUBSCRIBER_VERSION,
+    SUBSCRIBER_SUFFIX,
+    { type: Buffer.from(type), name: Buffer.from(name), host: Buffer.from(host) },
+    false
+  )
 }
 
 function readSubscriber(reader: ByteReader): Principal {
   const fields = readFields(SUBSCRIBER_SUFFIX, SUBSCRIBER_VERSION, false, reader)
   const text = (field: string) => Buffer.from((fields[field] ?? []) as Uint8Array).toString()
-  return { type: text('type'), name: text('name'), ...text('host') === '' ? {} : { host: text('host') } }
+  return { type: text('type'), name: text('name'), ...(text('host') === '' ? {} : { host: text('host') }) }
 }
 
 /** A tagged field with its usual value is left out. */

@@ -6,7 +6,10 @@
 import type { Principal } from '../../src/base/principal.ts'
 
 /** Kafka's name for partitions of one topic. */
-export interface TopicPartitions { readonly topicId: string; readonly partitions: readonly number[] }
+export interface TopicPartitions {
+  readonly topicId: string
+  readonly partitions: readonly number[]
+}
 
 export interface CommittedOffset {
   readonly offset: number
@@ -76,29 +79,52 @@ export interface CurrentAssignment {
 /** `group` is the group id. */
 export type GroupRecord =
   | {
-    readonly kind: 'offset'; readonly group: string; readonly topic: string; readonly partition: number
-    readonly value: CommittedOffset | null }
+      readonly kind: 'offset'
+      readonly group: string
+      readonly topic: string
+      readonly partition: number
+      readonly value: CommittedOffset | null
+    }
   | { readonly kind: 'classicGroup'; readonly group: string; readonly value: ClassicGroupRecord | null }
   /** The group epoch, which makes the group one of the new protocol. */
   | {
-    readonly kind: 'groupEpoch'; readonly group: string
-    readonly value: { readonly epoch: number; readonly metadataHash: number } | null }
+      readonly kind: 'groupEpoch'
+      readonly group: string
+      readonly value: { readonly epoch: number; readonly metadataHash: number } | null
+    }
   | {
-    readonly kind: 'member'; readonly group: string; readonly memberId: string
-    readonly value: ConsumerMemberRecord | null }
+      readonly kind: 'member'
+      readonly group: string
+      readonly memberId: string
+      readonly value: ConsumerMemberRecord | null
+    }
   | {
-    readonly kind: 'targetAssignmentEpoch'; readonly group: string
-    readonly value: { readonly assignmentEpoch: number } | null }
+      readonly kind: 'targetAssignmentEpoch'
+      readonly group: string
+      readonly value: { readonly assignmentEpoch: number } | null
+    }
   | {
-    readonly kind: 'targetAssignment'; readonly group: string; readonly memberId: string
-    readonly value: { readonly topicPartitions: readonly TopicPartitions[] } | null }
+      readonly kind: 'targetAssignment'
+      readonly group: string
+      readonly memberId: string
+      readonly value: { readonly topicPartitions: readonly TopicPartitions[] } | null
+    }
   | {
-    readonly kind: 'currentAssignment'; readonly group: string; readonly memberId: string
-    readonly value: CurrentAssignment | null }
+      readonly kind: 'currentAssignment'
+      readonly group: string
+      readonly memberId: string
+      readonly value: CurrentAssignment | null
+    }
   /** The topics that match a regular expression to which members subscribe, before ACLs are applied. */
   | {
-    readonly kind: 'regularExpression'; readonly group: string; readonly regularExpression: string
-    readonly value: {
-      readonly topics: readonly string[]; readonly version: number; readonly timestamp: number } | null }
+      readonly kind: 'regularExpression'
+      readonly group: string
+      readonly regularExpression: string
+      readonly value: {
+        readonly topics: readonly string[]
+        readonly version: number
+        readonly timestamp: number
+      } | null
+    }
   /** Kafka up to 4.0 kept the partition counts of subscribed topics here. Nobody needs them. */
   | { readonly kind: 'partitionMetadata'; readonly group: string; readonly value: object | null }

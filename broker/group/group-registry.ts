@@ -10,7 +10,10 @@ import type { ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import { checkProtocolCount, refusedJoin } from './classic/classic-join.ts'
 import {
-  heartbeatToConsumerGroup, joinConsumerGroup, leaveConsumerGroup, syncWithConsumerGroup
+  heartbeatToConsumerGroup,
+  joinConsumerGroup,
+  leaveConsumerGroup,
+  syncWithConsumerGroup
 } from './consumer/classic-member-requests.ts'
 import { JOIN_EPOCH, checkHeartbeat } from './consumer/consumer-checks.ts'
 import { ConsumerGroup, type ConsumerGroupNeeds } from './consumer/consumer-group.ts'
@@ -21,8 +24,16 @@ import { allowsDowngrade, classicRecordOf, upgradeRecords } from './migration.ts
 import type { ClassicGroupRecord, GroupRecord } from './group-records.ts'
 import { RegexPermissions } from './consumer/regex-permissions.ts'
 import type {
-  ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient, JoinAnswer, JoinRequest, LeavingMember, LeftMember,
-  MemberIdentity, SyncAnswer, SyncRequest
+  ConsumerHeartbeat,
+  ConsumerHeartbeatAnswer,
+  GroupClient,
+  JoinAnswer,
+  JoinRequest,
+  LeavingMember,
+  LeftMember,
+  MemberIdentity,
+  SyncAnswer,
+  SyncRequest
 } from './requests.ts'
 import type { GroupSettings } from './group-settings.ts'
 import { TopicExpressions, type TopicPattern } from './consumer/regex-subscriptions.ts'
@@ -40,23 +51,40 @@ export class Groups {
   readonly #saved = new StringMap<ClassicGroupRecord>()
 
   constructor(
-    context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>,
-    access: Access, checkLimit: IdLimit) {
+    context: ShardContext<GroupRecord>,
+    settings: GroupSettings,
+    compile: (text: string) => Result<TopicPattern>,
+    access: Access,
+    checkLimit: IdLimit
+  ) {
     this.checkLimit = checkLimit
     this.#context = context
     const permissions = new RegexPermissions(access, () => context.image())
-    this.#needs = { context, settings, permissions, onOnlyClassic: (group) => { this.#downgrade(group) } }
+    this.#needs = {
+      context,
+      settings,
+      permissions,
+      onOnlyClassic: (group) => {
+        this.#downgrade(group)
+      }
+    }
     this.#expressions = new TopicExpressions(context.timers, () => context.image(), compile)
   }
 
-  get size(): number { return this.#groups.size }
-  get all(): Iterable<Group> { return this.#groups.values() }
-  get(id: string): Group | undefined { return this.#groups.get(id) }
+  get size(): number {
+    return this.#groups.size
+  }
+  get all(): Iterable<Group> {
+    return this.#groups.values()
+  }
+  get(id: string): Group | undefined {
+    return this.#groups.get(id)
+  }
 
   /** Makes an empty group when there is none. */
   ensure(id: string): Group {
     let group = this.#groups.get(id)
-    if (group === undefined) this.#groups.set(id, group = new ClassicGroup(this.#needs, id))
+    if (group === undefined) this.#groups.set(id, (group = new ClassicGroup(this.#needs, id)))
     return group
   }
 
@@ -76,9 +104,9 @@ export class Groups {
     let group = this.#groups.get(id)
     if (!(group instanceof ConsumerGroup)) {
       if (value === null) return
-      this.#groups.set(id, group = new ConsumerGroup(this.#needs, id))
+      this.#groups.set(id, (group = new ConsumerGroup(this.#needs, id)))
     }
-    (group as ConsumerGroup).replay(record)
+    ;(group as ConsumerGroup).replay(record)
     if (record.kind === 'groupEpoch' && value === null) this.#groups.delete(id)
   }
 
@@ -147,12 +175,17 @@ export class Groups {
     const { sessionTimeoutMaxMs: max, sessionTimeoutMinMs: min } = this.#needs.settings
     const refused = (reason: Fault) => Promise.resolve(refusedJoin(reason, memberId))
     if (sessionTimeoutMs < min || sessionTimeoutMs > max) {
-      return refused(fault('INVALID_SESSION_TIMEOUT', `session time-out of ${sessionTimeoutMs} ms: from ${min} `
-        + `(group.min.session.timeout.ms) to ${max} (group.max.session.timeout.ms)`))
+      return refused(
+        fault(
+          'INVALID_SESSION_TIMEOUT',
+          `session time-out of ${sessionTimeoutMs} ms: from ${min} ` +
+            `(group.min.session.timeout.ms) to ${max} (group.max.session.timeout.ms)`
+        )
+      )
     }
     const known = this.#groups.get(groupId)
-    const exceeded = checkProtocolCount(request)
-      ?? (known === undefined && memberId === '' ? this.checkLimit() : undefined)
+    const exceeded =
+      checkProtocolCount(request) ?? (known === undefined && memberId === '' ? this.checkLimit() : undefined)
     if (exceeded !== undefined) return refused(exceeded)
     if (known instanceof ConsumerGroup && known.members.size > 0) {
       return joinConsumerGroup(this.#classicNeeds, known, request, client)
@@ -161,7 +194,8 @@ export class Groups {
     // An empty group has no protocol.
     if (known instanceof ConsumerGroup) this.#context.spawn(this.#context.write(known.tombstones()))
     const group = this.ensure(groupId)
-    return group instanceof ClassicGroup ? group.join(request, client)
+    return group instanceof ClassicGroup
+      ? group.join(request, client)
       : refused(fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${groupId} now`, 'retry'))
   }
 
@@ -170,7 +204,8 @@ export class Groups {
     if (group instanceof ConsumerGroup) {
       return Promise.resolve(syncWithConsumerGroup(this.#classicNeeds, group, request, client))
     }
-    return group instanceof ClassicGroup ? group.sync(request, client)
+    return group instanceof ClassicGroup
+      ? group.sync(request, client)
       : Promise.resolve(refuseWith(unknownMember(request.groupId)))
   }
 
@@ -183,7 +218,8 @@ export class Groups {
   leave(groupId: string, members: readonly LeavingMember[]): readonly LeftMember[] {
     const group = this.#groups.get(groupId)
     if (group instanceof ConsumerGroup) return leaveConsumerGroup(group, members)
-    return group instanceof ClassicGroup ? group.leave(members)
+    return group instanceof ClassicGroup
+      ? group.leave(members)
       : members.map(({ groupInstanceId, memberId }) => ({ memberId, groupInstanceId, fault: unknownMember(groupId) }))
   }
 
@@ -194,8 +230,7 @@ export class Groups {
 
   // ---- new protocol -----------------------------------------------------------------------------------------
 
-  async consumerHeartbeat(
-    request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
+  async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
     const wrong = checkHeartbeat(request, client.clientId)
     if (wrong !== undefined) return refuseWith(wrong)
     const { groupId, subscribedTopicRegex: expression } = request

@@ -16,7 +16,13 @@ import { Offsets, offsetTombstone, type StoredOffset } from './offsets/committed
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import type { CommittedOffset, GroupRecord } from './group-records.ts'
 import type {
-  CommitAnswer, CommitRequest, FetchedOffset, GroupDescription, GroupListing, OffsetFetchRequest, OffsetToCommit
+  CommitAnswer,
+  CommitRequest,
+  FetchedOffset,
+  GroupDescription,
+  GroupListing,
+  OffsetFetchRequest,
+  OffsetToCommit
 } from './requests.ts'
 import type { GroupSettings } from './group-settings.ts'
 import type { TopicPattern } from './consumer/regex-subscriptions.ts'
@@ -30,7 +36,10 @@ const UNSTABLE = fault('UNSTABLE_OFFSET_COMMIT', 'a transaction with another off
 /** Records in one write that no request waits for. */
 const BATCH_RECORDS_MAX = 1_000
 
-interface TopicPartition { readonly topic: string; readonly partition: number }
+interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
 
 export class GroupShard implements Shard<GroupRecord> {
   readonly #context: ShardContext<GroupRecord>
@@ -43,8 +52,12 @@ export class GroupShard implements Shard<GroupRecord> {
 
   /** `compile` reads the regular expressions to which members subscribe. */
   constructor(
-    context: ShardContext<GroupRecord>, settings: GroupSettings, compile: (text: string) => Result<TopicPattern>,
-    access: Access, checkLimit: IdLimit) {
+    context: ShardContext<GroupRecord>,
+    settings: GroupSettings,
+    compile: (text: string) => Result<TopicPattern>,
+    access: Access,
+    checkLimit: IdLimit
+  ) {
     this.#context = context
     this.#settings = settings
     this.groups = new Groups(context, settings, compile, access, checkLimit)
@@ -80,7 +93,9 @@ export class GroupShard implements Shard<GroupRecord> {
     this.#scheduleExpiry()
   }
 
-  stop(): void { this.groups.stop() }
+  stop(): void {
+    this.groups.stop()
+  }
 
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
     if (delta.deletedTopics.size > 0) this.#deleteOffsetsOfDeletedTopics()
@@ -90,8 +105,9 @@ export class GroupShard implements Shard<GroupRecord> {
   /** Ties offsets that were stored without a topic id to the topic that has their name now. */
   #addMissingTopicIds(): void {
     const { topicIdByName } = this.#context.image()
-    const records = this.#offsets.find(({ topicId }) => topicId === '').map((record) => (
-      { ...record, value: { ...record.value!, topicId: topicIdByName.get(record.topic) ?? '' } }))
+    const records = this.#offsets
+      .find(({ topicId }) => topicId === '')
+      .map((record) => ({ ...record, value: { ...record.value!, topicId: topicIdByName.get(record.topic) ?? '' } }))
     for (const record of records) this.#offsets.replay(record)
     // A later record would supersede a pending offset.
     this.#writeInBatches(records.filter((record) => !this.#hasPending(record.group, record)))
@@ -104,10 +120,14 @@ export class GroupShard implements Shard<GroupRecord> {
   #deleteOffsetsOfDeletedTopics(): void {
     const obsolete = [
       ...this.#offsets.find((committed) => !this.#topicExists(committed)),
-      ...this.#pending.all.filter(({ value }) => !this.#topicExists(value))]
+      ...this.#pending.all.filter(({ value }) => !this.#topicExists(value))
+    ]
     // A tombstone would also delete an offset that is pending for the new topic.
-    this.#writeInBatches(obsolete.filter((record) => !this.#hasPending(record.group, record))
-      .map((record) => offsetTombstone(record.group, record)))
+    this.#writeInBatches(
+      obsolete
+        .filter((record) => !this.#hasPending(record.group, record))
+        .map((record) => offsetTombstone(record.group, record))
+    )
   }
 
   #topicExists(committed: CommittedOffset | null | undefined): committed is CommittedOffset {
@@ -132,14 +152,20 @@ export class GroupShard implements Shard<GroupRecord> {
     const groupsInTransactions = new StringMap(this.#pending.all.map(({ group }) => [group, true]))
     for (const group of [...this.groups.all]) {
       const offsets = this.#offsets.of(group.id)
-      const expired = expiredOffsets(group, offsets, { nowMs, retentionMs: this.#settings.offsetsRetentionMs })
-        .filter((one) => !this.#hasPending(group.id, one))
+      const expired = expiredOffsets(group, offsets, { nowMs, retentionMs: this.#settings.offsetsRetentionMs }).filter(
+        (one) => !this.#hasPending(group.id, one)
+      )
       // A new member that was given an id is about to join.
       const awaitsMember = group instanceof ClassicGroup && group.members.expected > 0
-      const isOver = group.state === 'Empty' && !awaitsMember && expired.length === offsets.length
-        && !groupsInTransactions.has(group.id)
+      const isOver =
+        group.state === 'Empty' &&
+        !awaitsMember &&
+        expired.length === offsets.length &&
+        !groupsInTransactions.has(group.id)
       this.#writeInBatches([
-        ...expired.map((one) => offsetTombstone(group.id, one)), ...isOver ? group.tombstones() : []])
+        ...expired.map((one) => offsetTombstone(group.id, one)),
+        ...(isOver ? group.tombstones() : [])
+      ])
       if (isOver && !this.#offsets.has(group.id)) this.groups.remove(group)
     }
   }
@@ -160,23 +186,37 @@ export class GroupShard implements Shard<GroupRecord> {
     const image = this.#context.image()
     const commitTimestamp = this.#context.clock.wallMs()
     const { retentionTimeMs } = request
-    const expireTimestamp = retentionTimeMs < 0 ? -1
-      : Math.min(commitTimestamp + retentionTimeMs, Number.MAX_SAFE_INTEGER)
+    const expireTimestamp =
+      retentionTimeMs < 0 ? -1 : Math.min(commitTimestamp + retentionTimeMs, Number.MAX_SAFE_INTEGER)
     const records: OffsetRecord[] = []
     const answers = request.offsets.map((one): CommitAnswer => {
       const { leaderEpoch, metadata, offset, partition, topic } = one
       const wrong = this.#checkOffset(image, one)
       if (wrong === undefined) {
         const topicId = image.topicIdByName.get(topic)!
-        records.push({ kind: 'offset', group: request.groupId, topic, partition, value: {
-          offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp, topicId } })
+        records.push({
+          kind: 'offset',
+          group: request.groupId,
+          topic,
+          partition,
+          value: {
+            offset,
+            leaderEpoch,
+            metadata,
+            commitTimestamp,
+            expireTimestamp,
+            topicId
+          }
+        })
       }
       return { topic, partition, fault: wrong }
     })
     if (records.length === 0) return ok(answers)
     this.groups.ensure(request.groupId)
     const written = await this.#context.write(
-      records.length <= UNCHECKED_OFFSETS_MAX ? records : lastOfEachPartition(records), producer)
+      records.length <= UNCHECKED_OFFSETS_MAX ? records : lastOfEachPartition(records),
+      producer
+    )
     return written.ok ? ok(answers) : written
   }
 
@@ -210,13 +250,20 @@ export class GroupShard implements Shard<GroupRecord> {
     }
     // Like Kafka, this counts characters.
     if (metadata.length <= metadataBytesMax) return undefined
-    return fault('OFFSET_METADATA_TOO_LARGE',
-      `metadata of ${metadata.length} characters: at most offset.metadata.max.bytes=${metadataBytesMax}`)
+    return fault(
+      'OFFSET_METADATA_TOO_LARGE',
+      `metadata of ${metadata.length} characters: at most offset.metadata.max.bytes=${metadataBytesMax}`
+    )
   }
 
   /** Offsets that a change of coordinator cannot take back. */
-  async fetch({ groupId, memberEpoch, memberId, partitions, requireStable = false }: OffsetFetchRequest): Promise<
-    Result<readonly FetchedOffset[]>> {
+  async fetch({
+    groupId,
+    memberEpoch,
+    memberId,
+    partitions,
+    requireStable = false
+  }: OffsetFetchRequest): Promise<Result<readonly FetchedOffset[]>> {
     const refused = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
     if (refused !== undefined) return refuseWith(refused)
     const requested = partitions ?? this.#offsets.of(groupId).filter(({ committed }) => this.#topicExists(committed))
@@ -231,36 +278,58 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   async deleteOffsets(
-    groupId: string, partitions: readonly TopicPartition[]
+    groupId: string,
+    partitions: readonly TopicPartition[]
   ): Promise<Result<readonly CommitAnswer[]>> {
     const group = this.groups.get(groupId)
     if (group === undefined) return refuseWith(unknownGroup(groupId))
     const { state } = group
     if (state !== 'Empty' && group.protocolType !== 'consumer') {
-      return refuse('NON_EMPTY_GROUP', `group ${groupId} has members, and nobody knows what they read`,
-        'stop them first')
+      return refuse(
+        'NON_EMPTY_GROUP',
+        `group ${groupId} has members, and nobody knows what they read`,
+        'stop them first'
+      )
     }
     const image = this.#context.image()
     const subscribed = group.subscribedTopics()
     const isUnused = (topic: string) => subscribed?.has(topic) === false
-    const answers = partitions.map((one): CommitAnswer => ({
-      ...one, fault: checkPartitionExists(image, one) ?? (isUnused(one.topic) ? undefined
-        : fault('GROUP_SUBSCRIBED_TO_TOPIC', `members of group ${groupId} read ${one.topic}`, 'stop them first')) }))
-    const written = await this.#context.write(answers
-      .filter((one) => one.fault === undefined
-        && (this.#offsets.get(groupId, one.topic, one.partition) !== undefined || this.#hasPending(groupId, one)))
-      .map((one) => offsetTombstone(groupId, one)))
+    const answers = partitions.map(
+      (one): CommitAnswer => ({
+        ...one,
+        fault:
+          checkPartitionExists(image, one) ??
+          (isUnused(one.topic)
+            ? undefined
+            : fault('GROUP_SUBSCRIBED_TO_TOPIC', `members of group ${groupId} read ${one.topic}`, 'stop them first'))
+      })
+    )
+    const written = await this.#context.write(
+      answers
+        .filter(
+          (one) =>
+            one.fault === undefined &&
+            (this.#offsets.get(groupId, one.topic, one.partition) !== undefined || this.#hasPending(groupId, one))
+        )
+        .map((one) => offsetTombstone(groupId, one))
+    )
     return written.ok ? ok(answers) : written
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
 
   list(): readonly GroupListing[] {
-    return [...this.groups.all].map(({ id, protocolType, state, type }) => (
-      { groupId: id, groupState: state, groupType: type, protocolType }))
+    return [...this.groups.all].map(({ id, protocolType, state, type }) => ({
+      groupId: id,
+      groupState: state,
+      groupType: type,
+      protocolType
+    }))
   }
 
-  describe(groupId: string): GroupDescription | undefined { return this.groups.get(groupId)?.describe() }
+  describe(groupId: string): GroupDescription | undefined {
+    return this.groups.get(groupId)?.describe()
+  }
 
   /** Removes an empty group with its committed and pending offsets. */
   async delete(groupId: string): Promise<Fault | undefined> {
@@ -269,7 +338,9 @@ export class GroupShard implements Shard<GroupRecord> {
     if (group.state !== 'Empty') return fault('NON_EMPTY_GROUP', `group ${groupId} has members`, 'stop them first')
     const offsets = [...this.#offsets.of(groupId), ...this.#pending.all.filter((record) => record.group === groupId)]
     const written = await this.#context.write([
-      ...offsets.map((one) => offsetTombstone(groupId, one)), ...group.tombstones()])
+      ...offsets.map((one) => offsetTombstone(groupId, one)),
+      ...group.tombstones()
+    ])
     if (!written.ok) return written.fault
     // A member may have joined meanwhile.
     if (group.state === 'Empty') this.groups.remove(group)

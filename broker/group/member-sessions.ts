@@ -68,7 +68,9 @@ export class MemberSessions<M extends SessionMember> {
   /** The member waits in its first JoinGroup. */
   firstJoin(member: M, client: GroupClient): void {
     this.#watchConnection(member, client)
-    this.#endAfter(member, FIRST_JOIN_MAX_MS, () => { this.#needs.onGone(member, 'timed out') })
+    this.#endAfter(member, FIRST_JOIN_MAX_MS, () => {
+      this.#needs.onGone(member, 'timed out')
+    })
   }
 
   end(member: M): void {

@@ -3,7 +3,9 @@
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import {
-  readConsumerAssignment, readConsumerSubscription, writeConsumerAssignment
+  readConsumerAssignment,
+  readConsumerSubscription,
+  writeConsumerAssignment
 } from '../../src/kafka/consumer-protocol.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { ClassicGroup } from './classic/classic-group.ts'
@@ -19,10 +21,12 @@ import type { GroupSettings } from './group-settings.ts'
 
 /** The records that make `group` one of the new protocol, with all members and what they have. */
 export function upgradeRecords(
-  group: ClassicGroup, { membersMax, migrationPolicy }: GroupSettings, image: MetadataImage
+  group: ClassicGroup,
+  { membersMax, migrationPolicy }: GroupSettings,
+  image: MetadataImage
 ): Result<readonly GroupRecord[]> {
-  const cannot = (reason: string) => refuse('GROUP_ID_NOT_FOUND',
-    `group ${group.id} has the classic protocol, and ${reason}`, 'stop its members first')
+  const cannot = (reason: string) =>
+    refuse('GROUP_ID_NOT_FOUND', `group ${group.id} has the classic protocol, and ${reason}`, 'stop its members first')
   if (migrationPolicy !== 'bidirectional' && migrationPolicy !== 'upgrade') {
     return cannot(`group.consumer.migration.policy=${migrationPolicy}`)
   }
@@ -33,14 +37,20 @@ export function upgradeRecords(
   if (members.includes(undefined)) return cannot('its members use a partition assignor that only they know')
   const of = { group: group.id }
   return ok([
-    ...group.tombstones(), ...members.flatMap((records) => records ?? []),
+    ...group.tombstones(),
+    ...members.flatMap((records) => records ?? []),
     { kind: 'targetAssignmentEpoch', ...of, value: { assignmentEpoch: epoch } },
-    { kind: 'groupEpoch', ...of, value: { epoch, metadataHash: 0 } }])
+    { kind: 'groupEpoch', ...of, value: { epoch, metadataHash: 0 } }
+  ])
 }
 
 /** Undefined when the member's protocol cannot be read, or holds data of a custom assignor, which would be lost. */
 function memberRecords(
-  group: ClassicGroup, member: ClassicMember, epoch: number, image: MetadataImage): readonly GroupRecord[] | undefined {
+  group: ClassicGroup,
+  member: ClassicMember,
+  epoch: number,
+  image: MetadataImage
+): readonly GroupRecord[] | undefined {
   const { clientHost, clientId, id: memberId, instanceId, protocols, sessionTimeoutMs } = member
   const assignment = member.clearedAssignment ?? member.assignment
   const told = group.protocol === null ? protocols[0]?.metadata : metadataOf(member, group.protocol)
@@ -51,15 +61,34 @@ function memberRecords(
   const topicPartitions = toTopicIds(assigned?.value.assignedPartitions ?? [], image)
   const of = { group: group.id, memberId }
   return [
-    { kind: 'member', ...of, value: {
-      instanceId, rackId: subscription.value.rackId, clientId, clientHost,
-      subscribedTopicNames: [...new Set(subscription.value.topics)].sort(), subscribedTopicRegex: null,
-      rebalanceTimeoutMs: member.rebalanceTimeoutMs, serverAssignor: null,
-      classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols } } },
+    {
+      kind: 'member',
+      ...of,
+      value: {
+        instanceId,
+        rackId: subscription.value.rackId,
+        clientId,
+        clientHost,
+        subscribedTopicNames: [...new Set(subscription.value.topics)].sort(),
+        subscribedTopicRegex: null,
+        rebalanceTimeoutMs: member.rebalanceTimeoutMs,
+        serverAssignor: null,
+        classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols }
+      }
+    },
     { kind: 'targetAssignment', ...of, value: { topicPartitions } },
-    { kind: 'currentAssignment', ...of, value: {
-      memberEpoch: epoch, previousMemberEpoch: epoch, state: MemberState.stable, assignedPartitions: topicPartitions,
-      partitionsPendingRevocation: [] } }]
+    {
+      kind: 'currentAssignment',
+      ...of,
+      value: {
+        memberEpoch: epoch,
+        previousMemberEpoch: epoch,
+        state: MemberState.stable,
+        assignedPartitions: topicPartitions,
+        partitionsPendingRevocation: []
+      }
+    }
+  ]
 }
 
 // ---- downgrade --------------------------------------------------------------------------------------------
@@ -70,20 +99,33 @@ export function allowsDowngrade({ migrationPolicy }: GroupSettings): boolean {
 
 /** The classic group of the members of `group`, which all speak that protocol. */
 export function classicRecordOf(group: ConsumerGroup, image: MetadataImage, nowMs: number): ClassicGroupRecord {
-  const members = [...group.members.values()].map(({ current, id, metadata }) => (
-    { id, metadata, classic: metadata.classicMemberMetadata!, current }))
+  const members = [...group.members.values()].map(({ current, id, metadata }) => ({
+    id,
+    metadata,
+    classic: metadata.classicMemberMetadata!,
+    current
+  }))
   const [first] = members
   const protocol = commonProtocols(members.map(({ classic }) => ({ protocols: classic.supportedProtocols })))[0]!
   return {
     // No member has seen the last epoch, which the departure of the last other member began.
     generation: Math.max(group.epoch - 1, ...members.map(({ current }) => current.memberEpoch)),
-    protocolType: CONSUMER, protocol,
-    leader: first!.id, currentStateTimestamp: nowMs,
+    protocolType: CONSUMER,
+    protocol,
+    leader: first!.id,
+    currentStateTimestamp: nowMs,
     members: members.map(({ classic, current, id, metadata }) => ({
-      memberId: id, groupInstanceId: metadata.instanceId, clientId: metadata.clientId, clientHost: metadata.clientHost,
-      rebalanceTimeout: metadata.rebalanceTimeoutMs, sessionTimeout: classic.sessionTimeoutMs,
+      memberId: id,
+      groupInstanceId: metadata.instanceId,
+      clientId: metadata.clientId,
+      clientHost: metadata.clientHost,
+      rebalanceTimeout: metadata.rebalanceTimeoutMs,
+      sessionTimeout: classic.sessionTimeoutMs,
       subscription: classic.supportedProtocols.find(({ name }) => name === protocol)!.metadata,
-      assignment: writeConsumerAssignment(
-        { assignedPartitions: toTopicNames(current.assignedPartitions, image), userData: null }) }))
+      assignment: writeConsumerAssignment({
+        assignedPartitions: toTopicNames(current.assignedPartitions, image),
+        userData: null
+      })
+    }))
   }
 }

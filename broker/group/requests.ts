@@ -20,7 +20,10 @@ export interface GroupClient {
 
 // ---- classic protocol -------------------------------------------------------------------------------------
 
-export interface Protocol { readonly name: string; readonly metadata: Uint8Array }
+export interface Protocol {
+  readonly name: string
+  readonly metadata: Uint8Array
+}
 
 export interface JoinRequest {
   readonly groupId: string
@@ -86,7 +89,9 @@ export interface LeavingMember {
   readonly reason: string | null
 }
 
-export interface LeftMember extends Omit<LeavingMember, 'reason'> { readonly fault: Fault | undefined }
+export interface LeftMember extends Omit<LeavingMember, 'reason'> {
+  readonly fault: Fault | undefined
+}
 
 // ---- new protocol -----------------------------------------------------------------------------------------
 
@@ -144,7 +149,11 @@ export interface CommitRequest {
   readonly offsets: readonly OffsetToCommit[]
 }
 
-export interface CommitAnswer { readonly topic: string; readonly partition: number; readonly fault: Fault | undefined }
+export interface CommitAnswer {
+  readonly topic: string
+  readonly partition: number
+  readonly fault: Fault | undefined
+}
 
 export interface OffsetFetchRequest {
   readonly groupId: string

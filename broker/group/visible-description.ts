@@ -16,7 +16,10 @@ export function visibleDescription(group: GroupDescription, isVisible: (topic: s
     return kept
   }
   const members = group.members.map((member) => ({
-    ...member, subscribedTopicNames: member.subscribedTopicNames.filter(isVisible),
-    assignment: visible(member.assignment), targetAssignment: visible(member.targetAssignment) }))
+    ...member,
+    subscribedTopicNames: member.subscribedTopicNames.filter(isVisible),
+    assignment: visible(member.assignment),
+    targetAssignment: visible(member.targetAssignment)
+  }))
   return { ...group, members, hasHiddenAssignments }
 }

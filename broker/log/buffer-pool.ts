@@ -15,7 +15,9 @@ const holders = new WeakMap<ArrayBufferLike, number>()
 /** By size, which is a power of two. */
 const spare = new Map<number, ArrayBufferLike[]>()
 
-function isPooled(length: number): boolean { return length >= POOLED_BYTES_MIN && length <= POOLED_BYTES_MAX }
+function isPooled(length: number): boolean {
+  return length >= POOLED_BYTES_MIN && length <= POOLED_BYTES_MAX
+}
 
 /** The memory that `borrow` takes for `length` bytes. */
 export function borrowedBytes(length: number): number {

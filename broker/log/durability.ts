@@ -50,9 +50,13 @@ export class Durability {
   }
 
   /** Everything before it is on disk. */
-  get flushedOffset(): number { return this.#flushedOffset }
+  get flushedOffset(): number {
+    return this.#flushedOffset
+  }
   /** After any crash the log starts here or later. */
-  get savedLogStart(): number { return this.#savedLogStart }
+  get savedLogStart(): number {
+    return this.#savedLogStart
+  }
 
   /** The next flush makes `segment` and its successor's directory entry durable, and then saves the producers. */
   sealed(segment: Segment): void {
@@ -85,7 +89,9 @@ export class Durability {
     })
   }
 
-  #snapshot(): Uint8Array | undefined { return this.#producers.isComplete ? this.#producers.snapshot() : undefined }
+  #snapshot(): Uint8Array | undefined {
+    return this.#producers.isComplete ? this.#producers.snapshot() : undefined
+  }
 
   async #saveProducers({ baseOffset }: Segment, end: number, snapshot: Uint8Array | undefined): Promise<void> {
     if (snapshot === undefined) return
@@ -136,7 +142,11 @@ export class Durability {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#needs.logger.warn('the start of a log could not be saved yet', {
-        topic: this.#needs.topic, partition: this.#needs.partition, code: error.code, path: error.path })
+        topic: this.#needs.topic,
+        partition: this.#needs.partition,
+        code: error.code,
+        path: error.path
+      })
       return false
     }
     return true

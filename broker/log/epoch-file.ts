@@ -21,12 +21,18 @@ export class EpochFile {
     this.#epochs = epochs
   }
 
-  get isStale(): boolean { return this.#changedFrom !== undefined }
+  get isStale(): boolean {
+    return this.#changedFrom !== undefined
+  }
   /** The file on disk has the epochs of all batches before it. */
-  get savedEnd(): number { return Math.min(this.#changedFrom ?? Infinity, this.#writingFrom ?? Infinity) }
+  get savedEnd(): number {
+    return Math.min(this.#changedFrom ?? Infinity, this.#writingFrom ?? Infinity)
+  }
 
   /** Call it when the list has changed: for the batches from `offset` on, or for none that are left. */
-  changed(offset = Infinity): void { this.#changedFrom = Math.min(this.#changedFrom ?? Infinity, offset) }
+  changed(offset = Infinity): void {
+    this.#changedFrom = Math.min(this.#changedFrom ?? Infinity, offset)
+  }
 
   /** Every change before the call is durable when it resolves. One call at a time, and none after a DiskError. */
   async save(logEndOffset: number): Promise<void> {

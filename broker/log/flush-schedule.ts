@@ -6,7 +6,10 @@ import type { LogConfig } from './log-config.ts'
 
 type FlushConfig = Pick<LogConfig, 'flushMode' | 'flushMessages' | 'flushMs'>
 
-interface LogOffsets { readonly logEndOffset: number; readonly flushedOffset: number }
+interface LogOffsets {
+  readonly logEndOffset: number
+  readonly flushedOffset: number
+}
 
 export class FlushSchedule {
   readonly #timers: Timers

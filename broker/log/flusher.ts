@@ -72,4 +72,6 @@ export class Flusher {
   }
 }
 
-function atOnce(run: () => void): void { run() }
+function atOnce(run: () => void): void {
+  run()
+}

@@ -12,8 +12,12 @@ export class LeaderEpochs {
     this.#entries = [...entries]
   }
 
-  get entries(): readonly EpochStart[] { return this.#entries }
-  get latest(): EpochStart | undefined { return this.#entries.at(-1) }
+  get entries(): readonly EpochStart[] {
+    return this.#entries
+  }
+  get latest(): EpochStart | undefined {
+    return this.#entries.at(-1)
+  }
 
   /**
    * Records that batches from `startOffset` on have `epoch`. Returns true when the list changed. It does not when the
@@ -44,8 +48,10 @@ export class LeaderEpochs {
    * Where `requestedEpoch`, or the largest known epoch below it, ends in this log. Undefined when nothing can be said:
    * -1, an epoch above the latest, an empty list.
    */
-  endOffsetFor(requestedEpoch: number, logEndOffset: number):
-    { readonly epoch: number; readonly endOffset: number } | undefined {
+  endOffsetFor(
+    requestedEpoch: number,
+    logEndOffset: number
+  ): { readonly epoch: number; readonly endOffset: number } | undefined {
     const { latest } = this
     if (latest === undefined || requestedEpoch < 0 || requestedEpoch > latest.epoch) return undefined
     if (requestedEpoch === latest.epoch) return { epoch: requestedEpoch, endOffset: logEndOffset }
@@ -67,7 +73,9 @@ export class LeaderEpochs {
   }
 
   /** Call it when the log has been truncated to `offset`. Returns true when the list changed. */
-  truncateFromEnd(offset: number): boolean { return this.#dropFrom(offset) }
+  truncateFromEnd(offset: number): boolean {
+    return this.#dropFrom(offset)
+  }
 
   /** Call it when the log starts at `offset`: so does the epoch of that offset. Returns true when the list changed. */
   truncateFromStart(offset: number): boolean {
@@ -78,5 +86,7 @@ export class LeaderEpochs {
     return true
   }
 
-  clear(): void { this.#entries = [] }
+  clear(): void {
+    this.#entries = []
+  }
 }

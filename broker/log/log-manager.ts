@@ -4,7 +4,15 @@
 import { assert } from '../../src/base/assert.ts'
 import { forEachYielding, noop, SerialQueue } from '../../src/base/async.ts'
 import {
-  DiskError, type Clock, type Disk, type DiskLock, type Logger, type Metrics, type Random, type Timer, type Timers
+  DiskError,
+  type Clock,
+  type Disk,
+  type DiskLock,
+  type Logger,
+  type Metrics,
+  type Random,
+  type Timer,
+  type Timers
 } from '../../src/ports.ts'
 import { parsePartitionDir, partitionDirName } from '../../src/storage/file-names.ts'
 import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
@@ -107,18 +115,27 @@ export class LogManager {
   private constructor(options: LogManagerOptions, opened: Opened, names: ReadonlySet<string>) {
     this.#options = options
     this.#opened = opened
-    this.#flusher = new Flusher(options.flushConcurrency, (run) => { options.timers.soon(run) })
+    this.#flusher = new Flusher(options.flushConcurrency, (run) => {
+      options.timers.soon(run)
+    })
     this.#files = new FilePool(options.disk, segmentFilesWithin(options.disk.openFilesMax()))
     this.#dirs = new PartitionDirs(options, names)
     this.#upkeep = new LogUpkeep(options)
     this.#scrubber = new LogScrubber({ ...options, ...options.scrub })
     this.#tailBudget = new TailBudget(options.tailCacheBytes)
     this.#cleaner = new LogCleaner({
-      ...options, ...options.cleaner, logs: () => this.#upkeep.compactable(),
-      scrub: (hosted) => { this.#scrubber.add(hosted) },
+      ...options,
+      ...options.cleaner,
+      logs: () => this.#upkeep.compactable(),
+      scrub: (hosted) => {
+        this.#scrubber.add(hosted)
+      },
       limits: () => ({
-        mapBytesMax: options.cleaner.mapBytesMax, ioBytesPerSecond: options.cleaner.ioBytesPerSecond,
-        minFreeBytes: opened.space.reservedBytes }) })
+        mapBytesMax: options.cleaner.mapBytesMax,
+        ioBytesPerSecond: options.cleaner.ioBytesPerSecond,
+        minFreeBytes: opened.space.reservedBytes
+      })
+    })
   }
 
   /**
@@ -142,7 +159,10 @@ export class LogManager {
       const stored = await readStoredTopics(disk, dir, names, summaries)
       const checkpoints = await Checkpoints.load(disk, dir, options.logger)
       const manager = new LogManager(
-        options, { lock, directoryId, previousBrokerEpoch, stored, checkpoints, space, summaries }, names)
+        options,
+        { lock, directoryId, previousBrokerEpoch, stored, checkpoints, space, summaries },
+        names
+      )
       manager.#every(options.checkpointIntervalMs, () => manager.checkpoint())
       manager.#every(options.retentionCheckIntervalMs, () => manager.#upkeep.applyRetention())
       manager.#every(COLD_MS, () => Promise.resolve(manager.#files.closeCold()))
@@ -158,14 +178,22 @@ export class LogManager {
     }
   }
 
-  get directoryId(): string { return this.#opened.directoryId }
+  get directoryId(): string {
+    return this.#opened.directoryId
+  }
   /** Broker epoch of the last clean stop, -1 when the last process did not stop cleanly. */
-  get previousBrokerEpoch(): number { return this.#opened.previousBrokerEpoch }
+  get previousBrokerEpoch(): number {
+    return this.#opened.previousBrokerEpoch
+  }
   /** What the directory held at the start. */
-  get stored(): StoredTopics { return this.#opened.stored }
+  get stored(): StoredTopics {
+    return this.#opened.stored
+  }
 
   /** True while no records are accepted for lack of space. */
-  get isFull(): boolean { return this.#opened.space.isFull }
+  get isFull(): boolean {
+    return this.#opened.space.isFull
+  }
 
   /**
    * The log of a partition, created when there is none. One that is offline is closed and recovered from its files, as
@@ -212,15 +240,35 @@ export class LogManager {
     // A missing file may have failed the log before anybody saw that all were gone. Recovery reports the loss.
     if (failed?.log.isLost === false) await this.#dirs.claim(name, topicId, () => Promise.resolve())
     const needs: PartitionLogNeeds = {
-      topic, partition, dir, disk, clock, timers, logger, metrics,
-      flusher: this.#flusher, tailBudget: this.#tailBudget, space: this.#opened.space, files: this.#files,
+      topic,
+      partition,
+      dir,
+      disk,
+      clock,
+      timers,
+      logger,
+      metrics,
+      flusher: this.#flusher,
+      tailBudget: this.#tailBudget,
+      space: this.#opened.space,
+      files: this.#files,
       lowerRecoveryPoint: () => this.#lowerRecoveryPoint(hosted),
       saveLogStart: () => this.#saveLogStart(hosted),
       saveCheckpoints: () => this.#checkpointing.run(() => this.#writeCheckpoints()),
-      onChange: () => { this.#changed(hosted) },
-      onDamage: () => { this.onDamage?.(hosted) } }
-    const log = new PartitionLog(needs, of.config, failed?.log.isLost === false
-      ? await loadLog(needs, of.config, durableOffsets(failed.log)) : await this.#load(of, name, needs))
+      onChange: () => {
+        this.#changed(hosted)
+      },
+      onDamage: () => {
+        this.onDamage?.(hosted)
+      }
+    }
+    const log = new PartitionLog(
+      needs,
+      of.config,
+      failed?.log.isLost === false
+        ? await loadLog(needs, of.config, durableOffsets(failed.log))
+        : await this.#load(of, name, needs)
+    )
     const hosted: HostedLog = { topic, partition, topicId, name, log }
     if (failed !== undefined) this.#drop(failed)
     this.#hosted.set(name, hosted)
@@ -234,8 +282,8 @@ export class LogManager {
     const { checkpoints, previousBrokerEpoch, summaries } = this.#opened
     const summary = summaries.get(name)
     summaries.delete(name)
-    const known = summary?.topicId === topicId
-      ? summarizedLog(needs, config, checkpoints.get(name), summary) : undefined
+    const known =
+      summary?.topicId === topicId ? summarizedLog(needs, config, checkpoints.get(name), summary) : undefined
     if (known !== undefined) return known
     const claimed = await this.#dirs.claim(name, topicId, () => {
       checkpoints.set(name, undefined)
@@ -282,7 +330,9 @@ export class LogManager {
     const result = (this.#busy.get(name) ?? Promise.resolve()).then(act)
     const settled = result.then(noop, noop)
     this.#busy.set(name, settled)
-    void settled.then(() => { if (this.#busy.get(name) === settled) this.#busy.delete(name) })
+    void settled.then(() => {
+      if (this.#busy.get(name) === settled) this.#busy.delete(name)
+    })
     return result
   }
 
@@ -316,9 +366,14 @@ export class LogManager {
       const { log, name, partition, topic } = hosted
       if (!log.needsPreparation) this.#unsaved.delete(hosted)
       checkpoints.set(name, {
-        topic, partition, recoveryPoint: log.recoveryPoint, logStartOffset: log.logStartOffset,
-        highWatermark: log.highWatermark, cleanedOffset: log.compaction.cleanedOffset,
-        purgedOffset: log.compaction.purgedOffset })
+        topic,
+        partition,
+        recoveryPoint: log.recoveryPoint,
+        logStartOffset: log.logStartOffset,
+        highWatermark: log.highWatermark,
+        cleanedOffset: log.compaction.cleanedOffset,
+        purgedOffset: log.compaction.purgedOffset
+      })
     }
     try {
       await checkpoints.write()
@@ -345,17 +400,23 @@ export class LogManager {
   /** One write serves all logs that wait for it. */
   async #checkpointUntil(isOnDisk: () => boolean): Promise<void> {
     if (isOnDisk()) return
-    await this.#checkpointing.run(async () => { if (!isOnDisk()) await this.#writeCheckpoints() })
+    await this.#checkpointing.run(async () => {
+      if (!isOnDisk()) await this.#writeCheckpoints()
+    })
   }
 
   #every(intervalMs: number, act: () => Promise<void>): void {
     const timer = this.#options.timers.after(intervalMs, () => {
       this.#timers.delete(timer)
       if (this.#closed) return
-      act().catch((error: unknown) => {
-        if (!(error instanceof DiskError)) throw error
-        this.#options.logger.error('checkpoint failed', { code: error.code, path: error.path })
-      }).finally(() => { if (!this.#closed) this.#every(intervalMs, act) })
+      act()
+        .catch((error: unknown) => {
+          if (!(error instanceof DiskError)) throw error
+          this.#options.logger.error('checkpoint failed', { code: error.code, path: error.path })
+        })
+        .finally(() => {
+          if (!this.#closed) this.#every(intervalMs, act)
+        })
     })
     this.#timers.add(timer)
   }
@@ -373,20 +434,22 @@ export class LogManager {
     await Promise.all(this.#busy.values())
     let isClean = true
     await forEachYielding(this.#options.timers, [...this.#hosted.values()], LOGS_AT_ONCE, async ({ log }) => {
-      if (!await log.close()) isClean = false
+      if (!(await log.close())) isClean = false
     })
     try {
       const wasRegistered = brokerEpoch !== undefined && brokerEpoch >= 0
       if (wasRegistered) await this.#dirs.beginChanges()
       if (this.#dirs.hasBegunChanges) await this.#checkpointing.run(() => this.#writeCheckpoints())
-      if (wasRegistered && isClean && await this.#othersAreClean()) {
+      if (wasRegistered && isClean && (await this.#othersAreClean())) {
         await writeSummaries(this.#options, brokerEpoch, this.#hosted.values())
         await writeCleanShutdown(this.#options.disk, this.#options.dir, brokerEpoch)
       }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#options.logger.error('the stop could not be completed on disk: the next start scans', {
-        code: error.code, path: error.path })
+        code: error.code,
+        path: error.path
+      })
     }
     await this.#opened.lock.release()
   }
@@ -403,7 +466,11 @@ function durableOffsets(log: PartitionLog): LoadHints {
   // Records whose deletion was not saved come back. On a follower they may be others than its leader had.
   const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : log.highWatermark
   return {
-    clean: false, recoveryPoint: log.recoveryPoint, logStartOffset: log.savedLogStart,
-    highWatermark, cleanedOffset: Math.min(log.compaction.cleanedOffset, highWatermark),
-    purgedOffset: log.compaction.purgedOffset }
+    clean: false,
+    recoveryPoint: log.recoveryPoint,
+    logStartOffset: log.savedLogStart,
+    highWatermark,
+    cleanedOffset: Math.min(log.compaction.cleanedOffset, highWatermark),
+    purgedOffset: log.compaction.purgedOffset
+  }
 }

@@ -15,7 +15,10 @@ const NOTHING = new Uint8Array(0)
 
 /** The offsets and leader epochs of the log as they are now. */
 interface LogBounds extends KnownEpochs {
-  readonly logStartOffset: number; readonly highWatermark: number; readonly logEndOffset: number }
+  readonly logStartOffset: number
+  readonly highWatermark: number
+  readonly logEndOffset: number
+}
 
 export interface LogReaderNeeds {
   readonly topic: string
@@ -53,13 +56,19 @@ export class LogReader {
     const segment = this.#segments.find(wanted.offset)
     const read = segment.read(request, this.#log)
     if (!(read instanceof Promise)) return read
-    return read.catch((error: unknown) => {
-      this.#readFailed(segment, error)
-      return nothing
-    }).finally(() => { this.#reportDamage(segment) })
+    return read
+      .catch((error: unknown) => {
+        this.#readFailed(segment, error)
+        return nothing
+      })
+      .finally(() => {
+        this.#reportDamage(segment)
+      })
   }
 
-  #reportDamage(segment: Segment): void { if (segment.damage.length > 0) this.#needs.onDamage() }
+  #reportDamage(segment: Segment): void {
+    if (segment.damage.length > 0) this.#needs.onDamage()
+  }
 
   /** An error in a segment that has left the log meanwhile does not count. */
   #readFailed(segment: Segment, error: unknown): void {
@@ -84,10 +93,12 @@ export class LogReader {
     const whole = this.#segments.all.filter((segment) => segment.baseOffset >= this.#log.logStartOffset)
     const endOffset = whole[0]?.baseOffset ?? this.#log.logEndOffset
     let largest = largestTimestampOf(whole)
-    for (let next = 0; ;) {
+    for (let next = 0; ; ) {
       const offset = Math.max(next, this.#log.logStartOffset)
       const { bytes, nextOffset } = await this.read(
-        { offset, endOffset, maxBytes: SEARCH_BYTES, atLeastOneBatch: true }, false)
+        { offset, endOffset, maxBytes: SEARCH_BYTES, atLeastOneBatch: true },
+        false
+      )
       if (bytes.length === 0) return largest
       largest = Math.max(largest, largestTimestampIn(bytes, offset))
       next = nextOffset
@@ -101,7 +112,11 @@ export class LogReader {
       if (error instanceof DamageError) throw error
       if (!(error instanceof DiskError)) {
         this.#needs.logger.error('a batch cannot be searched for a timestamp', {
-          topic: this.#needs.topic, partition: this.#needs.partition, timestamp, reason: (error as Error).message })
+          topic: this.#needs.topic,
+          partition: this.#needs.partition,
+          timestamp,
+          reason: (error as Error).message
+        })
         throw error
       }
       this.#readFailed(segment, error)

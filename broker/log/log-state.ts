@@ -25,14 +25,24 @@ export class LogState {
     this.#onOffline = onOffline
   }
 
-  get isOffline(): boolean { return this.#isOffline }
+  get isOffline(): boolean {
+    return this.#isOffline
+  }
   /** True when the log is offline because some of its files are missing. */
-  get isLost(): boolean { return this.#isLost }
+  get isLost(): boolean {
+    return this.#isLost
+  }
   /** True from the moment the log begins to close. */
-  get isClosed(): boolean { return this.#isClosed }
-  get isOpen(): boolean { return !this.#isOffline && !this.#isClosed }
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+  get isOpen(): boolean {
+    return !this.#isOffline && !this.#isClosed
+  }
 
-  close(): void { this.#isClosed = true }
+  close(): void {
+    this.#isClosed = true
+  }
 
   /** Takes the log offline because of a DiskError; throws every other error. */
   fail(error: unknown): void {
@@ -52,7 +62,10 @@ export class LogState {
     this.#isLost = cause['code'] === 'ENOENT'
     this.#needs.metrics.count('weir_log_offline_total')
     this.#needs.logger.error('partition log is offline', {
-      topic: this.#needs.topic, partition: this.#needs.partition, ...cause })
+      topic: this.#needs.topic,
+      partition: this.#needs.partition,
+      ...cause
+    })
     this.#onOffline()
   }
 
@@ -70,8 +83,11 @@ export class LogState {
   refusal(): Refused {
     const what = `the log of ${this.#needs.topic}-${this.#needs.partition}`
     return this.#isOffline
-      ? refuse('KAFKA_STORAGE_ERROR', `${what} is offline after a storage error`,
-        'it is opened again by itself; the log of this broker says what failed')
-      : refuse('KAFKA_STORAGE_ERROR', `${what} is closed`, 'find the partition\'s leader again')
+      ? refuse(
+          'KAFKA_STORAGE_ERROR',
+          `${what} is offline after a storage error`,
+          'it is opened again by itself; the log of this broker says what failed'
+        )
+      : refuse('KAFKA_STORAGE_ERROR', `${what} is closed`, "find the partition's leader again")
   }
 }

@@ -10,8 +10,15 @@ import { noop, SerialQueue } from '../../src/base/async.ts'
 import { ok, refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
 import type { Metrics } from '../../src/ports.ts'
 import {
-  batchBytes, lastOffset, lastOffsetDelta, maxTimestamp, offsetWithin, partitionLeaderEpoch,
-  setBaseOffset, setLeaderEpoch, setLogAppendTime
+  batchBytes,
+  lastOffset,
+  lastOffsetDelta,
+  maxTimestamp,
+  offsetWithin,
+  partitionLeaderEpoch,
+  setBaseOffset,
+  setLeaderEpoch,
+  setLogAppendTime
 } from '../../src/records/batch.ts'
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
@@ -53,7 +60,10 @@ export interface PartitionLogNeeds extends DurabilityNeeds, LogCompactionNeeds, 
 
 /** `logAppendTimeMs` -1 unless the topic stamps appends. A duplicate gets what the first append got. */
 export type AppendResult = Result<{
-  readonly baseOffset: number; readonly lastOffset: number; readonly logAppendTimeMs: number }>
+  readonly baseOffset: number
+  readonly lastOffset: number
+  readonly logAppendTimeMs: number
+}>
 
 /** Whole batches; the first may begin before the asked offset. `bytes` are shared: copy what you keep or change. */
 export type LogRead = SegmentRead
@@ -103,27 +113,53 @@ export class PartitionLog {
     this.#epochFile = new EpochFile(needs, loaded.epochs)
     this.#producers = loaded.producers
     this.#durability = new Durability(needs, this.#state, this.#segments, loaded)
-    this.#flushSchedule = new FlushSchedule(needs.timers, this, config, () => { needs.flusher.request(this) })
+    this.#flushSchedule = new FlushSchedule(needs.timers, this, config, () => {
+      needs.flusher.request(this)
+    })
     this.#reader = new LogReader(needs, this, this.#state, this.#segments, this.#tail)
-    this.compaction = new LogCompaction(needs, {
-      config: () => this.#config, stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
-      evictBefore: (offset) => { this.#tail.dropBefore(offset) },
-      runExclusive: (act) => this.#runExclusive(act) }, this.#segments, this.#producers, loaded)
+    this.compaction = new LogCompaction(
+      needs,
+      {
+        config: () => this.#config,
+        stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
+        evictBefore: (offset) => {
+          this.#tail.dropBefore(offset)
+        },
+        runExclusive: (act) => this.#runExclusive(act)
+      },
+      this.#segments,
+      this.#producers,
+      loaded
+    )
     this.#logStartOffset = loaded.logStartOffset
     this.#logEndOffset = this.#segments.active.nextOffset
     this.#highWatermark = Math.min(Math.max(loaded.highWatermark, this.#logStartOffset), this.#logEndOffset)
   }
 
-  get logStartOffset(): number { return this.#logStartOffset }
+  get logStartOffset(): number {
+    return this.#logStartOffset
+  }
   /** After any crash the log starts here or later. */
-  get savedLogStart(): number { return this.#durability.savedLogStart }
-  get logEndOffset(): number { return this.#logEndOffset }
+  get savedLogStart(): number {
+    return this.#durability.savedLogStart
+  }
+  get logEndOffset(): number {
+    return this.#logEndOffset
+  }
   /** Everything before it is on disk. */
-  get flushedOffset(): number { return this.#durability.flushedOffset }
-  get flushSchedule(): Pick<FlushSchedule, 'ackableEnd' | 'isOverMessageLimit'> { return this.#flushSchedule }
+  get flushedOffset(): number {
+    return this.#durability.flushedOffset
+  }
+  get flushSchedule(): Pick<FlushSchedule, 'ackableEnd' | 'isOverMessageLimit'> {
+    return this.#flushSchedule
+  }
   /** Everything before it is on disk with its leader epochs: recovery need not read it. */
-  get recoveryPoint(): number { return Math.min(this.flushedOffset, this.#epochFile.savedEnd) }
-  get highWatermark(): number { return this.#highWatermark }
+  get recoveryPoint(): number {
+    return Math.min(this.flushedOffset, this.#epochFile.savedEnd)
+  }
+  get highWatermark(): number {
+    return this.#highWatermark
+  }
   /**
    * Every transaction with a record before it is over, and in `aborted` if it was aborted. It lies in [logStartOffset,
    * highWatermark]. While a truncation reloads the transactions, no record is stable: compaction and readers wait.
@@ -133,25 +169,49 @@ export class PartitionLog {
     return Math.max(this.#producers.stableBefore(this.#highWatermark), this.#logStartOffset)
   }
   /** Leader epoch of the last batch or of the current leadership; -1 with an empty history. */
-  get lastLeaderEpoch(): number { return this.#epochs.latest?.epoch ?? -1 }
-  get offline(): boolean { return this.#state.isOffline }
+  get lastLeaderEpoch(): number {
+    return this.#epochs.latest?.epoch ?? -1
+  }
+  get offline(): boolean {
+    return this.#state.isOffline
+  }
   /** False when it is offline or closed. */
-  get isOpen(): boolean { return this.#state.isOpen }
+  get isOpen(): boolean {
+    return this.#state.isOpen
+  }
   /** True when the log is offline because some of its files are missing. */
-  get isLost(): boolean { return this.#state.isLost }
+  get isLost(): boolean {
+    return this.#state.isLost
+  }
   /** False while the disk is too full for batches from the leader. */
-  get takesReplicas(): boolean { return this.#needs.space.takesReplicas }
-  get sizeBytes(): number { return this.#segments.sizeBytes }
+  get takesReplicas(): boolean {
+    return this.#needs.space.takesReplicas
+  }
+  get sizeBytes(): number {
+    return this.#segments.sizeBytes
+  }
   /** Number of segments. */
-  get segments(): number { return this.#segments.all.length }
+  get segments(): number {
+    return this.#segments.all.length
+  }
   /** False while what is known of them lacks damaged batches. */
-  get knowsProducers(): boolean { return this.#producers.isComplete }
-  get activeProducers(): readonly ActiveProducer[] { return this.#producers.active }
+  get knowsProducers(): boolean {
+    return this.#producers.isComplete
+  }
+  get activeProducers(): readonly ActiveProducer[] {
+    return this.#producers.active
+  }
   /** For readers of committed records, and whoever wants to know what they wait for. */
-  get transactions(): Pick<OpenTransactions, 'has' | 'firstOffset'> { return this.#producers.transactions }
-  get aborted(): Pick<AbortedTransactions, 'within' | 'generation'> { return this.#producers.aborted }
+  get transactions(): Pick<OpenTransactions, 'has' | 'firstOffset'> {
+    return this.#producers.transactions
+  }
+  get aborted(): Pick<AbortedTransactions, 'within' | 'generation'> {
+    return this.#producers.aborted
+  }
   /** Undefined when the producer has not written here, or long ago. */
-  producer(id: number): ProducerView | undefined { return this.#producers.find(id) }
+  producer(id: number): ProducerView | undefined {
+    return this.#producers.find(id)
+  }
 
   setConfig(config: LogConfig): void {
     this.#config = config
@@ -161,8 +221,10 @@ export class PartitionLog {
   }
 
   setHighWatermark(offset: number): void {
-    assert(offset >= this.#highWatermark && offset <= this.#logEndOffset,
-      () => `high watermark ${offset} lies in [${this.#highWatermark}, ${this.#logEndOffset}]`)
+    assert(
+      offset >= this.#highWatermark && offset <= this.#logEndOffset,
+      () => `high watermark ${offset} lies in [${this.#highWatermark}, ${this.#logEndOffset}]`
+    )
     this.#highWatermark = offset
     this.#tail.committed(offset)
     this.#needs.onChange()
@@ -186,13 +248,17 @@ export class PartitionLog {
     const duplicate = checked.value
     if (duplicate !== undefined) {
       return ok({
-        baseOffset: duplicate.baseOffset, lastOffset: duplicate.lastOffset,
-        logAppendTimeMs: stamped ? duplicate.timestamp : -1 })
+        baseOffset: duplicate.baseOffset,
+        lastOffset: duplicate.lastOffset,
+        logAppendTimeMs: stamped ? duplicate.timestamp : -1
+      })
     }
     if (batch.length > this.#config.segmentBytes) {
-      return refuse('RECORD_LIST_TOO_LARGE',
+      return refuse(
+        'RECORD_LIST_TOO_LARGE',
         `batch of ${batch.length} bytes is larger than segment.bytes=${this.#config.segmentBytes}`,
-        'send smaller batches or raise segment.bytes')
+        'send smaller batches or raise segment.bytes'
+      )
     }
     const full = this.#needs.space.refusal()
     if (full !== undefined) {
@@ -216,7 +282,9 @@ export class PartitionLog {
   }
 
   /** A batch for `append` was refused for now. Its producer will send it again, before the batches that follow it. */
-  refusedForNow(batch: Uint8Array): void { this.#producers.awaitFirst(batch, 0, this.#needs.clock.wallMs()) }
+  refusedForNow(batch: Uint8Array): void {
+    this.#producers.awaitFirst(batch, 0, this.#needs.clock.wallMs())
+  }
 
   /**
    * Appends batches from the leader with their offsets and epochs. All are checked before any is written. When the log
@@ -244,8 +312,9 @@ export class PartitionLog {
     const nowMs = this.#needs.clock.wallMs()
     const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1, nowMs }
     if (mustRoll(this.#segments.active, batch, this.#config, this.#needs)) this.#roll()
-    const beginsEpoch = this.#epochs.assign(partitionLeaderEpoch(bytes, at), first)
-      || this.#epochs.latest?.startOffset === this.#logEndOffset
+    const beginsEpoch =
+      this.#epochs.assign(partitionLeaderEpoch(bytes, at), first) ||
+      this.#epochs.latest?.startOffset === this.#logEndOffset
     if (beginsEpoch) this.#epochFile.changed(this.#logEndOffset)
     const { active } = this.#segments
     const { fileBytes } = active
@@ -270,20 +339,29 @@ export class PartitionLog {
     this.#needs.flusher.request(this)
   }
 
-  #createSegment(offset: number): Segment { return Segment.createNow(segmentPlace(this.#needs, this.#config, offset)) }
+  #createSegment(offset: number): Segment {
+    return Segment.createNow(segmentPlace(this.#needs, this.#config, offset))
+  }
 
   // ---- durability -----------------------------------------------------------------------------------------
 
   /** For the flusher. Everything appended before the call is durable when it resolves, unless the log went offline. */
   async flushNow(): Promise<void> {
     if (this.#state.isClosed) return
-    await this.#exclusive.run(() => this.#durability.flush(this.#logEndOffset, () => { this.#flushed() }))
+    await this.#exclusive.run(() =>
+      this.#durability.flush(this.#logEndOffset, () => {
+        this.#flushed()
+      })
+    )
   }
 
   /** Resolves with true once the records before `offset` are durable, or false when the log was closed or truncated. */
   async flushTo(offset: number): Promise<boolean> {
     await this.#runExclusive(async () => {
-      if (this.flushedOffset < offset) await this.#durability.flush(this.#logEndOffset, () => { this.#flushed() })
+      if (this.flushedOffset < offset)
+        await this.#durability.flush(this.#logEndOffset, () => {
+          this.#flushed()
+        })
     })
     return this.flushedOffset >= offset
   }
@@ -295,7 +373,9 @@ export class PartitionLog {
   }
 
   /** True when `prepareCheckpoint` has something to do. */
-  get needsPreparation(): boolean { return this.isOpen && (this.#epochFile.isStale || this.#isSnapshotDue) }
+  get needsPreparation(): boolean {
+    return this.isOpen && (this.#epochFile.isStale || this.#isSnapshotDue)
+  }
   get #isSnapshotDue(): boolean {
     return this.#bytesSinceSnapshot >= SNAPSHOT_BYTES && this.#config.flushMode === 'sync'
   }
@@ -317,11 +397,15 @@ export class PartitionLog {
 
   #flushWithProducers(): Promise<void> {
     this.#bytesSinceSnapshot = 0
-    return this.#durability.flushWithProducers(this.#logEndOffset, () => { this.#flushed() })
+    return this.#durability.flushWithProducers(this.#logEndOffset, () => {
+      this.#flushed()
+    })
   }
 
   /** Takes the log offline when somebody has deleted its directory or one of its segments. */
-  checkFiles(): Promise<void> { return this.#runExclusive(() => this.#segments.checkFiles()) }
+  checkFiles(): Promise<void> {
+    return this.#runExclusive(() => this.#segments.checkFiles())
+  }
 
   // ---- leader epochs --------------------------------------------------------------------------------------
 
@@ -332,7 +416,9 @@ export class PartitionLog {
   }
 
   /** The leader epoch of the record at `offset`; -1 when it is not known. */
-  epochAt(offset: number): number { return this.#epochs.epochAt(offset) }
+  epochAt(offset: number): number {
+    return this.#epochs.epochAt(offset)
+  }
 
   /** Where `epoch`, or the largest smaller one there is, ends in this log; undefined when it cannot be known. */
   endOffsetFor(epoch: number): { readonly epoch: number; readonly endOffset: number } | undefined {
@@ -375,7 +461,10 @@ export class PartitionLog {
     if (this.#epochs.truncateFromEnd(end)) this.#epochFile.changed()
     const { highWatermark, logStartOffset } = this
     await reloadProducers(
-      this.#needs, { segments: this.#segments.all, snapshots, logStartOffset, highWatermark }, this.#producers)
+      this.#needs,
+      { segments: this.#segments.all, snapshots, logStartOffset, highWatermark },
+      this.#producers
+    )
     this.#isTruncating = false
     if (this.damage.length > 0) this.#needs.onDamage()
     this.#needs.flusher.request(this)
@@ -440,11 +529,19 @@ export class PartitionLog {
    * offline. The result is empty then, as it is when the log is offline or closed. Batches from a file are checked:
    * a read ends before damaged ones, and rejects with DamageError when it begins there.
    */
-  read(wanted: ReadRequest): LogRead | Promise<LogRead> { return this.#reader.read(wanted) }
+  read(wanted: ReadRequest): LogRead | Promise<LogRead> {
+    return this.#reader.read(wanted)
+  }
 
   /** The first record with this or a later timestamp. Rejects with DamageError or DiskError. */
-  async offsetForTimestamp(timestamp: number): Promise<{
-    readonly offset: number; readonly timestamp: number; readonly leaderEpoch: number } | undefined> {
+  async offsetForTimestamp(timestamp: number): Promise<
+    | {
+        readonly offset: number
+        readonly timestamp: number
+        readonly leaderEpoch: number
+      }
+    | undefined
+  > {
     const found = await this.#reader.offsetForTimestamp(timestamp)
     return found === undefined ? undefined : { ...found, leaderEpoch: this.#epochs.epochAt(found.offset) }
   }
@@ -453,7 +550,7 @@ export class PartitionLog {
   async offsetOfMaxTimestamp(): ReturnType<PartitionLog['offsetForTimestamp']> {
     const find = (timestamp: number) => (timestamp < 0 ? undefined : this.offsetForTimestamp(timestamp))
     // The largest timestamp of a segment may be that of a deleted record.
-    return await find(largestTimestampOf(this.#segments.all)) ?? find(await this.#reader.largestTimestampSinceStart())
+    return (await find(largestTimestampOf(this.#segments.all))) ?? find(await this.#reader.largestTimestampSinceStart())
   }
 
   // ---- damage ---------------------------------------------------------------------------------------------
@@ -467,10 +564,21 @@ export class PartitionLog {
   get healing(): LogHealing {
     const { dir, files, space } = this.#needs
     return new LogHealing({
-      files, epochs: this.#epochs, state: this.#state, segments: this.#segments, reader: this.#reader,
-      producers: this.#producers, compaction: this.compaction, logStartOffset: this.#logStartOffset,
+      files,
+      epochs: this.#epochs,
+      state: this.#state,
+      segments: this.#segments,
+      reader: this.#reader,
+      producers: this.#producers,
+      compaction: this.compaction,
+      logStartOffset: this.#logStartOffset,
       place: { dir, indexIntervalBytes: this.#config.indexIntervalBytes, minFreeBytes: space.reservedBytes },
-      runExclusive: (act) => this.#runExclusive(act), roll: () => { this.#roll() }, flush: () => this.flushNow() })
+      runExclusive: (act) => this.#runExclusive(act),
+      roll: () => {
+        this.#roll()
+      },
+      flush: () => this.flushNow()
+    })
   }
 
   // ---- retention ------------------------------------------------------------------------------------------
@@ -510,9 +618,13 @@ export class PartitionLog {
       this.#producers.expire(nowMs - this.#config.producerIdExpirationMs)
       for (const segment of this.#segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
       const count = segmentsToDelete({
-        segments: this.#segments.all, retentionMs: this.#config.retentionMs,
-        retentionBytes: this.#config.retentionBytes, highWatermark: this.#highWatermark,
-        logStartOffset: this.#logStartOffset, nowMs })
+        segments: this.#segments.all,
+        retentionMs: this.#config.retentionMs,
+        retentionBytes: this.#config.retentionBytes,
+        highWatermark: this.#highWatermark,
+        logStartOffset: this.#logStartOffset,
+        nowMs
+      })
       if (count > 0) await this.#retire(count)
       if (this.#needs.space.isFull) await this.#segments.removeRetired()
     })
@@ -523,8 +635,10 @@ export class PartitionLog {
     if (this.#segments.hasRetired) return 0
     const { producerIdExpirationMs, retentionMs } = this.#config
     const { newestMs } = this.#segments.all[0]!
-    return Math.min(retentionMs < 0 || newestMs < 0 ? Infinity : newestMs + retentionMs,
-      this.#producers.oldestSeenMs + producerIdExpirationMs)
+    return Math.min(
+      retentionMs < 0 || newestMs < 0 ? Infinity : newestMs + retentionMs,
+      this.#producers.oldestSeenMs + producerIdExpirationMs
+    )
   }
 
   /**
@@ -545,8 +659,11 @@ export class PartitionLog {
     const start = this.#segments.all[count]!.baseOffset
     this.deleteRecordsBefore(start)
     this.#needs.logger.info('segments deleted by retention', {
-      topic: this.#needs.topic, partition: this.#needs.partition, segments: count,
-      logStartOffset: this.#logStartOffset })
+      topic: this.#needs.topic,
+      partition: this.#needs.partition,
+      segments: count,
+      logStartOffset: this.#logStartOffset
+    })
     await removeOldSnapshots(this.#needs, start)
     await this.#producers.aborted.deleteBefore(this.#needs, start)
     await this.#segments.retire(count, this.#config.fileDeleteDelayMs)
@@ -573,13 +690,20 @@ export class PartitionLog {
 
   /** True to the files after a clean `close`. Undefined when the next start has to look at them. */
   get summary(): Omit<LogSummary, 'topicId'> | undefined {
-    return !this.#producers.isComplete ? undefined : {
-      segments: this.#segments.all.map(({ summary }) => summary), epochs: this.#epochs.entries,
-      producers: this.#producers.snapshot(), aborted: encodeAborted(this.#producers.aborted.within(0, Infinity)) }
+    return !this.#producers.isComplete
+      ? undefined
+      : {
+          segments: this.#segments.all.map(({ summary }) => summary),
+          epochs: this.#epochs.entries,
+          producers: this.#producers.snapshot(),
+          aborted: encodeAborted(this.#producers.aborted.within(0, Infinity))
+        }
   }
 
   /** Closes the files as they are, for a log whose directory is about to be removed. */
-  async abandon(): Promise<void> { await this.#close(() => Promise.resolve(false)) }
+  async abandon(): Promise<void> {
+    await this.#close(() => Promise.resolve(false))
+  }
 
   #close(finish: () => Promise<boolean>): Promise<boolean> {
     this.#state.close()

@@ -9,7 +9,13 @@ import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../src/records/
 import { decodeAborted } from '../../src/storage/aborted-index.ts'
 import { decodeEpochs, encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import {
-  INDEX_SUFFIX, isLeftover, LOG_SUFFIX, offsetFileName, parseOffsetFileName, SNAPSHOT_SUFFIX, TIME_INDEX_SUFFIX
+  INDEX_SUFFIX,
+  isLeftover,
+  LOG_SUFFIX,
+  offsetFileName,
+  parseOffsetFileName,
+  SNAPSHOT_SUFFIX,
+  TIME_INDEX_SUFFIX
 } from '../../src/storage/file-names.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
@@ -80,17 +86,32 @@ export async function createLog(needs: LoadNeeds, config: LogConfig): Promise<Lo
     throw error
   }
   return {
-    segments: [segment], epochs: new LeaderEpochs(), producers: new ProducerState(), logStartOffset: 0,
-    highWatermark: 0, cleanedOffset: -1, purgedOffset: -1 }
+    segments: [segment],
+    epochs: new LeaderEpochs(),
+    producers: new ProducerState(),
+    logStartOffset: 0,
+    highWatermark: 0,
+    cleanedOffset: -1,
+    purgedOffset: -1
+  }
 }
 
 /** The log as a clean shutdown left it, without I/O. Undefined when the summary does not fit the checkpoints. */
 export function summarizedLog(
-  needs: LoadNeeds, config: LogConfig, offsets: LogOffsets, summary: LogSummary): LoadedLog | undefined {
+  needs: LoadNeeds,
+  config: LogConfig,
+  offsets: LogOffsets,
+  summary: LogSummary
+): LoadedLog | undefined {
   const { cleanedOffset, highWatermark, logStartOffset, purgedOffset, recoveryPoint: end } = offsets
   const producers = new ProducerState()
-  if (summary.segments.at(-1)?.nextOffset !== end || logStartOffset < summary.segments[0]!.baseOffset
-    || logStartOffset > end || producers.load(summary.producers, needs.clock.wallMs()) !== undefined) return undefined
+  if (
+    summary.segments.at(-1)?.nextOffset !== end ||
+    logStartOffset < summary.segments[0]!.baseOffset ||
+    logStartOffset > end ||
+    producers.load(summary.producers, needs.clock.wallMs()) !== undefined
+  )
+    return undefined
   // See `reloadProducers`.
   if (highWatermark < end && producers.hasMarkers) return undefined
   producers.snapshotOffset = end
@@ -99,17 +120,28 @@ export function summarizedLog(
   epochs.truncateFromEnd(end)
   const segments = summary.segments.map((one) => Segment.summarized(segmentPlace(needs, config, one.baseOffset), one))
   return {
-    segments, epochs, producers, logStartOffset, highWatermark, cleanedOffset, purgedOffset, isUnconfirmed: true }
+    segments,
+    epochs,
+    producers,
+    logStartOffset,
+    highWatermark,
+    cleanedOffset,
+    purgedOffset,
+    isUnconfirmed: true
+  }
 }
 
 export function segmentPlace({ files, dir }: LoadNeeds, config: LogConfig, offset: number): SegmentPlace {
   return {
-    files, dir, baseOffset: offset, indexIntervalBytes: config.indexIntervalBytes,
-    preallocates: config.flushMode === 'sync' }
+    files,
+    dir,
+    baseOffset: offset,
+    indexIntervalBytes: config.indexIntervalBytes,
+    preallocates: config.flushMode === 'sync'
+  }
 }
 
-async function load(
-  needs: LoadNeeds, config: LogConfig, hints: LoadHints, opened: Segment[]): Promise<LoadedLog> {
+async function load(needs: LoadNeeds, config: LogConfig, hints: LoadHints, opened: Segment[]): Promise<LoadedLog> {
   const names = await finishReplacements(needs.disk, needs.dir, await needs.disk.list(needs.dir))
   const bases = await tidyDirectory(needs, names)
   const place = (offset: number) => segmentPlace(needs, config, offset)
@@ -122,8 +154,10 @@ async function load(
   const end = segments.at(-1)?.nextOffset ?? 0
   // These belong to batches that never reached the disk.
   let snapshots = await removeSnapshots(needs, (offset) => offset > end, names)
-  const isAsCheckpointed = end === hints.recoveryPoint && (bases[0] ?? Infinity) <= hints.logStartOffset
-    && snapshots.length === names.filter(isSnapshot).length
+  const isAsCheckpointed =
+    end === hints.recoveryPoint &&
+    (bases[0] ?? Infinity) <= hints.logStartOffset &&
+    snapshots.length === names.filter(isSnapshot).length
   if (!(hints.clean || isAsCheckpointed) || segments.length < opened.length) await needs.disk.syncDir(needs.dir)
   if (segments.length === 0 || end < hints.logStartOffset) {
     for (const segment of segments) await segment.remove()
@@ -142,15 +176,27 @@ async function load(
     await writeSmallFile(needs.disk, `${needs.dir}/${EPOCH_FILE}`, epochText)
   }
   const producers = await recoverProducers(
-    needs, { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark }, names)
+    needs,
+    { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark },
+    names
+  )
   // A truncation lowers only the recovery point at once: what was appended after it is not compacted.
   const cleanedOffset = Math.min(hints.cleanedOffset, hints.recoveryPoint, logEndOffset)
   return {
-    segments, epochs, producers, logStartOffset, highWatermark: hints.highWatermark, cleanedOffset,
-    purgedOffset: hints.purgedOffset, isDirectoryDirty: !hints.clean && isAsCheckpointed }
+    segments,
+    epochs,
+    producers,
+    logStartOffset,
+    highWatermark: hints.highWatermark,
+    cleanedOffset,
+    purgedOffset: hints.purgedOffset,
+    isDirectoryDirty: !hints.clean && isAsCheckpointed
+  }
 }
 
-function isSnapshot(name: string): boolean { return name.endsWith(SNAPSHOT_SUFFIX) }
+function isSnapshot(name: string): boolean {
+  return name.endsWith(SNAPSHOT_SUFFIX)
+}
 
 /** Removes what a crash left: unfinished files, indexes without a log. Resolves with the segments' base offsets. */
 async function tidyDirectory(needs: LoadNeeds, names: readonly string[]): Promise<readonly number[]> {
@@ -168,21 +214,32 @@ async function tidyDirectory(needs: LoadNeeds, names: readonly string[]): Promis
 }
 
 async function loadEpochs(
-  needs: LoadNeeds): Promise<{ readonly epochs: LeaderEpochs; readonly onDisk: string | undefined }> {
+  needs: LoadNeeds
+): Promise<{ readonly epochs: LeaderEpochs; readonly onDisk: string | undefined }> {
   const onDisk = await readSmallFile(needs.disk, `${needs.dir}/${EPOCH_FILE}`)
   if (onDisk === undefined) return { epochs: new LeaderEpochs(), onDisk }
   const entries = decodeEpochs(onDisk)
   if (entries.ok) return { epochs: new LeaderEpochs(entries.value), onDisk }
   needs.logger.error('garbled leader epoch file: epochs are read from the batches', {
-    topic: needs.topic, partition: needs.partition, reason: entries.fault.message })
+    topic: needs.topic,
+    partition: needs.partition,
+    reason: entries.fault.message
+  })
   return { epochs: new LeaderEpochs(), onDisk }
 }
 
-interface Cut { readonly truncatedBytes: number; readonly reason: string }
+interface Cut {
+  readonly truncatedBytes: number
+  readonly reason: string
+}
 
 /** Scans the segments that may be damaged. The first torn batch, or a gap between two segments, ends the log. */
 async function recoverSegments(
-  needs: LoadNeeds, segments: readonly Segment[], epochs: LeaderEpochs, hints: LoadHints): Promise<Segment[]> {
+  needs: LoadNeeds,
+  segments: readonly Segment[],
+  epochs: LeaderEpochs,
+  hints: LoadHints
+): Promise<Segment[]> {
   const sound: Segment[] = []
   // The epoch file may have been truncated at a log start offset that no checkpoint has.
   const start = Math.max(hints.logStartOffset, segments[0]?.baseOffset ?? 0)
@@ -197,9 +254,13 @@ async function recoverSegments(
   for (const [index, segment] of segments.entries()) {
     const previousEnd = sound.at(-1)?.nextOffset ?? segment.baseOffset
     if (segment.baseOffset !== previousEnd) {
-      cut = { truncatedBytes: 0, reason: segment.baseOffset > previousEnd
-        ? `offsets ${previousEnd} to ${segment.baseOffset - 1} are missing`
-        : `the segment at ${segment.baseOffset} begins before offset ${previousEnd}` }
+      cut = {
+        truncatedBytes: 0,
+        reason:
+          segment.baseOffset > previousEnd
+            ? `offsets ${previousEnd} to ${segment.baseOffset - 1} are missing`
+            : `the segment at ${segment.baseOffset} begins before offset ${previousEnd}`
+      }
       break
     }
     sound.push(segment)
@@ -209,8 +270,12 @@ async function recoverSegments(
       continue
     }
     const { truncatedBytes, reason } = await segment.recover({
-      recoveryPoint: hints.recoveryPoint, nextSegment, onBatch: assign, epochs: readsEpochs ? undefined : epochs,
-      skipsDurable: segment.needsRecovery === UNSYNCED && !readsEpochs })
+      recoveryPoint: hints.recoveryPoint,
+      nextSegment,
+      onBatch: assign,
+      epochs: readsEpochs ? undefined : epochs,
+      skipsDurable: segment.needsRecovery === UNSYNCED && !readsEpochs
+    })
     if (reason === undefined) continue
     cut = { truncatedBytes, reason }
     break
@@ -222,16 +287,28 @@ async function recoverSegments(
   return sound
 }
 
-function report(needs: LoadNeeds, hints: LoadHints, found: {
-  readonly end: number | undefined; readonly cut: Cut | undefined; readonly dropped: number }): void {
+function report(
+  needs: LoadNeeds,
+  hints: LoadHints,
+  found: {
+    readonly end: number | undefined
+    readonly cut: Cut | undefined
+    readonly dropped: number
+  }
+): void {
   // Records before the log start offset are no loss.
   const end = Math.max(found.end ?? 0, hints.logStartOffset)
   const isLoss = end < hints.recoveryPoint
   if (found.cut === undefined && !isLoss) return
   const fields = {
-    topic: needs.topic, partition: needs.partition, logEndOffset: end, recoveryPoint: hints.recoveryPoint,
-    reason: found.cut?.reason ?? 'the files end before it', truncatedBytes: found.cut?.truncatedBytes ?? 0,
-    segmentsDropped: found.dropped }
+    topic: needs.topic,
+    partition: needs.partition,
+    logEndOffset: end,
+    recoveryPoint: hints.recoveryPoint,
+    reason: found.cut?.reason ?? 'the files end before it',
+    truncatedBytes: found.cut?.truncatedBytes ?? 0,
+    segmentsDropped: found.dropped
+  }
   if (!isLoss) {
     needs.logger.warn('torn tail cut', fields)
     return

@@ -12,8 +12,10 @@ export function checkReplicated(bytes: Uint8Array, logEndOffset: number, isEmpty
     if (wrong !== undefined) return refuse('CORRUPT_MESSAGE', `replicated batch for offset ${next}: ${wrong}`)
     const first = at === 0 && isEmpty ? offsetWithin(bytes, at, next) : baseOffset(bytes, at)
     if (first < next || lastOffset(bytes, at) - next > RELATIVE_OFFSET_MAX) {
-      return refuse('OFFSET_OUT_OF_RANGE',
-        `replicated batch at ${baseOffset(bytes, at)} to ${lastOffset(bytes, at)}, log end offset is ${next}`)
+      return refuse(
+        'OFFSET_OUT_OF_RANGE',
+        `replicated batch at ${baseOffset(bytes, at)} to ${lastOffset(bytes, at)}, log end offset is ${next}`
+      )
     }
     next = lastOffset(bytes, at) + 1
   }

@@ -36,8 +36,12 @@ export class TailBudget {
     this.#bytesMax = bytesMax
   }
 
-  get bytes(): number { return this.#bytes }
-  get bytesMax(): number { return this.#bytesMax }
+  get bytes(): number {
+    return this.#bytes
+  }
+  get bytesMax(): number {
+    return this.#bytesMax
+  }
 
   add(chunk: Chunk): void {
     this.#chunks.add(chunk)
@@ -82,7 +86,9 @@ export class TailCache {
   }
 
   /** Somebody reads committed records of the log, from here or from its files. */
-  consumed(): void { this.#unreadBytes = 0 }
+  consumed(): void {
+    this.#unreadBytes = 0
+  }
 
   /** Every follower in the ISR has the records before `highWatermark`. */
   committed(highWatermark: number): void {
@@ -104,8 +110,12 @@ export class TailCache {
    * the first even if larger when `atLeastOneBatch`. Undefined: not (or no longer) here. The reader becomes a holder of
    * the bytes; see buffer-pool.ts.
    */
-  read(wanted: { readonly offset: number; readonly endOffset: number; readonly maxBytes: number
-    readonly atLeastOneBatch: boolean }): { bytes: Uint8Array; nextOffset: number } | undefined {
+  read(wanted: {
+    readonly offset: number
+    readonly endOffset: number
+    readonly maxBytes: number
+    readonly atLeastOneBatch: boolean
+  }): { bytes: Uint8Array; nextOffset: number } | undefined {
     const first = this.#chunks[0]
     if (first === undefined || wanted.offset < first.baseOffset) return undefined
     let index = this.#chunks.length - 1
@@ -144,8 +154,15 @@ export class TailCache {
   }
 }
 
-function cut(chunk: Chunk, wanted: { readonly offset: number; readonly endOffset: number; readonly maxBytes: number
-  readonly atLeastOneBatch: boolean }): { bytes: Uint8Array; nextOffset: number } {
+function cut(
+  chunk: Chunk,
+  wanted: {
+    readonly offset: number
+    readonly endOffset: number
+    readonly maxBytes: number
+    readonly atLeastOneBatch: boolean
+  }
+): { bytes: Uint8Array; nextOffset: number } {
   const { nextOffsets, positions } = chunk
   const from = firstAbove(nextOffsets, wanted.offset)
   const start = positions[from]!

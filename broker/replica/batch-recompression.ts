@@ -22,7 +22,9 @@ export class BatchRecompression {
     this.#recompress = recompress
   }
 
-  get isFull(): boolean { return this.#waiting >= WAITING_MAX }
+  get isFull(): boolean {
+    return this.#waiting >= WAITING_MAX
+  }
 
   /** False when the batch can be appended at once, as it is. */
   mustWait(batch: Uint8Array, type: TopicConfig['compression.type']): boolean {
@@ -30,8 +32,12 @@ export class BatchRecompression {
   }
 
   /** Calls `done` with what is to be stored in place of `batch`. */
-  async run(batch: Uint8Array, type: TopicConfig['compression.type'], done: (stored: Uint8Array | Fault) => void,
-    level?: number): Promise<void> {
+  async run(
+    batch: Uint8Array,
+    type: TopicConfig['compression.type'],
+    done: (stored: Uint8Array | Fault) => void,
+    level?: number
+  ): Promise<void> {
     this.#waiting++
     await this.#order.run(async () => {
       const stored = await this.#stored(batch, type, level)

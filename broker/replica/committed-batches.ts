@@ -8,7 +8,9 @@ import { AbortedBatches } from '../log/compaction/aborted-batches.ts'
 
 /** `parts`: whole batches, in order. What is returned are views of them, without a copy. */
 export function withoutAborted(
-  parts: readonly Uint8Array[], aborted: readonly AbortedTransaction[]): readonly Uint8Array[] {
+  parts: readonly Uint8Array[],
+  aborted: readonly AbortedTransaction[]
+): readonly Uint8Array[] {
   if (aborted.length === 0) return parts
   const batches = new AbortedBatches(aborted)
   const kept: Uint8Array[] = []
@@ -32,7 +34,9 @@ export function withoutAborted(
  * @platformatic/kafka throws at an abort marker whose producer is not listed.
  */
 export function abortedIn(
-  parts: readonly Uint8Array[], aborted: readonly AbortedTransaction[]): readonly AbortedTransaction[] {
+  parts: readonly Uint8Array[],
+  aborted: readonly AbortedTransaction[]
+): readonly AbortedTransaction[] {
   if (aborted.length === 0) return aborted
   const batches = new AbortedBatches(aborted)
   const byMarker = new Map(aborted.map((transaction) => [transaction.lastOffset, transaction]))

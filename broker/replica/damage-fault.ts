@@ -7,7 +7,10 @@ import type { DamageError } from '../log/segment/corruption.ts'
 export function damageFault(topic: string, partition: number, { damage, message }: DamageError): Fault {
   const what = `${topic}-${partition}: ${message}`
   return damage.hasNoCopy === true
-    ? fault('CORRUPT_MESSAGE', `${what}, and no replica has a good copy`,
-      `to go on without them, read from offset ${damage.to.offset}`)
+    ? fault(
+        'CORRUPT_MESSAGE',
+        `${what}, and no replica has a good copy`,
+        `to go on without them, read from offset ${damage.to.offset}`
+      )
     : fault('KAFKA_STORAGE_ERROR', `${what}, and are being fetched from another replica`, 'retry')
 }

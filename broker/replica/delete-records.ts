@@ -8,7 +8,9 @@ import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-na
 import { findLeader, leadershipFault, type LookupNeeds, type Wanted } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
-export interface DeleteRecordsNeeds extends LookupNeeds { readonly timers: Timers }
+export interface DeleteRecordsNeeds extends LookupNeeds {
+  readonly timers: Timers
+}
 
 export interface DeleteRecordsRequest extends Wanted {
   /** The first offset to keep; -1 = the high watermark. One before the log's start changes nothing. */
@@ -22,7 +24,8 @@ const HIGH_WATERMARK = -1
  * records are deleted here, and a leader elected meanwhile may bring them back.
  */
 export async function deleteRecordsBefore(
-  needs: DeleteRecordsNeeds, wanted: DeleteRecordsRequest,
+  needs: DeleteRecordsNeeds,
+  wanted: DeleteRecordsRequest,
   { principal, timeoutMs }: Pick<Caller, 'principal' | 'timeoutMs'>
 ): Promise<Result<{ readonly logStartOffset: number }>> {
   const found = findLeader(needs, principal, 'deleteRecords', wanted)
@@ -33,14 +36,20 @@ export async function deleteRecordsBefore(
   const deleted = await deleteOnLeader(needs, found.value, { ...wanted, beforeOffset }, timeoutMs)
   if (hasEffect || !deleted.ok) {
     needs.access.audit(principal, {
-      method: 'TrimPartition', resource: `TOPIC:${topic}`, request: { partition: index, beforeOffset },
-      fault: deleted.ok ? undefined : deleted.fault })
+      method: 'TrimPartition',
+      resource: `TOPIC:${topic}`,
+      request: { partition: index, beforeOffset },
+      fault: deleted.ok ? undefined : deleted.fault
+    })
   }
   return deleted
 }
 
 function deleteOnLeader(
-  needs: DeleteRecordsNeeds, partition: Partition, wanted: DeleteRecordsRequest, timeoutMs: number
+  needs: DeleteRecordsNeeds,
+  partition: Partition,
+  wanted: DeleteRecordsRequest,
+  timeoutMs: number
 ): Promise<Result<{ readonly logStartOffset: number }>> {
   if (isInternalTopic(partition.topic)) return Promise.resolve(refuseWith(internalTopicFault(partition.topic)))
   const { leader, log } = partition
@@ -48,7 +57,9 @@ function deleteOnLeader(
   const offset = wanted.beforeOffset
   if (offset < 0 || offset > log.highWatermark) return Promise.resolve(outOfRange(partition, offset))
   return new Promise((resolve) => {
-    const fail = (refused: Fault) => { resolve(refuseWith(refused)) }
+    const fail = (refused: Fault) => {
+      resolve(refuseWith(refused))
+    }
     const cancel = leader.deleteRecordsBefore(offset, (code) => {
       needs.timers.cancel(timer)
       if (code === 0) resolve(ok({ logStartOffset: log.logStartOffset }))
@@ -56,8 +67,13 @@ function deleteOnLeader(
     })
     const timer = needs.timers.after(timeoutMs, () => {
       cancel?.()
-      fail(fault('REQUEST_TIMED_OUT', `the in-sync replicas did not confirm within ${timeoutMs} ms that records `
-        + `before ${offset} are deleted`, 'ask again; `weir partition list --unhealthy` shows replicas that lag'))
+      fail(
+        fault(
+          'REQUEST_TIMED_OUT',
+          `the in-sync replicas did not confirm within ${timeoutMs} ms that records ` + `before ${offset} are deleted`,
+          'ask again; `weir partition list --unhealthy` shows replicas that lag'
+        )
+      )
     })
     if (cancel !== undefined) return
     needs.timers.cancel(timer)
@@ -66,7 +82,9 @@ function deleteOnLeader(
 }
 
 function outOfRange({ topic, index, log }: Partition, offset: number): Refused {
-  return refuse('OFFSET_OUT_OF_RANGE',
+  return refuse(
+    'OFFSET_OUT_OF_RANGE',
     `offset ${offset} of ${topic}-${index}: records are deleted up to the high watermark, ${log.highWatermark}`,
-    'give an offset from 0 to there')
+    'give an offset from 0 to there'
+  )
 }

@@ -13,7 +13,11 @@ const WAITING_BATCHES_MAX = 10_000
 /** Counts the batches as they were sent. */
 const WAITING_BYTES_MAX = 2 * PRODUCED_BATCH_BYTES_MAX
 
-interface Waiting { readonly partition: Partition; readonly bytes: number; readonly resume: () => void }
+interface Waiting {
+  readonly partition: Partition
+  readonly bytes: number
+  readonly resume: () => void
+}
 
 export class ExpansionQueue implements ExpansionBudget {
   readonly #timers: Timers
@@ -26,15 +30,22 @@ export class ExpansionQueue implements ExpansionBudget {
     this.#timers = timers
   }
 
-  get isSpent(): boolean { return this.#spentBytes >= PRODUCED_BATCH_BYTES_MAX }
+  get isSpent(): boolean {
+    return this.#spentBytes >= PRODUCED_BATCH_BYTES_MAX
+  }
 
   spend(bytes: number): void {
-    if (this.#spentBytes === 0) this.#timers.soon(() => { this.#startTurn() })
+    if (this.#spentBytes === 0)
+      this.#timers.soon(() => {
+        this.#startTurn()
+      })
     this.#spentBytes += bytes
   }
 
   /** True while a batch of `partition` waits. Later batches of that partition must queue behind it. */
-  has(partition: Partition): boolean { return this.#countByPartition.has(partition) }
+  has(partition: Partition): boolean {
+    return this.#countByPartition.has(partition)
+  }
 
   /**
    * Calls `resume` in the order of the calls, when there is budget for a batch of any allowed size. Use it only while
@@ -42,9 +53,12 @@ export class ExpansionQueue implements ExpansionBudget {
    */
   defer(partition: Partition, bytes: number, resume: () => void): Fault | undefined {
     if (this.#waitingBytes + bytes > WAITING_BYTES_MAX || !this.#waiting.push({ partition, bytes, resume })) {
-      return fault('THROTTLING_QUOTA_EXCEEDED',
+      return fault(
+        'THROTTLING_QUOTA_EXCEEDED',
         `${this.#waiting.length} batches of ${this.#waitingBytes} bytes are waiting for decompression, the limit is ` +
-        `${WAITING_BATCHES_MAX} batches or ${WAITING_BYTES_MAX} bytes: nothing was written`, 'retry later')
+          `${WAITING_BATCHES_MAX} batches or ${WAITING_BYTES_MAX} bytes: nothing was written`,
+        'retry later'
+      )
     }
     this.#waitingBytes += bytes
     this.#countByPartition.set(partition, (this.#countByPartition.get(partition) ?? 0) + 1)

@@ -16,7 +16,11 @@ const PAUSE_MS_MAX = 8_000
 /** After serving for this long, a replica that fails again starts with the first pause, ms. */
 const HEALED_MS = 60_000
 
-export interface ReplicaName { readonly topicId: string; readonly topic: string; readonly partition: number }
+export interface ReplicaName {
+  readonly topicId: string
+  readonly topic: string
+  readonly partition: number
+}
 
 export interface FailedReplica extends ReplicaName {
   /** Its files were deleted: it comes back empty. */
@@ -74,16 +78,20 @@ export class FailedReplicas {
       known.again.push(replica)
       return
     }
-    const isOld = known?.restoredMs === undefined
-      || this.#needs.clock.monotonicMs() - known.restoredMs > HEALED_MS
+    const isOld = known?.restoredMs === undefined || this.#needs.clock.monotonicMs() - known.restoredMs > HEALED_MS
     const failed: Failed = {
-      replica, again: [], restoredMs: undefined,
-      pauseMs: isOld ? FIRST_PAUSE_MS : Math.min(known.pauseMs * 2, PAUSE_MS_MAX) }
+      replica,
+      again: [],
+      restoredMs: undefined,
+      pauseMs: isOld ? FIRST_PAUSE_MS : Math.min(known.pauseMs * 2, PAUSE_MS_MAX)
+    }
     this.#failed.set(key, failed)
     this.#toReport.add(failed)
     if (this.#reporting) return
     this.#reporting = true
-    this.#needs.timers.soon(() => { void this.#report() })
+    this.#needs.timers.soon(() => {
+      void this.#report()
+    })
   }
 
   close(): void {
@@ -113,10 +121,15 @@ export class FailedReplicas {
   /** Undefined when the report must be sent again. */
   async #request(batch: readonly Failed[]): Promise<readonly number[] | undefined> {
     try {
-      const response = await this.#needs.link.call(methods.brokerLink.failReplicas, {
-        brokerId: this.#needs.brokerId, brokerEpoch: this.#needs.brokerEpoch(),
-        replicas: batch.map(({ replica: { topicId, partition, lost = false } }) => ({ topicId, partition, lost }))
-      }, REQUEST_TIMEOUT_MS)
+      const response = await this.#needs.link.call(
+        methods.brokerLink.failReplicas,
+        {
+          brokerId: this.#needs.brokerId,
+          brokerEpoch: this.#needs.brokerEpoch(),
+          replicas: batch.map(({ replica: { topicId, partition, lost = false } }) => ({ topicId, partition, lost }))
+        },
+        REQUEST_TIMEOUT_MS
+      )
       const code = response.status?.code ?? 0
       if (code === 0) return response.leaderEpochs
       this.#needs.logger.warn('failed replicas could not be reported', { code: errorName(code) })
@@ -139,7 +152,12 @@ export class FailedReplicas {
       if (error === undefined) break
       if (error.code !== told) {
         this.#needs.logger.error('a failed partition log cannot be opened: tries on', {
-          topic, partition, code: error.code, path: error.path, reason: error.message })
+          topic,
+          partition,
+          code: error.code,
+          path: error.path,
+          reason: error.message
+        })
       }
       told = error.code
       failed.pauseMs = Math.min(failed.pauseMs * 2, PAUSE_MS_MAX)
@@ -159,4 +177,6 @@ export class FailedReplicas {
   }
 }
 
-function keyOf({ topicId, partition }: ReplicaName): string { return `${topicId}-${partition}` }
+function keyOf({ topicId, partition }: ReplicaName): string {
+  return `${topicId}-${partition}`
+}

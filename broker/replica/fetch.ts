@@ -56,7 +56,10 @@ const PARTITIONS_PER_TURN = 1_000
 const UNKNOWN_TOPIC: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID])
 
 /** How far a partition was read, and how many bytes there were from the asked offset on. */
-interface Progress { readonly offset: number; readonly bytes: number }
+interface Progress {
+  readonly offset: number
+  readonly bytes: number
+}
 
 /**
  * Answers when `minBytes`, or all that the limits allow, are there, when a partition gets a fault, when the wait is
@@ -65,7 +68,10 @@ interface Progress { readonly offset: number; readonly bytes: number }
  * With a quota, the response has at most one second's worth or one batch, and no records while the caller is above it.
  */
 export async function fetch(
-  needs: FetchNeeds, asked: FetchRequest, caller: FetchCaller): Promise<readonly FetchOutcome[]> {
+  needs: FetchNeeds,
+  asked: FetchRequest,
+  caller: FetchCaller
+): Promise<readonly FetchOutcome[]> {
   const quotaBytes = quotaBytesMax(needs, caller)
   const request = quotaBytes < asked.maxBytes ? { ...asked, maxBytes: quotaBytes } : asked
   const { principal, signal } = caller
@@ -126,8 +132,13 @@ export function quotaBytesMax({ quotas }: FetchNeeds, caller: Usage): number {
 /** Releases the records, and returns the outcomes without them. */
 function withhold({ partitions }: FetchRequest, outcomes: readonly FetchOutcome[]): FetchOutcome[] {
   release(outcomes)
-  return outcomes.map((outcome, index) => (
-    { ...outcome, parts: [], bytes: 0, aborted: [], nextOffset: partitions[index]!.offset }))
+  return outcomes.map((outcome, index) => ({
+    ...outcome,
+    parts: [],
+    bytes: 0,
+    aborted: [],
+    nextOffset: partitions[index]!.offset
+  }))
 }
 
 /** Nobody reads the bytes of these outcomes any more. At most once. */
@@ -156,7 +167,9 @@ function hasNewFault(before: readonly number[], now: readonly number[]): boolean
 
 /** A partition that has more than its limit allows counts with the whole limit: batches rarely end exactly there. */
 function isEnough(
-  { maxBytes, minBytes, partitions }: FetchRequest, progress: readonly Progress[], outcomes: readonly FetchOutcome[]
+  { maxBytes, minBytes, partitions }: FetchRequest,
+  progress: readonly Progress[],
+  outcomes: readonly FetchOutcome[]
 ): boolean {
   let found = 0
   let allowed = 0
@@ -177,7 +190,10 @@ function advanced(progress: readonly Progress[], outcomes: readonly FetchOutcome
 }
 
 async function readAll(
-  needs: FetchNeeds, reader: Principal, request: FetchRequest, progress: readonly Progress[]
+  needs: FetchNeeds,
+  reader: Principal,
+  request: FetchRequest,
+  progress: readonly Progress[]
 ): Promise<readonly FetchOutcome[]> {
   const outcomes: FetchOutcome[] = []
   let left = request.maxBytes - progress.reduce((sum, { bytes }) => sum + bytes, 0)
@@ -185,9 +201,18 @@ async function readAll(
   for (const [index, wanted] of request.partitions.entries()) {
     if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
     const { bytes, offset } = progress[index]!
-    const outcome = await readPartition(needs, { ...wanted, offset }, {
-      reader, scope: request.scope, isolation: request.isolation ?? 'uncommitted',
-      maxBytes: Math.min(left, wanted.maxBytes - bytes), atLeastOneBatch: isFirst, borrows: request.releases === true })
+    const outcome = await readPartition(
+      needs,
+      { ...wanted, offset },
+      {
+        reader,
+        scope: request.scope,
+        isolation: request.isolation ?? 'uncommitted',
+        maxBytes: Math.min(left, wanted.maxBytes - bytes),
+        atLeastOneBatch: isFirst,
+        borrows: request.releases === true
+      }
+    )
     left -= outcome.bytes
     isFirst &&= outcome.bytes === 0
     outcomes.push(outcome)
@@ -196,7 +221,10 @@ async function readAll(
 }
 
 /** Watches before the read, so that nothing between read and wait is missed. */
-function watchForMove(needs: FetchNeeds, reader: Principal): {
+function watchForMove(
+  needs: FetchNeeds,
+  reader: Principal
+): {
   watch(wanted: FetchPartition): void
   happened(timeoutMs: number, signal: AbortSignal): Promise<void>
   stop(): void
@@ -216,16 +244,17 @@ function watchForMove(needs: FetchNeeds, reader: Principal): {
       found.value.watchers.add(watcher)
       partitions.push(found.value)
     },
-    happened: (timeoutMs, signal) => new Promise((resolve) => {
-      if (moved || signal.aborted) return resolve()
-      const timer = needs.timers.after(timeoutMs, move)
-      signal.addEventListener('abort', move, { once: true })
-      wake = () => {
-        needs.timers.cancel(timer)
-        signal.removeEventListener('abort', move)
-        resolve()
-      }
-    }),
+    happened: (timeoutMs, signal) =>
+      new Promise((resolve) => {
+        if (moved || signal.aborted) return resolve()
+        const timer = needs.timers.after(timeoutMs, move)
+        signal.addEventListener('abort', move, { once: true })
+        wake = () => {
+          needs.timers.cancel(timer)
+          signal.removeEventListener('abort', move)
+          resolve()
+        }
+      }),
     stop: () => {
       for (const partition of partitions) partition.watchers.remove(watcher)
     }
@@ -234,8 +263,12 @@ function watchForMove(needs: FetchNeeds, reader: Principal): {
 
 /** A consumer stream's policy: below the high watermark, within the credit the client gave, and within its quota. */
 export function consumerPolicy(
-  needs: FetchNeeds, caller: Pick<Caller, 'principal'>, credit: { bytes: number },
-  isolation: Isolation, emit: PushPolicy['emit']): PushPolicy {
+  needs: FetchNeeds,
+  caller: Pick<Caller, 'principal'>,
+  credit: { bytes: number },
+  isolation: Isolation,
+  emit: PushPolicy['emit']
+): PushPolicy {
   const { clock, metrics, quotas } = needs
   let throttledSinceMs: number | undefined
   return {

@@ -17,8 +17,12 @@ class InflightWindow {
   readonly #unacked = new Fifo<{ readonly endOffset: number; readonly bytes: number }>(UNACKED_MAX)
   #bytes = 0
 
-  get bytes(): number { return this.#bytes }
-  get full(): boolean { return this.#unacked.full }
+  get bytes(): number {
+    return this.#bytes
+  }
+  get full(): boolean {
+    return this.#unacked.full
+  }
 
   sent(endOffset: number, bytes: number): void {
     this.#unacked.push({ endOffset, bytes })
@@ -52,7 +56,10 @@ export interface FollowRequest extends FollowerProgress {
 }
 
 /** The follower has other records than this log, and has to truncate its own: `epoch` ends here at `endOffset`. */
-export interface Divergence { readonly epoch: number; readonly endOffset: number }
+export interface Divergence {
+  readonly epoch: number
+  readonly endOffset: number
+}
 
 /** Why a subscription is refused, or has ended. */
 export function subscriptionFault(code: number): Fault {
@@ -64,7 +71,10 @@ export function subscriptionFault(code: number): Fault {
  * when the leader can send from there on.
  */
 export function checkPosition(
-  partition: Partition, replicaId: number, request: FollowRequest): Result<Divergence | undefined> {
+  partition: Partition,
+  replicaId: number,
+  request: FollowRequest
+): Result<Divergence | undefined> {
   const code = partition.checkLeader(request.leaderEpoch)
   if (code !== 0) return refuseWith(subscriptionFault(code))
   // One of the two brokers has older metadata. The code makes the follower try again.
@@ -115,8 +125,12 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
  */
 function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): boolean {
   const { fetchOffset, lastFetchedEpoch, logStartOffset } = request
-  return lastFetchedEpoch >= 0 && logStartOffset < fetchOffset
-    && log.epochAt(fetchOffset - 1) < 0 && log.epochAt(fetchOffset) !== lastFetchedEpoch
+  return (
+    lastFetchedEpoch >= 0 &&
+    logStartOffset < fetchOffset &&
+    log.epochAt(fetchOffset - 1) < 0 &&
+    log.epochAt(fetchOffset) !== lastFetchedEpoch
+  )
 }
 
 export class FollowerStream {
@@ -136,21 +150,28 @@ export class FollowerStream {
   }) {
     this.replicaId = of.replicaId
     this.#brokerEpoch = of.brokerEpoch
-    this.#pushes = new PushStream({
-      bound: (partition) => partition.log.logEndOffset,
-      followsAppends: true,
-      budget: ({ id }) => {
-        const window = this.#windows.get(id)
-        return window === undefined || window.full ? 0 : of.windowBytes - window.bytes
+    this.#pushes = new PushStream(
+      {
+        bound: (partition) => partition.log.logEndOffset,
+        followsAppends: true,
+        budget: ({ id }) => {
+          const window = this.#windows.get(id)
+          return window === undefined || window.full ? 0 : of.windowBytes - window.bytes
+        },
+        spent: ({ id, offset }, bytes) => {
+          this.#windows.get(id)?.sent(offset, bytes)
+        },
+        highWatermarkDelayMs: HIGH_WATERMARK_DELAY_MS,
+        emit: of.emit
       },
-      spent: ({ id, offset }, bytes) => { this.#windows.get(id)?.sent(offset, bytes) },
-      highWatermarkDelayMs: HIGH_WATERMARK_DELAY_MS,
-      emit: of.emit
-    }, of.boundary)
+      of.boundary
+    )
   }
 
   /** Number of subscriptions. */
-  get size(): number { return this.#pushes.size }
+  get size(): number {
+    return this.#pushes.size
+  }
 
   /** Starts to push. `checkPosition` has just accepted the position, so the progress counts as acknowledged. */
   subscribe(partition: Partition, request: FollowRequest): void {
@@ -175,11 +196,20 @@ export class FollowerStream {
     this.#pushes.replenished(id)
   }
 
-  drained(): void { this.#pushes.drained() }
-  close(): void { this.#pushes.close() }
+  drained(): void {
+    this.#pushes.drained()
+  }
+  close(): void {
+    this.#pushes.close()
+  }
 
   #report({ leaderEpoch, partition }: Subscription, offset: number, logStartOffset: number): void {
     partition.leader?.acknowledge({
-      replicaId: this.replicaId, brokerEpoch: this.#brokerEpoch, leaderEpoch, offset, logStartOffset })
+      replicaId: this.replicaId,
+      brokerEpoch: this.#brokerEpoch,
+      leaderEpoch,
+      offset,
+      logStartOffset
+    })
   }
 }

@@ -21,43 +21,71 @@ export interface HangingTransactionNeeds extends MarkerNeeds {
  * Resolves when the abort marker is replicated. Rejects a transaction that its coordinator knows, because that one may
  * still commit in its other partitions.
  */
-export async function abortHangingTransaction(needs: HangingTransactionNeeds, transaction: HangingTransaction,
-  { principal, timeoutMs }: { readonly principal: Principal; readonly timeoutMs: number }): Promise<Fault | undefined> {
+export async function abortHangingTransaction(
+  needs: HangingTransactionNeeds,
+  transaction: HangingTransaction,
+  { principal, timeoutMs }: { readonly principal: Principal; readonly timeoutMs: number }
+): Promise<Fault | undefined> {
   const { partition, producerId, topic } = transaction
   const found = findLeader(needs, principal, 'writeMarkers', { topic, partition, leaderEpoch: -1 })
   if (!found.ok) return found.fault
   const failure = await abortOnLeader(needs, found.value, transaction, timeoutMs)
   needs.access.audit(principal, {
-    method: 'AbortHangingTransaction', resource: `TOPIC:${topic}`, request: { partition, producerId }, fault: failure })
+    method: 'AbortHangingTransaction',
+    resource: `TOPIC:${topic}`,
+    request: { partition, producerId },
+    fault: failure
+  })
   return failure
 }
 
-async function abortOnLeader(needs: HangingTransactionNeeds, replica: Partition, transaction: HangingTransaction,
-  timeoutMs: number): Promise<Fault | undefined> {
+async function abortOnLeader(
+  needs: HangingTransactionNeeds,
+  replica: Partition,
+  transaction: HangingTransaction,
+  timeoutMs: number
+): Promise<Fault | undefined> {
   const { partition, producerId, topic } = transaction
   const deadlineMs = needs.clock.monotonicMs() + timeoutMs
   const { leader, log } = replica
-  const findOpen = () => log.activeProducers.find((one) => (
-    one.producerId === producerId && one.currentTxnStartOffset >= 0))
+  const findOpen = () =>
+    log.activeProducers.find((one) => one.producerId === producerId && one.currentTxnStartOffset >= 0)
   const name = `${topic}:${partition}`
   const before = findOpen()
   if (before === undefined) {
-    return fault('INVALID_TXN_STATE', `producer ${producerId} has no open transaction in ${name}`,
-      `\`weir partition producers ${name}\` lists the open ones`)
+    return fault(
+      'INVALID_TXN_STATE',
+      `producer ${producerId} has no open transaction in ${name}`,
+      `\`weir partition producers ${name}\` lists the open ones`
+    )
   }
   if (await needs.isKnownToCoordinator(transaction)) {
-    return fault('INVALID_TXN_STATE',
+    return fault(
+      'INVALID_TXN_STATE',
       `the transaction of producer ${producerId} in ${name} is known to its coordinator`,
-      'find its transactional id with `weir transaction list`, and abort that')
+      'find its transactional id with `weir transaction list`, and abort that'
+    )
   }
   // The producer may have begun a transaction and written here since the coordinators responded.
   const now = findOpen()
-  const isUnchanged = replica.leader === leader && now?.currentTxnStartOffset === before.currentTxnStartOffset
-    && now.lastSequence === before.lastSequence
+  const isUnchanged =
+    replica.leader === leader &&
+    now?.currentTxnStartOffset === before.currentTxnStartOffset &&
+    now.lastSequence === before.lastSequence
   if (!isUnchanged) {
     return fault('CONCURRENT_TRANSACTIONS', `the transaction of producer ${producerId} in ${name} has changed`, 'retry')
   }
-  return writeMarker(needs, {
-    topic, partition, producerId, producerEpoch: now.producerEpoch, coordinatorEpoch: Math.max(now.coordinatorEpoch, 0),
-    isCommitted: false, raisesEpoch: false }, Math.max(deadlineMs - needs.clock.monotonicMs(), 1))
+  return writeMarker(
+    needs,
+    {
+      topic,
+      partition,
+      producerId,
+      producerEpoch: now.producerEpoch,
+      coordinatorEpoch: Math.max(now.coordinatorEpoch, 0),
+      isCommitted: false,
+      raisesEpoch: false
+    },
+    Math.max(deadlineMs - needs.clock.monotonicMs(), 1)
+  )
 }

@@ -17,8 +17,13 @@ const BATCH_MAX = 1_000
 
 /** After these codes the proposal stays open, without a retry, until newer metadata arrives (KIP-497). */
 const WAIT_FOR_METADATA: ReadonlySet<number> = new Set([
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.FENCED_LEADER_EPOCH,
-  ErrorCode.INVALID_UPDATE_VERSION, ErrorCode.INVALID_REQUEST, ErrorCode.NEW_LEADER_ELECTED])
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.INVALID_UPDATE_VERSION,
+  ErrorCode.INVALID_REQUEST,
+  ErrorCode.NEW_LEADER_ELECTED
+])
 
 export interface IsrUpdatesNeeds {
   readonly brokerId: number
@@ -50,10 +55,16 @@ export class IsrUpdates {
 
   propose(partition: Partition, isr: readonly number[]): void {
     this.#waiting.set(partition, {
-      partition, isr, leaderEpoch: partition.leaderEpoch, partitionEpoch: partition.image.partitionEpoch })
+      partition,
+      isr,
+      leaderEpoch: partition.leaderEpoch,
+      partitionEpoch: partition.image.partitionEpoch
+    })
     if (this.#sending || this.#closed) return
     this.#sending = true
-    this.#needs.timers.soon(() => { void this.#send() })
+    this.#needs.timers.soon(() => {
+      void this.#send()
+    })
   }
 
   close(): void {
@@ -82,11 +93,15 @@ export class IsrUpdates {
   /** Returns the proposals to send again. They may have been accepted, so they still count in the maximal ISR. */
   async #request(batch: readonly Proposal[]): Promise<readonly Proposal[]> {
     try {
-      const response = await this.#needs.link.call(methods.brokerLink.alterPartitions, {
-        brokerId: this.#needs.brokerId,
-        brokerEpoch: this.#needs.brokerEpoch(),
-        partitions: batch.map((proposal) => this.#wire(proposal))
-      }, REQUEST_TIMEOUT_MS)
+      const response = await this.#needs.link.call(
+        methods.brokerLink.alterPartitions,
+        {
+          brokerId: this.#needs.brokerId,
+          brokerEpoch: this.#needs.brokerEpoch(),
+          partitions: batch.map((proposal) => this.#wire(proposal))
+        },
+        REQUEST_TIMEOUT_MS
+      )
       const whole = response.status?.code ?? 0
       if (whole !== 0) return batch
       return batch.filter((proposal, index) => this.#decided(proposal, response.partitions[index]))
@@ -104,12 +119,19 @@ export class IsrUpdates {
       // This ISR may have completed the reassignment, which also changes the replicas: wait for the metadata.
       if (isReassigning(proposal.partition.image)) return false
       proposal.partition.update({
-        ...proposal.partition.image, isr: result.isr, partitionEpoch: result.partitionEpoch, leaderRecovering: false })
+        ...proposal.partition.image,
+        isr: result.isr,
+        partitionEpoch: result.partitionEpoch,
+        leaderRecovering: false
+      })
       return false
     }
     this.#needs.logger.info('ISR proposal not taken', {
-      topic: proposal.partition.topic, partition: proposal.partition.index,
-      isr: proposal.isr.join(','), code: errorName(code) })
+      topic: proposal.partition.topic,
+      partition: proposal.partition.index,
+      isr: proposal.isr.join(','),
+      code: errorName(code)
+    })
     if (code === ErrorCode.INELIGIBLE_REPLICA) {
       proposal.partition.leader?.isrRefused()
       return false
@@ -124,7 +146,9 @@ export class IsrUpdates {
       leaderEpoch: proposal.leaderEpoch,
       partitionEpoch: proposal.partitionEpoch,
       newIsr: proposal.isr.map((brokerId) => ({
-        brokerId, brokerEpoch: this.#brokerEpochFor(proposal.partition, brokerId) }))
+        brokerId,
+        brokerEpoch: this.#brokerEpochFor(proposal.partition, brokerId)
+      }))
     }
   }
 
@@ -139,6 +163,9 @@ export class IsrUpdates {
 /** False when the partition changed after the proposal was made: its result is dropped. */
 function isCurrent(proposal: Proposal): boolean {
   const { partition } = proposal
-  return partition.leader?.proposedIsr === proposal.isr && partition.leaderEpoch === proposal.leaderEpoch
-    && partition.image.partitionEpoch === proposal.partitionEpoch
+  return (
+    partition.leader?.proposedIsr === proposal.isr &&
+    partition.leaderEpoch === proposal.leaderEpoch &&
+    partition.image.partitionEpoch === proposal.partitionEpoch
+  )
 }

@@ -26,17 +26,31 @@ export interface FollowerState {
 /** `caughtUpMs` is now for a member of the ISR, which gets a full replica.lag.time.max.ms to subscribe, else 0. */
 export function newFollower(id: number, caughtUpMs: number): FollowerState {
   return {
-    id, ackOffset: -1, logStartOffset: -1, brokerEpoch: -1, lastCaughtUpMs: caughtUpMs, sampleEnd: 0, sampleMs: 0,
-    closeSinceMs: undefined, isSilent: false }
+    id,
+    ackOffset: -1,
+    logStartOffset: -1,
+    brokerEpoch: -1,
+    lastCaughtUpMs: caughtUpMs,
+    sampleEnd: 0,
+    sampleMs: 0,
+    closeSinceMs: undefined,
+    isSilent: false
+  }
 }
 
 /**
  * `leaderEnd` is the leader's log end offset now. A sample is kept until the follower has reached it: with a new sample
  * at each acknowledgement, a follower that is always one sync behind would never count as caught up.
  */
-export function recordAck(follower: FollowerState, ack: {
-  readonly offset: number; readonly logStartOffset: number; readonly leaderEnd: number; readonly nowMs: number
-}): void {
+export function recordAck(
+  follower: FollowerState,
+  ack: {
+    readonly offset: number
+    readonly logStartOffset: number
+    readonly leaderEnd: number
+    readonly nowMs: number
+  }
+): void {
   follower.isSilent = false
   follower.ackOffset = Math.max(follower.ackOffset, ack.offset)
   follower.logStartOffset = Math.max(follower.logStartOffset, ack.logStartOffset)
@@ -105,12 +119,13 @@ export function outOfSync(from: {
   readonly lagMaxMs: number
   readonly minIsr: number
 }): readonly number[] {
-  const behindFor = (lagMs: number) => from.isr.filter((id) => {
-    if (id === from.leaderId) return false
-    const follower = from.followers.get(id)
-    if (follower === undefined) return true
-    return follower.ackOffset < from.leaderEnd && from.nowMs - follower.lastCaughtUpMs > lagMs
-  })
+  const behindFor = (lagMs: number) =>
+    from.isr.filter((id) => {
+      if (id === from.leaderId) return false
+      const follower = from.followers.get(id)
+      if (follower === undefined) return true
+      return follower.ackOffset < from.leaderEnd && from.nowMs - follower.lastCaughtUpMs > lagMs
+    })
   const late = behindFor(from.lagMaxMs)
   return from.isr.length - late.length >= from.minIsr ? late : behindFor(Math.max(from.lagMaxMs, BELOW_MIN_ISR_LAG_MS))
 }
@@ -122,16 +137,24 @@ export function outOfSync(from: {
  * acknowledged something since: below min.insync.replicas the high watermark stands still, so that reaching it is no
  * sign of life.
  */
-export function mayJoinIsr(follower: FollowerState, from: {
-  readonly highWatermark: number
-  readonly epochStartOffset: number
-  readonly logStartOffset: number
-  /** The broker epoch the image names for it; undefined when it is unregistered, fenced, draining or disconnected. */
-  readonly eligibleBrokerEpoch: number | undefined
-}): boolean {
-  return follower.ackOffset >= from.highWatermark && follower.ackOffset >= from.epochStartOffset
-    && follower.logStartOffset >= from.logStartOffset && !follower.isSilent
-    && from.eligibleBrokerEpoch !== undefined && follower.brokerEpoch === from.eligibleBrokerEpoch
+export function mayJoinIsr(
+  follower: FollowerState,
+  from: {
+    readonly highWatermark: number
+    readonly epochStartOffset: number
+    readonly logStartOffset: number
+    /** The broker epoch the image names for it; undefined when it is unregistered, fenced, draining or disconnected. */
+    readonly eligibleBrokerEpoch: number | undefined
+  }
+): boolean {
+  return (
+    follower.ackOffset >= from.highWatermark &&
+    follower.ackOffset >= from.epochStartOffset &&
+    follower.logStartOffset >= from.logStartOffset &&
+    !follower.isSilent &&
+    from.eligibleBrokerEpoch !== undefined &&
+    follower.brokerEpoch === from.eligibleBrokerEpoch
+  )
 }
 
 /** Followers that are behind by at most this part of replica.lag.time.max.ms count as close. */
@@ -146,12 +169,14 @@ const UNAIDED_PART = 1 / 20
  * watermark moves on, and the next wait begins when `lagMaxMs` is over.
  */
 export function isAwaited(
-  follower: FollowerState, { lagMaxMs, nowMs }: { readonly nowMs: number; readonly lagMaxMs: number }): boolean {
+  follower: FollowerState,
+  { lagMaxMs, nowMs }: { readonly nowMs: number; readonly lagMaxMs: number }
+): boolean {
   if (nowMs - follower.lastCaughtUpMs > lagMaxMs * CLOSE_PART) {
     follower.closeSinceMs = undefined
     return false
   }
   follower.closeSinceMs ??= nowMs
-  const part = (nowMs - follower.closeSinceMs) % lagMaxMs / lagMaxMs
+  const part = ((nowMs - follower.closeSinceMs) % lagMaxMs) / lagMaxMs
   return part >= UNAIDED_PART && part < UNAIDED_PART + CLOSE_PART
 }

@@ -23,18 +23,24 @@ export async function lagAt(partition: Partition, offset: number): Promise<Resul
   try {
     const first = await firstRecord(partition, Math.max(offset, logStartOffset), highWatermark)
     return ok({
-      logStartOffset, highWatermark, records: first === undefined ? 0 : highWatermark - first.offset,
-      timestamp: first?.timestamp ?? -1 })
+      logStartOffset,
+      highWatermark,
+      records: first === undefined ? 0 : highWatermark - first.offset,
+      timestamp: first?.timestamp ?? -1
+    })
   } catch (error) {
     if (error instanceof WeirError) return { ok: false, fault: error.fault() }
-    return refuse('KAFKA_STORAGE_ERROR', `the log of ${name} cannot be read: ${(error as Error).message}`,
-      'see the log of this broker')
+    return refuse(
+      'KAFKA_STORAGE_ERROR',
+      `the log of ${name} cannot be read: ${(error as Error).message}`,
+      'see the log of this broker'
+    )
   }
 }
 
 /** Control batches are no records: a reader that has only these before it is not behind. */
 async function firstRecord({ log }: Partition, from: number, endOffset: number) {
-  for (let offset = from; offset < endOffset;) {
+  for (let offset = from; offset < endOffset; ) {
     const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes: 1, atLeastOneBatch: true })
     for (const record of walkRecordsIn(bytes)) if (record.offset >= from) return record
     if (nextOffset <= offset) return undefined

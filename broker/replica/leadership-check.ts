@@ -42,15 +42,21 @@ export class Leadership {
     return this.#next
   }
 
-  get #leads(): boolean { return this.#leader !== undefined && this.#partition.leader === this.#leader }
+  get #leads(): boolean {
+    return this.#leader !== undefined && this.#partition.leader === this.#leader
+  }
 
   /** Only a member of the maximal ISR can have been elected. */
-  get #others(): readonly number[] { return this.#leads ? this.#leader!.otherMembers : [] }
+  get #others(): readonly number[] {
+    return this.#leads ? this.#leader!.otherMembers : []
+  }
 
   async #askNext(before: Promise<boolean> | undefined): Promise<boolean> {
     await before
     // Whoever calls in this turn shares the answer.
-    await new Promise<void>((resolve) => { this.#needs.timers.soon(resolve) })
+    await new Promise<void>((resolve) => {
+      this.#needs.timers.soon(resolve)
+    })
     this.#asking = this.#next
     this.#next = undefined
     const answers = await Promise.all(this.#others.map((id) => this.#isUnopposedBy(id)))

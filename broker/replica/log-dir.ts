@@ -41,7 +41,16 @@ export async function describeLogDir({ access, replicas, disk, dir }: LogDirNeed
     throw error
   })
   return {
-    path: dir, ...space,
-    replicas: replicas.partitions().map(({ topic, index, log, offsetLag }) => (
-      { topic, partition: index, sizeBytes: log.sizeBytes, offsetLag, compaction: log.compaction.progress ?? null })) }
+    path: dir,
+    ...space,
+    replicas: replicas
+      .partitions()
+      .map(({ topic, index, log, offsetLag }) => ({
+        topic,
+        partition: index,
+        sizeBytes: log.sizeBytes,
+        offsetLag,
+        compaction: log.compaction.progress ?? null
+      }))
+  }
 }

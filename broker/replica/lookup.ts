@@ -4,7 +4,16 @@ import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { hiddenTopicIdFault } from '../../src/access/visible-topics.ts'
 import {
-  ErrorCode, errorName, fault, ok, refuse, refuseWith, type ErrorName, type Fault, type LeaderHint, type Result
+  ErrorCode,
+  errorName,
+  fault,
+  ok,
+  refuse,
+  refuseWith,
+  type ErrorName,
+  type Fault,
+  type LeaderHint,
+  type Result
 } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -27,8 +36,7 @@ export interface Wanted {
 }
 
 /** Nobody gets a partition without saying who wants it, and for what: `who` must be allowed to do `action`. */
-export function findLeader(
-  needs: LookupNeeds, who: Principal, action: ActionName, wanted: Wanted): Result<Partition> {
+export function findLeader(needs: LookupNeeds, who: Principal, action: ActionName, wanted: Wanted): Result<Partition> {
   const found = findReplica(needs, who, action, wanted)
   const code = found.ok ? found.value.checkLeader(wanted.leaderEpoch) : 0
   if (!found.ok || code === 0) return found
@@ -42,7 +50,11 @@ export function findLeader(
 export type ReadScope = 'leader' | 'replica' | 'log end'
 
 export function findReadable(
-  needs: LookupNeeds, reader: Principal, wanted: Wanted, scope: ReadScope): Result<Partition> {
+  needs: LookupNeeds,
+  reader: Principal,
+  wanted: Wanted,
+  scope: ReadScope
+): Result<Partition> {
   if (scope === 'leader') return findLeader(needs, reader, 'fetch', wanted)
   const found = findReplica(needs, reader, 'fetch', wanted)
   const code = found.ok ? found.value.checkReplica(wanted.leaderEpoch) : 0
@@ -52,7 +64,11 @@ export function findReadable(
 
 /** Any replica on this broker. */
 export function findReplica(
-  needs: LookupNeeds, who: Principal, action: ActionName, wanted: Omit<Wanted, 'leaderEpoch'>): Result<Partition> {
+  needs: LookupNeeds,
+  who: Principal,
+  action: ActionName,
+  wanted: Omit<Wanted, 'leaderEpoch'>
+): Result<Partition> {
   const image = needs.image()
   if (image.offset < 0) {
     return refuse('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry')
@@ -67,33 +83,42 @@ export function findReplica(
     return refuseWith(hidesName ? hiddenTopicIdFault(requestedId) : refused)
   }
   if (topic === undefined && requestedId !== '') {
-    return refuse('UNKNOWN_TOPIC_ID', `there is no topic with id ${requestedId.slice(0, 100)}`,
-      'it was deleted, or is not known here yet: look for its name again')
+    return refuse(
+      'UNKNOWN_TOPIC_ID',
+      `there is no topic with id ${requestedId.slice(0, 100)}`,
+      'it was deleted, or is not known here yet: look for its name again'
+    )
   }
   if (topic === undefined) {
-    return refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${quote(wanted.topic)}`,
-      '`weir topic list` shows all; `weir topic create` makes one')
+    return refuse(
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      `there is no topic ${quote(wanted.topic)}`,
+      '`weir topic list` shows all; `weir topic create` makes one'
+    )
   }
   if (wanted.partition < 0 || wanted.partition >= topic.partitions.length) {
-    return refuse('UNKNOWN_TOPIC_OR_PARTITION',
-      `topic ${topic.name} has partitions 0 to ${topic.partitions.length - 1}, not ${wanted.partition}`)
+    return refuse(
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      `topic ${topic.name} has partitions 0 to ${topic.partitions.length - 1}, not ${wanted.partition}`
+    )
   }
   needs.replicas.keepAlive()
   const partition = needs.replicas.partition(topic.id, wanted.partition)
   if (partition !== undefined) return ok(partition)
-  return refuseWith(
-    leadershipFault(image, topic.id, { ...wanted, leaderEpoch: -1 }, ErrorCode.NOT_LEADER_OR_FOLLOWER))
+  return refuseWith(leadershipFault(image, topic.id, { ...wanted, leaderEpoch: -1 }, ErrorCode.NOT_LEADER_OR_FOLLOWER))
 }
 
 /** The fault for `code`, with the partition's leader as a hint. */
-export function leadershipFault(
-  image: MetadataImage, topicId: string, wanted: Wanted, code: number): Fault {
+export function leadershipFault(image: MetadataImage, topicId: string, wanted: Wanted, code: number): Fault {
   const leader = leaderHint(image, topicId, wanted.partition)
   const name = errorName(code)
   const known = leader !== undefined && leader.id >= 0
   if (name === 'NOT_LEADER_OR_FOLLOWER' && !known) {
-    return fault('LEADER_NOT_AVAILABLE', `${wanted.topic}-${wanted.partition} has no leader now`,
-      'retry; `weir partition list --unhealthy` shows which replicas are missing')
+    return fault(
+      'LEADER_NOT_AVAILABLE',
+      `${wanted.topic}-${wanted.partition} has no leader now`,
+      'retry; `weir partition list --unhealthy` shows which replicas are missing'
+    )
   }
   const hint = known ? `ask broker ${leader.id} at ${leader.address}` : undefined
   return { ...fault(name, explain(name, wanted, leader), hint), ...(leader === undefined ? {} : { leader }) }

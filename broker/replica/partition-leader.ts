@@ -6,7 +6,14 @@ import type { PartitionImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger } from '../../src/ports.ts'
 import type { AppendResult, PartitionLog } from '../log/partition-log.ts'
 import {
-  highWatermark, isAwaited, lowWatermark, mayJoinIsr, newFollower, outOfSync, recordAck, type FollowerState
+  highWatermark,
+  isAwaited,
+  lowWatermark,
+  mayJoinIsr,
+  newFollower,
+  outOfSync,
+  recordAck,
+  type FollowerState
 } from './isr.ts'
 import { Purgatory, type WaiterLimit, type Wake } from './purgatory.ts'
 import type { Watchers } from './watchers.ts'
@@ -83,22 +90,30 @@ export class PartitionLeader {
     }
   }
 
-  get followers(): ReadonlyMap<number, FollowerState> { return this.#followers }
+  get followers(): ReadonlyMap<number, FollowerState> {
+    return this.#followers
+  }
   /** The ISR proposed to the controller and not yet decided. */
-  get proposedIsr(): readonly number[] | undefined { return this.#proposedIsr }
+  get proposedIsr(): readonly number[] | undefined {
+    return this.#proposedIsr
+  }
 
   /** The maximal ISR, which is the committed one and proposed additions, without this broker. */
   get otherMembers(): readonly number[] {
-    const members = new Set([...this.#partition.image.isr, ...this.#proposedIsr ?? []])
+    const members = new Set([...this.#partition.image.isr, ...(this.#proposedIsr ?? [])])
     members.delete(this.#needs.brokerId)
     return [...members]
   }
 
   /** Until the high watermark has passed the start of the epoch, more may be committed than this leader knows. */
-  get knowsCommittedEnd(): boolean { return this.#partition.log.highWatermark >= this.epochStartOffset }
+  get knowsCommittedEnd(): boolean {
+    return this.#partition.log.highWatermark >= this.epochStartOffset
+  }
 
   /** True when acks=all can be promised now. */
-  get hasMinIsr(): boolean { return this.#partition.image.isr.length >= this.#partition.minIsr }
+  get hasMinIsr(): boolean {
+    return this.#partition.image.isr.length >= this.#partition.minIsr
+  }
 
   /** How long records have been waiting without any being committed; 0 when all are committed. */
   get stalledMs(): number {
@@ -107,7 +122,9 @@ export class PartitionLeader {
   }
 
   /** False while too many requests wait: `awaitHighWatermark` would refuse. */
-  get mayWait(): boolean { return !this.#produces.isFull }
+  get mayWait(): boolean {
+    return !this.#produces.isFull
+  }
 
   start(): void {
     this.#needs.unsettled.add(this)
@@ -178,7 +195,9 @@ export class PartitionLeader {
     assert(offset <= log.highWatermark, 'only committed records are deleted')
     log.deleteRecordsBefore(offset)
     const cancel = this.#deletions.park(log.logStartOffset, wake)
-    void log.saveLogStart().then(() => { this.completeDeletions() })
+    void log.saveLogStart().then(() => {
+      this.completeDeletions()
+    })
     return cancel
   }
 
@@ -186,9 +205,15 @@ export class PartitionLeader {
   completeDeletions(): void {
     if (this.#deletions.isEmpty) return
     const { image, log } = this.#partition
-    const members = [...image.isr, ...this.#proposedIsr ?? []]
-    this.#deletions.reach(lowWatermark({
-      leaderId: this.#needs.brokerId, ownStart: log.savedLogStart, members, followers: this.#followers }))
+    const members = [...image.isr, ...(this.#proposedIsr ?? [])]
+    this.#deletions.reach(
+      lowWatermark({
+        leaderId: this.#needs.brokerId,
+        ownStart: log.savedLogStart,
+        members,
+        followers: this.#followers
+      })
+    )
   }
 
   /** Call it after every change on which the high watermark depends. */
@@ -196,8 +221,13 @@ export class PartitionLeader {
     this.completeDeletions()
     const { ackableEnd, image, log, minIsr, watchers } = this.#partition
     const offset = highWatermark({
-      leaderId: this.#needs.brokerId, ownEnd: ackableEnd, isr: image.isr,
-      additions: this.#proposedIsr ?? this.#awaited(), minIsr, followers: this.#followers })
+      leaderId: this.#needs.brokerId,
+      ownEnd: ackableEnd,
+      isr: image.isr,
+      additions: this.#proposedIsr ?? this.#awaited(),
+      minIsr,
+      followers: this.#followers
+    })
     if (offset === undefined || offset <= log.highWatermark) return
     log.setHighWatermark(offset)
     this.#progressMs = this.#needs.clock.monotonicMs()
@@ -213,8 +243,11 @@ export class PartitionLeader {
     const nowMs = clock.monotonicMs()
     return replicas.filter((id) => {
       const follower = isr.includes(id) ? undefined : this.#followers.get(id)
-      return follower !== undefined && follower.brokerEpoch === this.#needs.eligibleBrokerEpoch(id)
-        && isAwaited(follower, { nowMs, lagMaxMs })
+      return (
+        follower !== undefined &&
+        follower.brokerEpoch === this.#needs.eligibleBrokerEpoch(id) &&
+        isAwaited(follower, { nowMs, lagMaxMs })
+      )
     })
   }
 
@@ -253,7 +286,12 @@ export class PartitionLeader {
     const leaderEnd = log.logEndOffset
     if (ack.offset > leaderEnd) {
       this.#needs.logger.error('acknowledgement beyond the log end offset ignored', {
-        topic, partition: index, replica: ack.replicaId, offset: ack.offset, leaderEnd })
+        topic,
+        partition: index,
+        replica: ack.replicaId,
+        offset: ack.offset,
+        leaderEnd
+      })
       return
     }
     this.#needs.unsettled.add(this)
@@ -272,28 +310,51 @@ export class PartitionLeader {
   checkIsr(): void {
     if (this.#proposedIsr !== undefined) return
     this.advanceHighWatermark()
-    const { image: { isr }, index, log, minIsr, topic } = this.#partition
+    const {
+      image: { isr },
+      index,
+      log,
+      minIsr,
+      topic
+    } = this.#partition
     // Lag counts only up to the controller's last response. To a leader that receives nothing every follower seems to
     // lag, and it would remove the replicas that have to take over from it.
     const late = outOfSync({
-      leaderId: this.#needs.brokerId, leaderEnd: log.logEndOffset, isr, followers: this.#followers,
-      nowMs: this.#needs.lastControllerResponseMs(), lagMaxMs: this.#needs.lagMaxMs, minIsr })
+      leaderId: this.#needs.brokerId,
+      leaderEnd: log.logEndOffset,
+      isr,
+      followers: this.#followers,
+      nowMs: this.#needs.lastControllerResponseMs(),
+      lagMaxMs: this.#needs.lagMaxMs,
+      minIsr
+    })
     if (late.length === 0) {
       this.#expandIsr()
       if (this.#isSettled) this.#needs.unsettled.delete(this)
       return
     }
     this.#needs.logger.warn('followers lag: asks to shrink the ISR', {
-      topic, partition: index, late: late.join(','), isr: isr.join(',') })
+      topic,
+      partition: index,
+      late: late.join(','),
+      isr: isr.join(',')
+    })
     for (const follower of this.#followers.values()) follower.isSilent ||= late.includes(follower.id)
     this.#propose(isr.filter((id) => !late.includes(id)))
   }
 
   /** All members have all records, and no other follower has subscribed: time alone changes nothing. */
   get #isSettled(): boolean {
-    const { image: { isr }, log } = this.#partition
-    return this.#proposedIsr === undefined && [...this.#followers.values()].every(({ ackOffset, id }) => (
-      isr.includes(id) ? ackOffset === log.logEndOffset : ackOffset < 0))
+    const {
+      image: { isr },
+      log
+    } = this.#partition
+    return (
+      this.#proposedIsr === undefined &&
+      [...this.#followers.values()].every(({ ackOffset, id }) =>
+        isr.includes(id) ? ackOffset === log.logEndOffset : ackOffset < 0
+      )
+    )
   }
 
   /** The controller refused the proposal. The next acknowledgement or check proposes again. */
@@ -312,9 +373,16 @@ export class PartitionLeader {
     }
     const joining: number[] = []
     for (const follower of this.#followers.values()) {
-      if (!image.isr.includes(follower.id) && mayJoinIsr(follower, {
-        highWatermark: log.highWatermark, epochStartOffset: this.epochStartOffset, logStartOffset: log.logStartOffset,
-        eligibleBrokerEpoch: this.#needs.eligibleBrokerEpoch(follower.id) })) joining.push(follower.id)
+      if (
+        !image.isr.includes(follower.id) &&
+        mayJoinIsr(follower, {
+          highWatermark: log.highWatermark,
+          epochStartOffset: this.epochStartOffset,
+          logStartOffset: log.logStartOffset,
+          eligibleBrokerEpoch: this.#needs.eligibleBrokerEpoch(follower.id)
+        })
+      )
+        joining.push(follower.id)
     }
     if (joining.length > 0) this.#propose([...image.isr, ...joining])
   }
@@ -325,4 +393,6 @@ export class PartitionLeader {
   }
 }
 
-function nothingToCancel(): void { /* woken at once */ }
+function nothingToCancel(): void {
+  /* woken at once */
+}

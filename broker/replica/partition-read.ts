@@ -11,7 +11,9 @@ import type { Partition } from './partition.ts'
 
 export interface ReadNeeds extends LookupNeeds, Pick<Ports, 'onInternalError'> {}
 
-export interface ReadFrom extends Wanted { readonly offset: number }
+export interface ReadFrom extends Wanted {
+  readonly offset: number
+}
 
 /** `committed`: nothing of a transaction that is open, and a list of those that were aborted. */
 export type Isolation = 'committed' | 'uncommitted'
@@ -60,10 +62,12 @@ const NONE_ABORTED: readonly AbortedTransaction[] = []
 export function checkRange(partition: Partition, offset: number): Fault | undefined {
   const { log } = partition
   if (offset >= log.logStartOffset && offset <= log.logEndOffset) return undefined
-  return fault('OFFSET_OUT_OF_RANGE',
-    `offset ${offset} is outside ${log.logStartOffset} to ${log.highWatermark} of `
-      + `${partition.topic}-${partition.index}`,
-    'start from `start` or `end`')
+  return fault(
+    'OFFSET_OUT_OF_RANGE',
+    `offset ${offset} is outside ${log.logStartOffset} to ${log.highWatermark} of ` +
+      `${partition.topic}-${partition.index}`,
+    'start from `start` or `end`'
+  )
 }
 
 /** Never rejects: an unexpected error becomes the `fault` of the outcome. */
@@ -73,9 +77,19 @@ export async function readPartition(needs: ReadNeeds, from: ReadFrom, limits: Re
   } catch (error) {
     if (error instanceof DamageError) return refused(from, damageFault(from.topic, from.partition, error))
     needs.onInternalError(error, {
-      request: 'fetch', topic: from.topic, partition: from.partition, offset: from.offset })
-    return refused(from, fault('KAFKA_STORAGE_ERROR',
-      `${from.topic}-${from.partition} cannot be read at ${from.offset}`, 'see the log of this broker'))
+      request: 'fetch',
+      topic: from.topic,
+      partition: from.partition,
+      offset: from.offset
+    })
+    return refused(
+      from,
+      fault(
+        'KAFKA_STORAGE_ERROR',
+        `${from.topic}-${from.partition} cannot be read at ${from.offset}`,
+        'see the log of this broker'
+      )
+    )
   }
 }
 
@@ -89,16 +103,20 @@ async function read(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promi
   const { generation } = log.aborted
   const range = checkRange(partition, from.offset)
   if (range !== undefined) return refused(from, range, partition)
-  const endOffset = scope === 'log end' ? log.logEndOffset
-    : isolation === 'committed' ? log.lastStableOffset : log.highWatermark
+  const endOffset =
+    scope === 'log end' ? log.logEndOffset : isolation === 'committed' ? log.lastStableOffset : log.highWatermark
   const parts: Uint8Array[] = []
   let bytes = 0
   let nextOffset = from.offset
   let hasWaited = false
   while (nextOffset < endOffset && bytes < maxBytes) {
     let got = log.read({
-      offset: nextOffset, endOffset, maxBytes: maxBytes - bytes, atLeastOneBatch: atLeastOneBatch && bytes === 0,
-      borrows })
+      offset: nextOffset,
+      endOffset,
+      maxBytes: maxBytes - bytes,
+      atLeastOneBatch: atLeastOneBatch && bytes === 0,
+      borrows
+    })
     if (got instanceof Promise) {
       hasWaited = true
       try {
@@ -121,23 +139,42 @@ async function read(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promi
   const rangeNow = bytes === 0 ? checkRange(partition, from.offset) : undefined
   if (rangeNow !== undefined) return refused(from, rangeNow, partition)
   return {
-    fault: undefined, highWatermark: log.highWatermark, lastStableOffset: log.lastStableOffset,
-    logStartOffset: log.logStartOffset, parts, bytes, nextOffset,
+    fault: undefined,
+    highWatermark: log.highWatermark,
+    lastStableOffset: log.lastStableOffset,
+    logStartOffset: log.logStartOffset,
+    parts,
+    bytes,
+    nextOffset,
     aborted: isolation === 'committed' && bytes > 0 ? log.aborted.within(from.offset, nextOffset) : NONE_ABORTED,
     // A read that finds nothing although the first batch is allowed means that the log is closing.
     isFull: nextOffset < endOffset && (bytes > 0 || !atLeastOneBatch)
   }
 }
 
-function isUnchanged(needs: ReadNeeds, from: ReadFrom, { reader, scope }: ReadLimits, before: {
-  readonly partition: Partition; readonly leaderEpoch: number }): boolean {
+function isUnchanged(
+  needs: ReadNeeds,
+  from: ReadFrom,
+  { reader, scope }: ReadLimits,
+  before: {
+    readonly partition: Partition
+    readonly leaderEpoch: number
+  }
+): boolean {
   const found = findReadable(needs, reader, from, scope)
   return found.ok && found.value === before.partition && found.value.leaderEpoch === before.leaderEpoch
 }
 
 function refused({ offset }: ReadFrom, why: Fault, partition?: Partition): FetchOutcome {
   return {
-    fault: why, highWatermark: partition?.log.highWatermark ?? -1, lastStableOffset: -1,
-    logStartOffset: partition?.log.logStartOffset ?? -1, aborted: NONE_ABORTED, parts: [], bytes: 0,
-    nextOffset: offset, isFull: false }
+    fault: why,
+    highWatermark: partition?.log.highWatermark ?? -1,
+    lastStableOffset: -1,
+    logStartOffset: partition?.log.logStartOffset ?? -1,
+    aborted: NONE_ABORTED,
+    parts: [],
+    bytes: 0,
+    nextOffset: offset,
+    isFull: false
+  }
 }

@@ -46,8 +46,12 @@ export class Partition {
   onAckable: (() => void) | undefined
 
   constructor(of: {
-    readonly topicId: string; readonly topic: string; readonly index: number
-    readonly log: PartitionLog; readonly config: TopicConfig; readonly image: PartitionImage
+    readonly topicId: string
+    readonly topic: string
+    readonly index: number
+    readonly log: PartitionLog
+    readonly config: TopicConfig
+    readonly image: PartitionImage
     readonly needs: PartitionNeeds
   }) {
     this.topicId = of.topicId
@@ -62,7 +66,9 @@ export class Partition {
       else this.#leader.advanceHighWatermark()
     }
     this.log.compaction.purgeLimit = () => this.#leader?.purgeLimit ?? Infinity
-    this.log.onStartMoved = () => { this.watchers.logStartMoved() }
+    this.log.onStartMoved = () => {
+      this.watchers.logStartMoved()
+    }
     this.log.onStartSaved = () => {
       if (this.#leader === undefined) this.onAckable?.()
       else this.#leader.completeDeletions()
@@ -74,16 +80,28 @@ export class Partition {
   }
 
   get recompression(): BatchRecompression {
-    return this.#recompression ??= new BatchRecompression(this.#needs.recompress)
+    return (this.#recompression ??= new BatchRecompression(this.#needs.recompress))
   }
 
-  get admission(): TransactionAdmission { return this.#admission ??= new TransactionAdmission(this.log) }
+  get admission(): TransactionAdmission {
+    return (this.#admission ??= new TransactionAdmission(this.log))
+  }
   /** Defined only while this replica leads. */
-  get leader(): PartitionLeader | undefined { return this.#leader }
-  get role(): Role { return this.#leader !== undefined ? 'leader' : this.#isFollower ? 'follower' : 'offline' }
-  get config(): TopicConfig { return this.#config }
-  get image(): PartitionImage { return this.#image }
-  get leaderEpoch(): number { return this.#image.leaderEpoch }
+  get leader(): PartitionLeader | undefined {
+    return this.#leader
+  }
+  get role(): Role {
+    return this.#leader !== undefined ? 'leader' : this.#isFollower ? 'follower' : 'offline'
+  }
+  get config(): TopicConfig {
+    return this.#config
+  }
+  get image(): PartitionImage {
+    return this.#image
+  }
+  get leaderEpoch(): number {
+    return this.#image.leaderEpoch
+  }
 
   /** Exclusive end of what this replica may acknowledge: durable, or with flush.mode=replicated only appended. */
   get ackableEnd(): number {
@@ -95,7 +113,9 @@ export class Partition {
   }
 
   /** Number of committed records, as the leader last told, that this replica does not have yet. */
-  get offsetLag(): number { return Math.max(this.#leaderHighWatermark - this.log.logEndOffset, 0) }
+  get offsetLag(): number {
+    return Math.max(this.#leaderHighWatermark - this.log.logEndOffset, 0)
+  }
 
   setConfig(config: TopicConfig): void {
     this.#config = config
@@ -103,10 +123,14 @@ export class Partition {
   }
 
   /** 0, or why this replica cannot act as leader for a caller that believes in `leaderEpoch` (-1 = unchecked). */
-  checkLeader(leaderEpoch: number): number { return this.#check(leaderEpoch, this.#leader !== undefined) }
+  checkLeader(leaderEpoch: number): number {
+    return this.#check(leaderEpoch, this.#leader !== undefined)
+  }
 
   /** The same for a reader that any replica may serve. */
-  checkReplica(leaderEpoch: number): number { return this.#check(leaderEpoch, this.role !== 'offline') }
+  checkReplica(leaderEpoch: number): number {
+    return this.#check(leaderEpoch, this.role !== 'offline')
+  }
 
   #check(leaderEpoch: number, serves: boolean): number {
     if (leaderEpoch >= 0 && leaderEpoch < this.#image.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
@@ -130,11 +154,17 @@ export class Partition {
       // to there, so these records must survive a crash.
       if (this.log.highWatermark > this.ackableEnd) await this.log.flushNow()
       if (!this.#canTakeRole(image)) return
-      const leader = new PartitionLeader(this, this.#needs, (isr) => { this.#needs.proposeIsr(this, isr) })
+      const leader = new PartitionLeader(this, this.#needs, (isr) => {
+        this.#needs.proposeIsr(this, isr)
+      })
       this.#leader = leader
       this.#needs.logger[logLevel]('leads partition', {
-        topic: this.topic, partition: this.index, leaderEpoch: image.leaderEpoch,
-        epochStartOffset: leader.epochStartOffset, highWatermark: this.log.highWatermark })
+        topic: this.topic,
+        partition: this.index,
+        leaderEpoch: image.leaderEpoch,
+        epochStartOffset: leader.epochStartOffset,
+        highWatermark: this.log.highWatermark
+      })
       leader.start()
       // Wakes readers that came before this replica led.
       this.watchers.highWatermarkMoved()
@@ -153,8 +183,10 @@ export class Partition {
   /** A change within one leader epoch: ISR, replicas. Older or repeated partition epochs are ignored (KAFKA-13790). */
   update(image: PartitionImage): void {
     if (image.partitionEpoch <= this.#image.partitionEpoch) return
-    assert(image.leaderEpoch === this.#image.leaderEpoch,
-      `update within leader epoch ${this.#image.leaderEpoch}, got ${image.leaderEpoch}`)
+    assert(
+      image.leaderEpoch === this.#image.leaderEpoch,
+      `update within leader epoch ${this.#image.leaderEpoch}, got ${image.leaderEpoch}`
+    )
     this.#image = image
     this.#leader?.imageChanged()
   }
@@ -174,7 +206,9 @@ export class Partition {
   }
 
   /** False when a newer image came while the transition waited. */
-  #canTakeRole(image: PartitionImage): boolean { return this.#image === image && !this.log.offline }
+  #canTakeRole(image: PartitionImage): boolean {
+    return this.#image === image && !this.log.offline
+  }
 
   // ---- follower -------------------------------------------------------------------------------------------
 

@@ -8,12 +8,23 @@ import type { Partition } from './partition.ts'
  * Undefined when the consumer should read here.
  */
 export function findPreferredReadReplica(
-  image: MetadataImage, partition: Partition, brokerId: number, rack: string, offset: number): number | undefined {
+  image: MetadataImage,
+  partition: Partition,
+  brokerId: number,
+  rack: string,
+  offset: number
+): number | undefined {
   if (rack === '' || partition.leader === undefined || image.brokers.get(brokerId)?.rack === rack) return undefined
   return partition.image.isr.find((id) => {
     const broker = image.brokers.get(id)
     const follower = partition.leader?.followers.get(id)
-    return isActive(broker) && broker.rack === rack && broker.kafkaAddress !== ''
-      && follower !== undefined && follower.ackOffset >= offset && follower.logStartOffset <= offset
+    return (
+      isActive(broker) &&
+      broker.rack === rack &&
+      broker.kafkaAddress !== '' &&
+      follower !== undefined &&
+      follower.ackOffset >= offset &&
+      follower.logStartOffset <= offset
+    )
   })
 }

@@ -18,7 +18,10 @@ import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
 import type { ConversionFault } from './record-conversion.ts'
 import type {
-  JoinTransaction, TransactionalProducer, TransactionGuard, TransactionName
+  JoinTransaction,
+  TransactionalProducer,
+  TransactionGuard,
+  TransactionName
 } from './transaction-admission.ts'
 
 export interface ProduceNeeds extends LookupNeeds, BoundaryNeeds {
@@ -65,13 +68,18 @@ export interface ProduceOutcome {
  * fault after the append (timeout, leadership lost) leaves the outcome unknown: the batch may still commit.
  */
 export function produce(
-  needs: ProduceNeeds, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void): void {
+  needs: ProduceNeeds,
+  request: ProduceRequest,
+  done: (outcomes: ProduceOutcome[]) => void
+): void {
   if (request.acks !== 0 && request.acks !== 1 && request.acks !== -1) {
     const refused = fault('INVALID_REQUIRED_ACKS', `acks=${request.acks}: expected 0, 1 or -1 (all)`)
-    done(request.partitions.map((wanted) => {
-      const found = findLeader(needs, request.principal, 'produce', wanted)
-      return refusedOutcome(!found.ok ? found.fault : wanted.batch instanceof Uint8Array ? refused : wanted.batch)
-    }))
+    done(
+      request.partitions.map((wanted) => {
+        const found = findLeader(needs, request.principal, 'produce', wanted)
+        return refusedOutcome(!found.ok ? found.fault : wanted.batch instanceof Uint8Array ? refused : wanted.batch)
+      })
+    )
     return
   }
   needs.quotas.use(request, 'producer_byte_rate', bytesOf(request))
@@ -87,7 +95,11 @@ function bytesOf({ partitions }: ProduceRequest): number {
 }
 
 function append(
-  needs: ProduceNeeds, request: ProduceRequest, wanted: ProducePartition, pending: PendingProduce, index: number
+  needs: ProduceNeeds,
+  request: ProduceRequest,
+  wanted: ProducePartition,
+  pending: PendingProduce,
+  index: number
 ): void {
   const { batch } = wanted
   const found = findLeader(needs, request.principal, 'produce', wanted)
@@ -107,12 +119,19 @@ function append(
   const queue = needs.replicas.expansionQueue
   if (!isOverBudget && !queue.has(partition)) return admit(needs, request, valid, pending, index)
   const guard = guardTransaction(valid)
-  const full = queue.defer(partition, batch.length, pending.boundary.guard(() => {
-    const rejected = guard?.release() ?? pending.failure ?? checkSameLeader(needs, request, valid)
-      ?? (isOverBudget ? validate(needs, partition, batch) : undefined)
-    if (rejected === undefined) admit(needs, request, valid, pending, index)
-    else pending.settle(index, rejectAfterWait(valid, rejected))
-  }))
+  const full = queue.defer(
+    partition,
+    batch.length,
+    pending.boundary.guard(() => {
+      const rejected =
+        guard?.release() ??
+        pending.failure ??
+        checkSameLeader(needs, request, valid) ??
+        (isOverBudget ? validate(needs, partition, batch) : undefined)
+      if (rejected === undefined) admit(needs, request, valid, pending, index)
+      else pending.settle(index, rejectAfterWait(valid, rejected))
+    })
+  )
   if (full === undefined) return
   guard?.release()
   pending.settle(index, rejectAfterWait(valid, full))
@@ -133,7 +152,12 @@ function validate(needs: ProduceNeeds, { config }: Partition, batch: Uint8Array)
 
 /** Stores a valid batch once its transaction, if it has one, includes the partition. */
 function admit(
-  needs: ProduceNeeds, request: ProduceRequest, valid: ValidBatch, pending: PendingProduce, index: number): void {
+  needs: ProduceNeeds,
+  request: ProduceRequest,
+  valid: ValidBatch,
+  pending: PendingProduce,
+  index: number
+): void {
   const { batch, partition } = valid
   if (!isTransactional(batch)) return store(needs, request, valid, pending, index)
   const { transaction } = request
@@ -144,16 +168,24 @@ function admit(
   if (!partition.admission.mustWait(producer)) return store(needs, request, valid, pending, index)
   const knownEpoch = partition.log.producer(producer.producerId)?.epoch ?? -1
   if (producer.producerEpoch < knownEpoch) {
-    return pending.settle(index, fault('INVALID_PRODUCER_EPOCH',
-      `producer fenced: epoch ${producer.producerEpoch} is older than ${knownEpoch}`))
+    return pending.settle(
+      index,
+      fault('INVALID_PRODUCER_EPOCH', `producer fenced: epoch ${producer.producerEpoch} is older than ${knownEpoch}`)
+    )
   }
   const place = { topic: partition.topic, partition: partition.index }
   const join = () => needs.joinTransaction(transaction, producer, place)
-  pending.boundary.spawn(partition.admission.run(producer, join, pending.boundary.guard((why) => {
-    const rejected = why ?? checkSameLeader(needs, request, valid)
-    if (rejected === undefined) store(needs, request, valid, pending, index)
-    else pending.settle(index, rejectAfterWait(valid, rejected))
-  })))
+  pending.boundary.spawn(
+    partition.admission.run(
+      producer,
+      join,
+      pending.boundary.guard((why) => {
+        const rejected = why ?? checkSameLeader(needs, request, valid)
+        if (rejected === undefined) store(needs, request, valid, pending, index)
+        else pending.settle(index, rejectAfterWait(valid, rejected))
+      })
+    )
+  )
 }
 
 function producerOf(batch: Uint8Array): TransactionalProducer {
@@ -168,13 +200,20 @@ function guardTransaction({ batch, partition }: ValidBatch): TransactionGuard | 
  * What was checked before a wait holds only in the same leader epoch of the same partition. Another leader may have
  * written a transaction marker meanwhile, or the name may now belong to a re-created topic.
  */
-function checkSameLeader(needs: ProduceNeeds, { principal }: ProduceRequest, { leader, wanted }: ValidBatch):
-  Fault | undefined {
+function checkSameLeader(
+  needs: ProduceNeeds,
+  { principal }: ProduceRequest,
+  { leader, wanted }: ValidBatch
+): Fault | undefined {
   const found = findLeader(needs, principal, 'produce', wanted)
   if (!found.ok) return found.fault
-  return found.value.leader === leader ? undefined : fault('NOT_LEADER_OR_FOLLOWER',
-    `the leader epoch of ${wanted.topic}-${wanted.partition} changed while the batch waited: nothing was written`,
-    'retry')
+  return found.value.leader === leader
+    ? undefined
+    : fault(
+        'NOT_LEADER_OR_FOLLOWER',
+        `the leader epoch of ${wanted.topic}-${wanted.partition} changed while the batch waited: nothing was written`,
+        'retry'
+      )
 }
 
 /** If the producer will retry, the batches that follow this one must not overtake it. Returns `rejected`. */
@@ -183,8 +222,10 @@ function rejectAfterWait({ batch, partition }: ValidBatch, rejected: Fault): Fau
   return rejected
 }
 
-export const MISSING_TRANSACTIONAL_ID = fault('TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
-  'a batch of a transaction, but the request names no transactional id')
+export const MISSING_TRANSACTIONAL_ID = fault(
+  'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+  'a batch of a transaction, but the request names no transactional id'
+)
 
 interface ValidBatch {
   readonly wanted: ProducePartition
@@ -196,7 +237,12 @@ interface ValidBatch {
 
 /** Compresses a valid batch as the topic wants it, and appends it. */
 function store(
-  needs: ProduceNeeds, request: ProduceRequest, valid: ValidBatch, pending: PendingProduce, index: number): void {
+  needs: ProduceNeeds,
+  request: ProduceRequest,
+  valid: ValidBatch,
+  pending: PendingProduce,
+  index: number
+): void {
   const { batch, partition } = valid
   const { config, recompression } = partition
   const type = config['compression.type']
@@ -206,22 +252,40 @@ function store(
     return pending.settle(index, TOO_MANY_COMPRESS)
   }
   const guard = guardTransaction(valid)
-  pending.boundary.spawn(recompression.run(batch, type, (stored) => {
-    const late = guard?.release()
-    if (!(stored instanceof Uint8Array)) return pending.settle(index, rejectAfterWait(valid, stored))
-    // Compressed by another codec it may be larger.
-    const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(needs, request, valid)
-    if (rejected === undefined) write(needs, request, { ...valid, batch: stored }, pending, index)
-    else pending.settle(index, rejectAfterWait(valid, rejected))
-  }, compressionLevel(config)))
+  pending.boundary.spawn(
+    recompression.run(
+      batch,
+      type,
+      (stored) => {
+        const late = guard?.release()
+        if (!(stored instanceof Uint8Array)) return pending.settle(index, rejectAfterWait(valid, stored))
+        // Compressed by another codec it may be larger.
+        const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(needs, request, valid)
+        if (rejected === undefined) write(needs, request, { ...valid, batch: stored }, pending, index)
+        else pending.settle(index, rejectAfterWait(valid, rejected))
+      },
+      compressionLevel(config)
+    )
+  )
 }
 
 /** Appends a valid batch, compressed as it is to be stored. */
-function write(needs: ProduceNeeds, request: ProduceRequest, { batch, leader, partition, wanted }: ValidBatch,
-  pending: PendingProduce, index: number): void {
+function write(
+  needs: ProduceNeeds,
+  request: ProduceRequest,
+  { batch, leader, partition, wanted }: ValidBatch,
+  pending: PendingProduce,
+  index: number
+): void {
   // Checked before the append: a producer that sends a written batch again may write it twice.
-  const notNow = request.acks !== -1 ? undefined
-    : !leader.hasMinIsr ? notEnoughReplicas(partition) : leader.mayWait ? undefined : TOO_MANY_WAIT
+  const notNow =
+    request.acks !== -1
+      ? undefined
+      : !leader.hasMinIsr
+        ? notEnoughReplicas(partition)
+        : leader.mayWait
+          ? undefined
+          : TOO_MANY_WAIT
   if (notNow !== undefined) {
     partition.log.refusedForNow(batch)
     return pending.settle(index, notNow)
@@ -241,30 +305,49 @@ function write(needs: ProduceNeeds, request: ProduceRequest, { batch, leader, pa
  */
 function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition, batch: Uint8Array): Fault | undefined {
   if (transaction?.startsAtZero !== true || !isTransactional(batch) || baseSequence(batch) === 0) return undefined
-  return log.producer(producerId(batch)) !== undefined ? undefined : fault('OUT_OF_ORDER_SEQUENCE_NUMBER',
-    `the first batch of producer ${producerId(batch)} has sequence ${baseSequence(batch)}, expected 0`)
+  return log.producer(producerId(batch)) !== undefined
+    ? undefined
+    : fault(
+        'OUT_OF_ORDER_SEQUENCE_NUMBER',
+        `the first batch of producer ${producerId(batch)} has sequence ${baseSequence(batch)}, expected 0`
+      )
 }
 
 function tooLarge(batch: Uint8Array, maxMessageBytes: number): Fault | undefined {
-  return batch.length <= maxMessageBytes ? undefined : fault('MESSAGE_TOO_LARGE',
-    `the batch has ${batch.length} bytes as compression.type stores it, max.message.bytes is ${maxMessageBytes}`,
-    'send smaller batches, or raise max.message.bytes of the topic')
+  return batch.length <= maxMessageBytes
+    ? undefined
+    : fault(
+        'MESSAGE_TOO_LARGE',
+        `the batch has ${batch.length} bytes as compression.type stores it, max.message.bytes is ${maxMessageBytes}`,
+        'send smaller batches, or raise max.message.bytes of the topic'
+      )
 }
 
-const TOO_MANY_COMPRESS = fault('THROTTLING_QUOTA_EXCEEDED',
-  'too many batches of this partition wait to be compressed (compression.type): nothing was written', 'retry later')
+const TOO_MANY_COMPRESS = fault(
+  'THROTTLING_QUOTA_EXCEEDED',
+  'too many batches of this partition wait to be compressed (compression.type): nothing was written',
+  'retry later'
+)
 
-const NOT_FLUSHED = fault('KAFKA_STORAGE_ERROR',
-  'the records were appended, but could not be flushed as flush.messages requires', 'retry with an idempotent producer')
+const NOT_FLUSHED = fault(
+  'KAFKA_STORAGE_ERROR',
+  'the records were appended, but could not be flushed as flush.messages requires',
+  'retry with an idempotent producer'
+)
 
-const TOO_MANY_WAIT = fault('THROTTLING_QUOTA_EXCEEDED',
-  'too many requests wait for replicas (max.parked.requests): nothing was written', 'retry later')
+const TOO_MANY_WAIT = fault(
+  'THROTTLING_QUOTA_EXCEEDED',
+  'too many requests wait for replicas (max.parked.requests): nothing was written',
+  'retry later'
+)
 
 function notEnoughReplicas(partition: Partition): Fault {
-  return fault('NOT_ENOUGH_REPLICAS',
+  return fault(
+    'NOT_ENOUGH_REPLICAS',
     `${partition.topic}-${partition.index} has ${partition.image.isr.length} in-sync replicas, ` +
-    `min.insync.replicas is ${partition.config['min.insync.replicas']}: nothing was written`,
-    'retry when replicas are back; `weir partition list --unhealthy` shows them')
+      `min.insync.replicas is ${partition.config['min.insync.replicas']}: nothing was written`,
+    'retry when replicas are back; `weir partition list --unhealthy` shows them'
+  )
 }
 
 function refusedOutcome(refused: Fault): ProduceOutcome {
@@ -289,7 +372,9 @@ class PendingProduce {
   #failure: Fault | undefined
 
   constructor(needs: ProduceNeeds, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void) {
-    this.boundary = new ErrorBoundary(needs, PLACE, () => { this.#failRemaining(INTERNAL_ERROR) })
+    this.boundary = new ErrorBoundary(needs, PLACE, () => {
+      this.#failRemaining(INTERNAL_ERROR)
+    })
     this.#needs = needs
     this.#request = request
     this.#done = done
@@ -299,41 +384,62 @@ class PendingProduce {
   }
 
   /** Set once the request has timed out or failed as a whole. */
-  get failure(): Fault | undefined { return this.#failure }
+  get failure(): Fault | undefined {
+    return this.#failure
+  }
 
   settle(index: number, refused: Fault): void {
     this.#settle(index, refusedOutcome(refused))
   }
 
-  appended(index: number, partition: Partition, leader: PartitionLeader, wanted: ProducePartition, result: {
-    readonly baseOffset: number; readonly lastOffset: number; readonly logAppendTimeMs: number }): void {
+  appended(
+    index: number,
+    partition: Partition,
+    leader: PartitionLeader,
+    wanted: ProducePartition,
+    result: {
+      readonly baseOffset: number
+      readonly lastOffset: number
+      readonly logAppendTimeMs: number
+    }
+  ): void {
     // A batch may be appended after the deadline, when its compression took long.
     if (this.#finished) return
     const outcome: ProduceOutcome = {
-      fault: undefined, baseOffset: result.baseOffset, logAppendTimeMs: result.logAppendTimeMs,
-      logStartOffset: partition.log.logStartOffset }
+      fault: undefined,
+      baseOffset: result.baseOffset,
+      logAppendTimeMs: result.logAppendTimeMs,
+      logStartOffset: partition.log.logStartOffset
+    }
     if (this.#request.acks === 1 && partition.log.flushSchedule.isOverMessageLimit) {
-      this.boundary.spawn(partition.log.flushTo(result.lastOffset + 1).then((isFlushed) => {
-        this.#settle(index, isFlushed ? outcome : refusedOutcome(NOT_FLUSHED))
-      }))
+      this.boundary.spawn(
+        partition.log.flushTo(result.lastOffset + 1).then((isFlushed) => {
+          this.#settle(index, isFlushed ? outcome : refusedOutcome(NOT_FLUSHED))
+        })
+      )
       return
     }
     if (this.#request.acks !== -1) return this.#settle(index, outcome)
-    const cancel = leader.awaitHighWatermark(result.lastOffset + 1, this.boundary.guard((code) => {
-      if (code !== 0) {
-        outcome.fault = leadershipFault(this.#needs.image(), partition.topicId, wanted, code)
-        outcome.baseOffset = -1
-      }
-      this.#settle(index, outcome)
-    }))
+    const cancel = leader.awaitHighWatermark(
+      result.lastOffset + 1,
+      this.boundary.guard((code) => {
+        if (code !== 0) {
+          outcome.fault = leadershipFault(this.#needs.image(), partition.topicId, wanted, code)
+          outcome.baseOffset = -1
+        }
+        this.#settle(index, outcome)
+      })
+    )
     if (cancel !== undefined) {
       this.#cancels.push(cancel)
       return
     }
     // Other requests took the last places while this one appended.
-    outcome.fault = fault('NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+    outcome.fault = fault(
+      'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
       'too many requests wait for replicas (max.parked.requests): written, but not confirmed',
-      'retry with an idempotent producer')
+      'retry with an idempotent producer'
+    )
     outcome.baseOffset = -1
     this.#settle(index, outcome)
   }
@@ -341,7 +447,10 @@ class PendingProduce {
   /** All appends are done: now only the replicas or the deadline end the request. */
   allAppended(): void {
     if (this.#open === 0) this.#finish()
-    else this.#timer = this.boundary.after(this.#request.timeoutMs, () => { this.#timedOut() })
+    else
+      this.#timer = this.boundary.after(this.#request.timeoutMs, () => {
+        this.#timedOut()
+      })
   }
 
   #settle(index: number, outcome: ProduceOutcome): void {
@@ -352,9 +461,13 @@ class PendingProduce {
   }
 
   #timedOut(): void {
-    this.#failRemaining(fault('REQUEST_TIMED_OUT',
-      `the in-sync replicas did not confirm within timeout_ms=${this.#request.timeoutMs}: the records may still commit`,
-      'retry with an idempotent producer'))
+    this.#failRemaining(
+      fault(
+        'REQUEST_TIMED_OUT',
+        `the in-sync replicas did not confirm within timeout_ms=${this.#request.timeoutMs}: the records may still commit`,
+        'retry with an idempotent producer'
+      )
+    )
   }
 
   #failRemaining(failure: Fault): void {

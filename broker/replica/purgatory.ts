@@ -7,7 +7,10 @@ import { Fifo } from '../../src/base/fifo.ts'
 /** `code` is 0 when the offset was reached. */
 export type Wake = (code: number) => void
 
-interface Parked { readonly endOffset: number; wake: Wake | undefined }
+interface Parked {
+  readonly endOffset: number
+  wake: Wake | undefined
+}
 
 /** Most requests that may wait in a broker, over all partitions (max.parked.requests). */
 export class WaiterLimit {
@@ -18,10 +21,18 @@ export class WaiterLimit {
     this.#bound = bound
   }
 
-  get used(): number { return this.#used }
-  get full(): boolean { return this.#used >= this.#bound }
-  enter(): void { this.#used++ }
-  leave(): void { this.#used-- }
+  get used(): number {
+    return this.#used
+  }
+  get full(): boolean {
+    return this.#used >= this.#bound
+  }
+  enter(): void {
+    this.#used++
+  }
+  leave(): void {
+    this.#used--
+  }
 }
 
 export class Purgatory {
@@ -33,9 +44,13 @@ export class Purgatory {
     this.#parked = new Fifo(bound)
   }
 
-  get isEmpty(): boolean { return this.#parked.length === 0 }
+  get isEmpty(): boolean {
+    return this.#parked.length === 0
+  }
   /** `park` would refuse now. */
-  get isFull(): boolean { return this.#limit.full || this.#parked.full }
+  get isFull(): boolean {
+    return this.#limit.full || this.#parked.full
+  }
 
   /**
    * Calls `wake(0)` once `endOffset` is reached, or `wake(code)` at `fail`. Returns a function that gives up waiting,

@@ -47,7 +47,9 @@ export interface Push {
 }
 
 /** Whole batches, from the position of a subscription on. */
-export interface Read extends Pick<Push, 'bytes' | 'decoded'> { readonly nextOffset: number }
+export interface Read extends Pick<Push, 'bytes' | 'decoded'> {
+  readonly nextOffset: number
+}
 
 export interface PushPolicy {
   /** Exclusive end of the records that the reader may see. */
@@ -109,25 +111,41 @@ export class PushStream {
     this.#boundary = boundary
   }
 
-  get size(): number { return this.#entries.size }
+  get size(): number {
+    return this.#entries.size
+  }
 
   get subscriptions(): Iterable<Subscription> {
     return [...this.#entries.values()].map(({ subscription }) => subscription)
   }
 
-  find(id: number): Subscription | undefined { return this.#entries.get(id)?.subscription }
+  find(id: number): Subscription | undefined {
+    return this.#entries.get(id)?.subscription
+  }
 
   /** The caller has checked leadership and position. A subscription with a known id replaces the former. */
   add(subscription: Subscription): void {
     this.remove(subscription.id)
-    const offsetsMoved = this.#boundary.guard(() => { this.#offsetsMoved(entry) })
+    const offsetsMoved = this.#boundary.guard(() => {
+      this.#offsetsMoved(entry)
+    })
     const entry: Entry = {
-      subscription, reading: false, ended: false,
+      subscription,
+      reading: false,
+      ended: false,
       watcher: {
-        ...(this.#policy.followsAppends ? { appended: this.#boundary.guard(() => { this.#readSoon(entry) }) } : {}),
+        ...(this.#policy.followsAppends
+          ? {
+              appended: this.#boundary.guard(() => {
+                this.#readSoon(entry)
+              })
+            }
+          : {}),
         highWatermarkMoved: offsetsMoved,
         logStartMoved: offsetsMoved,
-        lost: this.#boundary.guard((code) => { this.#end(entry, code) })
+        lost: this.#boundary.guard((code) => {
+          this.#end(entry, code)
+        })
       }
     }
     this.#entries.set(subscription.id, entry)
@@ -180,7 +198,9 @@ export class PushStream {
     this.#schedule()
   }
 
-  get #quotaBytesMax(): number { return this.#policy.quota?.bytesMax() ?? Infinity }
+  get #quotaBytesMax(): number {
+    return this.#policy.quota?.bytesMax() ?? Infinity
+  }
 
   get #mustAwaitRead(): boolean {
     return this.#readsInProgress > 0 && (this.#policy.decode !== undefined || this.#quotaBytesMax < Infinity)
@@ -273,32 +293,42 @@ export class PushStream {
     const endOffset = this.#policy.bound(partition)
     const budget = this.#policy.budget(subscription)
     if (subscription.offset >= endOffset || budget <= 0) return undefined
-    const read = this.#withDecoded(entry, partition.log.read({
-      offset: subscription.offset, endOffset, maxBytes: Math.min(budget, READ_BYTES_MAX, this.#quotaBytesMax),
-      atLeastOneBatch: true, borrows: true }))
+    const read = this.#withDecoded(
+      entry,
+      partition.log.read({
+        offset: subscription.offset,
+        endOffset,
+        maxBytes: Math.min(budget, READ_BYTES_MAX, this.#quotaBytesMax),
+        atLeastOneBatch: true,
+        borrows: true
+      })
+    )
     if (!(read instanceof Promise)) return this.#pushOf(entry, read)
     entry.reading = true
     const { generation } = partition.log.aborted
     this.#readsInProgress++
-    this.#boundary.spawn(read.then(
-      (result) => {
-        this.#readEnded(entry)
-        if (entry.ended || this.#closed) return
-        if (partition.log.aborted.generation !== generation) return this.#readSoon(entry)
-        // Another stream may have used the quota during the read.
-        if (this.#throttleIfAboveQuota()) {
-          giveBack(result.bytes)
-          return this.#readSoon(entry)
+    this.#boundary.spawn(
+      read.then(
+        (result) => {
+          this.#readEnded(entry)
+          if (entry.ended || this.#closed) return
+          if (partition.log.aborted.generation !== generation) return this.#readSoon(entry)
+          // Another stream may have used the quota during the read.
+          if (this.#throttleIfAboveQuota()) {
+            giveBack(result.bytes)
+            return this.#readSoon(entry)
+          }
+          const push = this.#pushOf(entry, result)
+          if (push !== undefined) this.#emit([push])
+        },
+        (error: unknown) => {
+          this.#readEnded(entry)
+          if (!(error instanceof DamageError)) throw error
+          const damage = damageFault(partition.topic, partition.index, error)
+          if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), damage }])
         }
-        const push = this.#pushOf(entry, result)
-        if (push !== undefined) this.#emit([push])
-      },
-      (error: unknown) => {
-        this.#readEnded(entry)
-        if (!(error instanceof DamageError)) throw error
-        const damage = damageFault(partition.topic, partition.index, error)
-        if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), damage }])
-      }))
+      )
+    )
     return undefined
   }
 
@@ -339,7 +369,9 @@ export class PushStream {
       subscription.sentHighWatermark = subscription.partition.log.highWatermark
       subscription.sentLogStart = subscription.partition.log.logStartOffset
     }
-    const whenSent = () => { for (const { bytes } of pushes) giveBack(bytes) }
+    const whenSent = () => {
+      for (const { bytes } of pushes) giveBack(bytes)
+    }
     if (!this.#policy.emit(pushes, whenSent)) this.#blocked = true
   }
 }

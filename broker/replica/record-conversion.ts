@@ -36,13 +36,20 @@ export interface RecordsToConvert {
 /** One batch with the records in order. */
 export function batchFromRecords(input: RecordsToConvert): Uint8Array | Fault {
   const codec = checkedCodec(input)
-  return 'code' in codec ? codec
-    : buildBatch(input.records.map((record) => fromWire(record, input.nowMs)), { codec, ...producerOptions(input) })
+  return 'code' in codec
+    ? codec
+    : buildBatch(
+        input.records.map((record) => fromWire(record, input.nowMs)),
+        { codec, ...producerOptions(input) }
+      )
 }
 
 /** The same without holding the event loop. `pace` is called before each record, and may ask for a pause. */
-export async function batchFromManyRecords(input: RecordsToConvert, recompress: RecompressBatch,
-  pace: (record: WireRecord) => Promise<void> | undefined): Promise<Uint8Array | ConversionFault> {
+export async function batchFromManyRecords(
+  input: RecordsToConvert,
+  recompress: RecompressBatch,
+  pace: (record: WireRecord) => Promise<void> | undefined
+): Promise<Uint8Array | ConversionFault> {
   const codec = checkedCodec(input)
   if ('code' in codec) return codec
   const builder = new BatchBuilder()
@@ -63,21 +70,30 @@ function checkedCodec({ compression, records }: RecordsToConvert): Codec | Fault
   if (records.length === 0) return fault('INVALID_RECORD', 'the record list is empty', 'send at least one record')
   const codec = codecByName(compression === '' ? 'none' : compression)
   if (codec === undefined) {
-    return fault('UNSUPPORTED_COMPRESSION_TYPE', `compression ${JSON.stringify(compression.slice(0, 40))}`,
-      'use none, gzip, snappy, lz4 or zstd')
+    return fault(
+      'UNSUPPORTED_COMPRESSION_TYPE',
+      `compression ${JSON.stringify(compression.slice(0, 40))}`,
+      'use none, gzip, snappy, lz4 or zstd'
+    )
   }
   const wrong = records.find(({ timestamp }) => timestamp < NO_TIMESTAMP || timestamp >= TIMESTAMP_END)
   if (wrong !== undefined) {
-    return fault('INVALID_TIMESTAMP', `timestamp ${wrong.timestamp}: expected -1 to 2^53−2`,
-      'send milliseconds since the Unix epoch, or 0 for the time of the broker')
+    return fault(
+      'INVALID_TIMESTAMP',
+      `timestamp ${wrong.timestamp}: expected -1 to 2^53−2`,
+      'send milliseconds since the Unix epoch, or 0 for the time of the broker'
+    )
   }
   return codec
 }
 
 function fromWire({ headers, key, timestamp, value }: WireRecord, nowMs: number): NewRecord {
   return {
-    key: key ?? null, value: value ?? null, timestamp: timestamp === 0 ? nowMs : timestamp,
-    headers: headers.map((header) => ({ key: header.key, value: header.value ?? null })) }
+    key: key ?? null,
+    value: value ?? null,
+    timestamp: timestamp === 0 ? nowMs : timestamp,
+    headers: headers.map((header) => ({ key: header.key, value: header.value ?? null }))
+  }
 }
 
 function producerOptions({ producer }: RecordsToConvert): BatchOptions {

@@ -66,7 +66,9 @@ export class RecordDecoder {
   }
 
   /** Size of the keys, values and headers of all records so far. */
-  get bytes(): number { return this.#bytes }
+  get bytes(): number {
+    return this.#bytes
+  }
 
   /** Decodes the whole batches in `parts`, all of one partition, as far as the limits allow. */
   *decode(parts: readonly Uint8Array[], range: DecodeRange): Decoding<DecodedRecords> {
@@ -120,13 +122,16 @@ export class RecordDecoder {
     yield
     let plain: Uint8Array | undefined
     const batch = part.subarray(at, at + batchBytes(part, at))
-    yield this.#recompress(batch, 'none').then((result) => { plain = result }, noop)
+    yield this.#recompress(batch, 'none').then((result) => {
+      plain = result
+    }, noop)
     // Either the thread has ended, or the batch is corrupt, which this reports.
     return new RecordWalker(plain ?? batch, 0)
   }
 
-  *#withEncodedHeaders(walker: RecordWalker):
-    Decoding<{ readonly record: WireRecord & WithEncodedHeaders; readonly headerBytes: number }> {
+  *#withEncodedHeaders(
+    walker: RecordWalker
+  ): Decoding<{ readonly record: WireRecord & WithEncodedHeaders; readonly headerBytes: number }> {
     const cursor = walker.headerCursor()
     const { bytes } = cursor
     const encoder = new HeaderEncoder(bytes, walker.headerCount, walker.sizeBytes)
@@ -174,7 +179,8 @@ function toWire({ key, offset, timestamp, value }: RecordWalker, headers: Record
     ...(key === null ? {} : { key }),
     ...(value === null ? {} : { value }),
     headers: headers.map((header) => ({ key: header.key, ...(header.value === null ? {} : { value: header.value }) })),
-    timestamp, offset
+    timestamp,
+    offset
   }
 }
 
@@ -185,7 +191,9 @@ function payloadBytes({ headers, key, value }: WireRecord): number {
 }
 
 function tooManyHeaders({ headerCount, offset }: RecordWalker): Fault {
-  return fault('MESSAGE_TOO_LARGE',
+  return fault(
+    'MESSAGE_TOO_LARGE',
     `the record at offset ${offset} has ${headerCount} headers: the form RECORDS allows at most ${HEADERS_MAX}`,
-    'fetch it in the form BATCHES, or continue after it')
+    'fetch it in the form BATCHES, or continue after it'
+  )
 }

@@ -41,8 +41,13 @@ export class Repairs {
 
   /** The first damaged ranges of this broker. */
   get ranges(): readonly DamagedRange[] {
-    return [...this.#damaged].flatMap(([hosted, known]) => [...known.keys()].slice(0, REPORTED_OF_LOG_MAX).map(
-      (damage) => ({ ...rangeOf(hosted, damage), noGoodCopy: damage.hasNoCopy === true }))).slice(0, REPORTED_MAX)
+    return [...this.#damaged]
+      .flatMap(([hosted, known]) =>
+        [...known.keys()]
+          .slice(0, REPORTED_OF_LOG_MAX)
+          .map((damage) => ({ ...rangeOf(hosted, damage), noGoodCopy: damage.hasNoCopy === true }))
+      )
+      .slice(0, REPORTED_MAX)
   }
 
   /** The log has damage, perhaps new one. */
@@ -78,7 +83,9 @@ export class Repairs {
 
   #plan(delayMs: number): void {
     if (this.#closed || this.#damaged.size === 0) return
-    this.#timer ??= this.#needs.timers.after(delayMs, () => { void this.#round() })
+    this.#timer ??= this.#needs.timers.after(delayMs, () => {
+      void this.#round()
+    })
   }
 
   async #round(): Promise<void> {

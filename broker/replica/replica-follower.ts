@@ -6,7 +6,14 @@
 import { Semaphore } from '../../src/base/async.ts'
 import { ErrorCode, errorName, type Fault } from '../../src/base/error-code.ts'
 import {
-  DiskError, type Logger, type MessageStream, type Metrics, type Network, type NetworkError, type Peer, type Timers
+  DiskError,
+  type Logger,
+  type MessageStream,
+  type Metrics,
+  type Network,
+  type NetworkError,
+  type Peer,
+  type Timers
 } from '../../src/ports.ts'
 import type { Divergence, ReplicaPush, ReplicaRequest, ReplicaResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -84,16 +91,27 @@ export class ReplicaFollower {
     this.#needs = needs
   }
 
-  get size(): number { return this.#byPartition.size }
+  get size(): number {
+    return this.#byPartition.size
+  }
 
   /** Follows the leader in the partition's current leader epoch. */
   add(partition: Partition): void {
     this.remove(partition)
     const followed: FollowedPartition = {
-      partition, leaderEpoch: partition.leaderEpoch, subscription: 0, ackedOffset: -1, ackedLogStart: -1,
-      paused: false, dropping: false, backoffMs: FIRST_BACKOFF_MS }
+      partition,
+      leaderEpoch: partition.leaderEpoch,
+      subscription: 0,
+      ackedOffset: -1,
+      ackedLogStart: -1,
+      paused: false,
+      dropping: false,
+      backoffMs: FIRST_BACKOFF_MS
+    }
     this.#byPartition.set(partition, followed)
-    partition.onAckable = () => { this.#acknowledgeSoon(followed) }
+    partition.onAckable = () => {
+      this.#acknowledgeSoon(followed)
+    }
     this.#subscribe(followed)
   }
 
@@ -161,10 +179,15 @@ export class ReplicaFollower {
       followed.ackedLogStart = partition.log.savedLogStart
       this.#bySubscription.set(followed.subscription, followed)
       return {
-        subscription: followed.subscription, topicId: partition.topicId, partition: partition.index,
-        leaderEpoch: followed.leaderEpoch, fetchOffset: partition.log.logEndOffset,
-        lastFetchedEpoch: partition.log.lastLeaderEpoch, ackOffset: followed.ackedOffset,
-        logStartOffset: followed.ackedLogStart, purgedOffset: partition.log.compaction.purgedOffset
+        subscription: followed.subscription,
+        topicId: partition.topicId,
+        partition: partition.index,
+        leaderEpoch: followed.leaderEpoch,
+        fetchOffset: partition.log.logEndOffset,
+        lastFetchedEpoch: partition.log.lastLeaderEpoch,
+        ackOffset: followed.ackedOffset,
+        logStartOffset: followed.ackedLogStart,
+        purgedOffset: partition.log.compaction.purgedOffset
       }
     })
     const acks = [...this.#toAcknowledge].filter(canAcknowledgeMore).map((followed) => {
@@ -176,11 +199,15 @@ export class ReplicaFollower {
     const unsubscribe = this.#toUnsubscribe.splice(0)
     this.#toAcknowledge.clear()
     let open = opening
-      ? { replicaId: this.#needs.brokerId, brokerEpoch: this.#brokerEpoch, leaderId: this.#needs.leaderId } : null
+      ? { replicaId: this.#needs.brokerId, brokerEpoch: this.#brokerEpoch, leaderId: this.#needs.leaderId }
+      : null
     while (open !== null || subscribe.length + acks.length + unsubscribe.length > 0) {
       this.#stream!.send({
-        open, subscribe: subscribe.splice(0, REQUEST_ITEMS_MAX), acks: acks.splice(0, REQUEST_ITEMS_MAX),
-        unsubscribe: unsubscribe.splice(0, REQUEST_ITEMS_MAX) })
+        open,
+        subscribe: subscribe.splice(0, REQUEST_ITEMS_MAX),
+        acks: acks.splice(0, REQUEST_ITEMS_MAX),
+        unsubscribe: unsubscribe.splice(0, REQUEST_ITEMS_MAX)
+      })
       open = null
     }
   }
@@ -196,8 +223,12 @@ export class ReplicaFollower {
   }
 
   #maySubscribe(followed: FollowedPartition): boolean {
-    return this.#byPartition.get(followed.partition) === followed && !followed.paused
-      && followed.partition.role === 'follower' && followed.partition.leaderEpoch === followed.leaderEpoch
+    return (
+      this.#byPartition.get(followed.partition) === followed &&
+      !followed.paused &&
+      followed.partition.role === 'follower' &&
+      followed.partition.leaderEpoch === followed.leaderEpoch
+    )
   }
 
   #open(): boolean {
@@ -220,8 +251,12 @@ export class ReplicaFollower {
         this.#probing = false
         for (const push of message.partitions) this.#pushed(push)
       },
-      end: () => { stream.end() },
-      close: (error) => { this.#streamLost(stream, error) }
+      end: () => {
+        stream.end()
+      },
+      close: (error) => {
+        this.#streamLost(stream, error)
+      }
     })
     return true
   }
@@ -237,7 +272,10 @@ export class ReplicaFollower {
     }
     if (this.#closed) return
     this.#needs.logger.info('replication stream lost', {
-      leader: this.#needs.leaderId, partitions: this.#byPartition.size, error: error?.message })
+      leader: this.#needs.leaderId,
+      partitions: this.#byPartition.size,
+      error: error?.message
+    })
     if (error?.code === 'UNAVAILABLE') this.#needs.onUnreachable()
     this.#reopenLater()
   }
@@ -307,7 +345,10 @@ export class ReplicaFollower {
     followed.dropping = true
     const { partition } = followed
     this.#needs.logger.warn('no space for what the leader sends: this replica waits', {
-      topic: partition.topic, partition: partition.index, leader: this.#needs.leaderId })
+      topic: partition.topic,
+      partition: partition.index,
+      leader: this.#needs.leaderId
+    })
     this.#needs.onNoSpace(partition)
     const check = () => {
       if (this.#byPartition.get(partition) !== followed) return
@@ -325,7 +366,11 @@ export class ReplicaFollower {
     const { partition } = followed
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && leaderLogStart > partition.log.logEndOffset) {
       this.#needs.logger.warn('the leader starts beyond this replica: starts again there', {
-        topic: partition.topic, partition: partition.index, logEndOffset: partition.log.logEndOffset, leaderLogStart })
+        topic: partition.topic,
+        partition: partition.index,
+        logEndOffset: partition.log.logEndOffset,
+        leaderLogStart
+      })
       this.#rewrite(followed, () => partition.log.truncateFullyAndStartAt(leaderLogStart))
       return
     }
@@ -348,16 +393,26 @@ export class ReplicaFollower {
   #diverged(followed: FollowedPartition, diverging: Divergence): void {
     const { log } = followed.partition
     const own = log.endOffsetFor(diverging.epoch)
-    const target = own === undefined ? diverging.endOffset
-      : own.epoch === diverging.epoch ? Math.min(own.endOffset, diverging.endOffset) : own.endOffset
+    const target =
+      own === undefined
+        ? diverging.endOffset
+        : own.epoch === diverging.epoch
+          ? Math.min(own.endOffset, diverging.endOffset)
+          : own.endOffset
     const offset = Math.max(Math.min(target, log.logEndOffset), log.logStartOffset)
     this.#needs.logger.info('truncates to where the logs agree', {
-      topic: followed.partition.topic, partition: followed.partition.index, leaderEpoch: followed.leaderEpoch,
-      divergingEpoch: diverging.epoch, offset, logEndOffset: log.logEndOffset, highWatermark: log.highWatermark })
+      topic: followed.partition.topic,
+      partition: followed.partition.index,
+      leaderEpoch: followed.leaderEpoch,
+      divergingEpoch: diverging.epoch,
+      offset,
+      logEndOffset: log.logEndOffset,
+      highWatermark: log.highWatermark
+    })
     if (offset < log.highWatermark) this.#needs.onTruncatedBelowHighWatermark(followed.partition, offset)
     // After a data loss: compaction has removed records here in favour of later ones that are now being truncated.
-    const lacksRecords = offset < log.compaction.cleanedOffset
-      && !followed.partition.image.isr.includes(this.#needs.brokerId)
+    const lacksRecords =
+      offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#needs.brokerId)
     if (lacksRecords) this.#rebuild(followed, 0)
     else this.#rewrite(followed, () => log.truncateTo(offset))
   }
@@ -367,10 +422,17 @@ export class ReplicaFollower {
     const { index, log, topic } = followed.partition
     if (leaderLogStart === log.logEndOffset) {
       this.#needs.logger.info('the leader has deleted all records of this replica, clearing it', {
-        topic, partition: index, leaderLogStart })
+        topic,
+        partition: index,
+        leaderLogStart
+      })
     } else if (log.logStartOffset < log.logEndOffset) {
       this.#needs.logger.warn('replica cannot continue from the compacted log of its leader, rebuilding it', {
-        topic, partition: index, logEndOffset: log.logEndOffset, purgedOffset })
+        topic,
+        partition: index,
+        logEndOffset: log.logEndOffset,
+        purgedOffset
+      })
     }
     this.#rewrite(followed, () => log.clearForCopy(purgedOffset, leaderLogStart))
   }
@@ -379,19 +441,25 @@ export class ReplicaFollower {
     const { partition } = followed
     this.#unsubscribe(followed, true)
     followed.paused = true
-    void partition.transitions.run(() => this.#truncations.run(async () => {
-      if (!this.#isCurrent(followed)) return
-      try {
-        await change()
-      } catch (error) {
-        if (!(error instanceof DiskError)) throw error
-        this.#needs.logger.error('truncation failed', {
-          topic: partition.topic, partition: partition.index, code: error.code, path: error.path })
-        return
-      }
-      followed.paused = false
-      this.#subscribe(followed)
-    }))
+    void partition.transitions.run(() =>
+      this.#truncations.run(async () => {
+        if (!this.#isCurrent(followed)) return
+        try {
+          await change()
+        } catch (error) {
+          if (!(error instanceof DiskError)) throw error
+          this.#needs.logger.error('truncation failed', {
+            topic: partition.topic,
+            partition: partition.index,
+            code: error.code,
+            path: error.path
+          })
+          return
+        }
+        followed.paused = false
+        this.#subscribe(followed)
+      })
+    )
   }
 }
 

@@ -26,7 +26,10 @@ const PROGRESS_MS = 1_000
 /** More changes of role at once get one log line together, and their own only at level debug. */
 const LOGGED_ROLES_MAX = 100
 
-interface Configs { readonly topic: TopicConfig; readonly log: LogConfig }
+interface Configs {
+  readonly topic: TopicConfig
+  readonly log: LogConfig
+}
 
 export interface ReplicaManagerNeeds {
   readonly brokerId: number
@@ -75,12 +78,23 @@ export class ReplicaManager {
   constructor(needs: ReplicaManagerNeeds) {
     this.#needs = needs
     this.expansionQueue = new ExpansionQueue(needs.ports.timers)
-    const { brokerId, config, ports: { clock, logger, metrics }, recompress } = needs
+    const {
+      brokerId,
+      config,
+      ports: { clock, logger, metrics },
+      recompress
+    } = needs
     this.recompress = recompress
     this.#partitionNeeds = {
-      brokerId, recompress, clock, logger, unsettled: new Set(),
-      waiterLimit: new WaiterLimit(config['max.parked.requests']), parkedMax: config['max.parked.requests'],
-      lagMaxMs: config['replica.lag.time.max.ms'], lastControllerResponseMs: needs.lastControllerResponseMs,
+      brokerId,
+      recompress,
+      clock,
+      logger,
+      unsettled: new Set(),
+      waiterLimit: new WaiterLimit(config['max.parked.requests']),
+      parkedMax: config['max.parked.requests'],
+      lagMaxMs: config['replica.lag.time.max.ms'],
+      lastControllerResponseMs: needs.lastControllerResponseMs,
       eligibleBrokerEpoch: (id) => {
         const broker = needs.image().brokers.get(id)
         return isActive(broker) && !needs.isDisconnected(id) ? broker.epoch : undefined
@@ -95,12 +109,18 @@ export class ReplicaManager {
     }
   }
 
-  get waiterLimit(): WaiterLimit { return this.#partitionNeeds.waiterLimit }
+  get waiterLimit(): WaiterLimit {
+    return this.#partitionNeeds.waiterLimit
+  }
 
   /** For each partition of a request: one with thousands of them is worked off in one turn, to keep their order. */
-  keepAlive(): void { this.#needs.keepAlive() }
+  keepAlive(): void {
+    this.#needs.keepAlive()
+  }
 
-  start(): void { this.#scheduleIsrCheck() }
+  start(): void {
+    this.#scheduleIsrCheck()
+  }
 
   partition(topicId: string, index: number): Partition | undefined {
     return this.#hosted.get(topicId)?.get(index)
@@ -108,7 +128,7 @@ export class ReplicaManager {
 
   /** The partitions hosted now. Later changes do not affect the returned array. */
   partitions(): readonly Partition[] {
-    return this.#hostedList ??= [...this.#hosted.values()].flatMap((byIndex) => [...byIndex.values()])
+    return (this.#hostedList ??= [...this.#hosted.values()].flatMap((byIndex) => [...byIndex.values()]))
   }
 
   /** Metadata subscriber. Deletes before it leads and follows, so that freed space can be used. */
@@ -126,8 +146,9 @@ export class ReplicaManager {
     const of = (wanted: LocalChangeKind) => changes.filter(({ kind }) => kind === wanted)
     await forEachYielding(timers, of('delete'), LOGS_AT_ONCE, (change) => this.#remove(change, next))
     // The most wanted first: all groups and transactions wait for internal topics, and followers for leaders.
-    const roles = [...of('lead'), ...of('follow'), ...of('stop')]
-      .sort((a, b) => Number(isInternalTopic(b.topic)) - Number(isInternalTopic(a.topic)))
+    const roles = [...of('lead'), ...of('follow'), ...of('stop')].sort(
+      (a, b) => Number(isInternalTopic(b.topic)) - Number(isInternalTopic(a.topic))
+    )
     await this.#takeRoles(roles, next)
     await forEachYielding(timers, of('update'), 1, (change) => {
       const partition = this.partition(change.topicId, change.partition)
@@ -155,7 +176,10 @@ export class ReplicaManager {
     })
     if (!areMany) return
     logger.info('partitions have new roles', {
-      total: changes.length, led: changes.filter(({ kind }) => kind === 'lead').length, metadataOffset: image.offset })
+      total: changes.length,
+      led: changes.filter(({ kind }) => kind === 'lead').length,
+      metadataOffset: image.offset
+    })
   }
 
   /** After the first image: sets aside the directories of deleted topics and of replicas that moved away. */
@@ -164,13 +188,18 @@ export class ReplicaManager {
     try {
       await this.#needs.logs.setAsideStrays((topic, partition) => {
         const topicId = image.topicIdByName.get(topic)
-        return topicId !== undefined
-          && partitionOf(image, topicId, partition)?.replicas.includes(this.#needs.brokerId) === true
+        return (
+          topicId !== undefined &&
+          partitionOf(image, topicId, partition)?.replicas.includes(this.#needs.brokerId) === true
+        )
       })
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#needs.ports.logger.error('stray directories could not be set aside', {
-        code: error.code, path: error.path, reason: error.message })
+        code: error.code,
+        path: error.path,
+        reason: error.message
+      })
     }
   }
 
@@ -228,13 +257,19 @@ export class ReplicaManager {
   /** Counts only the partitions of the topics that have changed. */
   #showCounts(changed: readonly ReplicaName[]): void {
     for (const topicId of new Set(changed.map((replica) => replica.topicId))) {
-      const led = [...this.#hosted.get(topicId)?.values() ?? []].filter(({ role }) => role === 'leader').length
+      const led = [...(this.#hosted.get(topicId)?.values() ?? [])].filter(({ role }) => role === 'leader').length
       if (led === 0) this.#ledCounts.delete(topicId)
       else this.#ledCounts.set(topicId, led)
     }
     const { metrics } = this.#needs.ports
-    metrics.gauge('weir_partitions_hosted', [...this.#hosted.values()].reduce((sum, { size }) => sum + size, 0))
-    metrics.gauge('weir_partitions_led', [...this.#ledCounts.values()].reduce((sum, led) => sum + led, 0))
+    metrics.gauge(
+      'weir_partitions_hosted',
+      [...this.#hosted.values()].reduce((sum, { size }) => sum + size, 0)
+    )
+    metrics.gauge(
+      'weir_partitions_led',
+      [...this.#ledCounts.values()].reduce((sum, led) => sum + led, 0)
+    )
   }
 
   // ---- changes --------------------------------------------------------------------------------------------
@@ -281,9 +316,16 @@ export class ReplicaManager {
     // The configuration may have changed since a failed log was opened again.
     log.setConfig(configs.log)
     const partition = new Partition({
-      topicId, topic, index, log, config: configs.topic, image: change.image, needs: this.#partitionNeeds })
+      topicId,
+      topic,
+      index,
+      log,
+      config: configs.topic,
+      image: change.image,
+      needs: this.#partitionNeeds
+    })
     let byIndex = this.#hosted.get(change.topicId)
-    if (byIndex === undefined) this.#hosted.set(change.topicId, byIndex = new Map<number, Partition>())
+    if (byIndex === undefined) this.#hosted.set(change.topicId, (byIndex = new Map<number, Partition>()))
     byIndex.set(change.partition, partition)
     this.#hostedList = undefined
     // A check of its files may have come first.
@@ -340,8 +382,13 @@ export class ReplicaManager {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.#needs.ports.logger.error('partition cannot be used', {
-        topic: change.topic, partition: change.partition, change: change.kind,
-        code: error.code, path: error.path, reason: error.message })
+        topic: change.topic,
+        partition: change.partition,
+        change: change.kind,
+        code: error.code,
+        path: error.path,
+        reason: error.message
+      })
       this.#needs.onReplicaFailed(change)
       return undefined
     }
@@ -354,12 +401,21 @@ export class ReplicaManager {
     if (known !== undefined) return known
     const { ports, config } = this.#needs
     const follower = new ReplicaFollower({
-      brokerId: this.#needs.brokerId, leaderId, timers: ports.timers, network: ports.network, logger: ports.logger,
-      metrics: ports.metrics, keepAlive: () => { this.keepAlive() },
+      brokerId: this.#needs.brokerId,
+      leaderId,
+      timers: ports.timers,
+      network: ports.network,
+      logger: ports.logger,
+      metrics: ports.metrics,
+      keepAlive: () => {
+        this.keepAlive()
+      },
       backoffMs: config['replica.fetch.backoff.ms'],
       address: () => this.#needs.image().brokers.get(leaderId)?.address,
       brokerEpoch: () => this.#needs.brokerEpoch(),
-      onUnreachable: () => { this.#needs.onUnreachable(leaderId) },
+      onUnreachable: () => {
+        this.#needs.onUnreachable(leaderId)
+      },
       onNoSpace: ({ topicId, topic, index, image }) => {
         // Otherwise producers would wait for it for replica.lag.time.max.ms.
         if (image.isr.includes(this.#needs.brokerId)) this.#needs.onReplicaFailed({ topicId, topic, partition: index })
@@ -367,8 +423,12 @@ export class ReplicaManager {
       onTruncatedBelowHighWatermark: (partition, offset) => {
         ports.metrics.count('weir_truncated_below_high_watermark_total')
         ports.logger.error('committed records are cut from this replica', {
-          topic: partition.topic, partition: partition.index, leader: leaderId, offset,
-          highWatermark: partition.log.highWatermark })
+          topic: partition.topic,
+          partition: partition.index,
+          leader: leaderId,
+          offset,
+          highWatermark: partition.log.highWatermark
+        })
       }
     })
     this.#followers.set(leaderId, follower)

@@ -17,9 +17,14 @@ export function logConfigOf(topic: TopicConfig, broker: BrokerConfig): LogConfig
     segmentIndexBytes: topic['segment.index.bytes'],
     retentionMs: isDeleted ? topic['retention.ms'] : -1,
     retentionBytes: isDeleted ? topic['retention.bytes'] : -1,
-    compaction: isCompacted ? {
-      minDirtyRatio: topic['min.cleanable.dirty.ratio'], minLagMs: topic['min.compaction.lag.ms'], maxLagMs,
-      deleteRetentionMs: topic['delete.retention.ms'] } : undefined,
+    compaction: isCompacted
+      ? {
+          minDirtyRatio: topic['min.cleanable.dirty.ratio'],
+          minLagMs: topic['min.compaction.lag.ms'],
+          maxLagMs,
+          deleteRetentionMs: topic['delete.retention.ms']
+        }
+      : undefined,
     messageTimestampType: topic['message.timestamp.type'],
     flushMode: topic['flush.mode'],
     flushMessages: topic['flush.messages'],

@@ -14,12 +14,17 @@ export interface TransactionName {
   readonly startsAtZero?: boolean
 }
 
-export interface TransactionalProducer { readonly producerId: number; readonly producerEpoch: number }
+export interface TransactionalProducer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
 
 /** Asks the coordinator of a transaction. Resolves with why the producer may not write; never rejects. */
 export type JoinTransaction = (
-  name: TransactionName, producer: TransactionalProducer,
-  place: { readonly topic: string; readonly partition: number }) => Promise<Fault | undefined>
+  name: TransactionName,
+  producer: TransactionalProducer,
+  place: { readonly topic: string; readonly partition: number }
+) => Promise<Fault | undefined>
 
 type Admit = (refused: Fault | undefined) => void
 
@@ -34,7 +39,9 @@ interface Asking {
   readonly waiting: Admit[]
 }
 
-interface Guarded extends TransactionalProducer { hasEnded: boolean }
+interface Guarded extends TransactionalProducer {
+  hasEnded: boolean
+}
 
 const LATE = fault('INVALID_TXN_STATE', 'the transaction ended before this batch was written', 'begin another one')
 
@@ -49,8 +56,11 @@ export class TransactionAdmission {
   }
 
   mustWait({ producerEpoch, producerId }: TransactionalProducer): boolean {
-    return this.#asking.has(producerId) || !this.#log.transactions.has(producerId)
-      || this.#log.producer(producerId)?.epoch !== producerEpoch
+    return (
+      this.#asking.has(producerId) ||
+      !this.#log.transactions.has(producerId) ||
+      this.#log.producer(producerId)?.epoch !== producerEpoch
+    )
   }
 
   /** Calls `admit` later, in the order of the calls; it must not throw. Rejects when `ask` does. */

@@ -14,12 +14,22 @@ export interface Watcher {
 export class Watchers {
   readonly #all = new Set<Watcher>()
 
-  add(watcher: Watcher): void { this.#all.add(watcher) }
-  remove(watcher: Watcher): void { this.#all.delete(watcher) }
+  add(watcher: Watcher): void {
+    this.#all.add(watcher)
+  }
+  remove(watcher: Watcher): void {
+    this.#all.delete(watcher)
+  }
 
-  appended(): void { for (const watcher of this.#all) watcher.appended?.() }
-  highWatermarkMoved(): void { for (const watcher of this.#all) watcher.highWatermarkMoved() }
-  logStartMoved(): void { for (const watcher of this.#all) watcher.logStartMoved?.() }
+  appended(): void {
+    for (const watcher of this.#all) watcher.appended?.()
+  }
+  highWatermarkMoved(): void {
+    for (const watcher of this.#all) watcher.highWatermarkMoved()
+  }
+  logStartMoved(): void {
+    for (const watcher of this.#all) watcher.logStartMoved?.()
+  }
 
   /** Tells all watchers and removes them. */
   lost(code: number): void {

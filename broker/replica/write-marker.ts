@@ -28,20 +28,33 @@ export interface WantedMarker {
 
 /** Resolves when the marker is replicated, or with why it is not. */
 export async function writeMarker(
-  needs: MarkerNeeds, wanted: WantedMarker, timeoutMs: number, who: Principal = NODE): Promise<Fault | undefined> {
+  needs: MarkerNeeds,
+  wanted: WantedMarker,
+  timeoutMs: number,
+  who: Principal = NODE
+): Promise<Fault | undefined> {
   const found = findLeader(needs, who, 'writeMarkers', { ...wanted, leaderEpoch: -1 })
   if (!found.ok) return found.fault
   const failure = await appendMarker(needs, found.value, wanted, timeoutMs)
   needs.access.audit(who, {
-    method: 'WriteTxnMarkers', resource: `TOPIC:${wanted.topic}`, fault: failure,
-    request: { partition: wanted.partition, producerId: wanted.producerId, marker: markerType(wanted) } })
+    method: 'WriteTxnMarkers',
+    resource: `TOPIC:${wanted.topic}`,
+    fault: failure,
+    request: { partition: wanted.partition, producerId: wanted.producerId, marker: markerType(wanted) }
+  })
   return failure
 }
 
-function markerType({ isCommitted }: WantedMarker) { return isCommitted ? 'COMMIT' : 'ABORT' }
+function markerType({ isCommitted }: WantedMarker) {
+  return isCommitted ? 'COMMIT' : 'ABORT'
+}
 
 function appendMarker(
-  needs: MarkerNeeds, partition: Partition, wanted: WantedMarker, timeoutMs: number): Promise<Fault | undefined> {
+  needs: MarkerNeeds,
+  partition: Partition,
+  wanted: WantedMarker,
+  timeoutMs: number
+): Promise<Fault | undefined> {
   const { leader, log } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
   const refused = refusal(partition, wanted)
@@ -50,8 +63,15 @@ function appendMarker(
     const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = wanted
     const endBefore = log.logEndOffset
     try {
-      const appended = leader.append(buildControlBatch({
-        type: markerType(wanted), producerId, producerEpoch, coordinatorEpoch, timestamp: needs.clock.wallMs() }))
+      const appended = leader.append(
+        buildControlBatch({
+          type: markerType(wanted),
+          producerId,
+          producerEpoch,
+          coordinatorEpoch,
+          timestamp: needs.clock.wallMs()
+        })
+      )
       if (!appended.ok) return Promise.resolve(appended.fault)
     } finally {
       // Also after an internal error: a retry finds the marker in the log and does not get here.
@@ -68,8 +88,9 @@ function appendMarker(
     })
     const cancel = leader.awaitHighWatermark(log.logEndOffset, (code) => {
       needs.timers.cancel(timer)
-      resolve(code === 0 ? undefined
-        : leadershipFault(needs.image(), partition.topicId, { ...wanted, leaderEpoch: -1 }, code))
+      resolve(
+        code === 0 ? undefined : leadershipFault(needs.image(), partition.topicId, { ...wanted, leaderEpoch: -1 }, code)
+      )
     })
     if (cancel !== undefined) return
     needs.timers.cancel(timer)
@@ -84,13 +105,19 @@ function isWritten({ log }: Partition, { producerEpoch, producerId, raisesEpoch 
 function refusal({ index, leader, log, topic }: Partition, wanted: WantedMarker): Fault | undefined {
   const known = log.producer(wanted.producerId)
   if (known !== undefined && wanted.producerEpoch < known.epoch) {
-    return fault('INVALID_PRODUCER_EPOCH',
-      `a marker of epoch ${wanted.producerEpoch}: epoch ${known.epoch} has written to ${topic}-${index}`)
+    return fault(
+      'INVALID_PRODUCER_EPOCH',
+      `a marker of epoch ${wanted.producerEpoch}: epoch ${known.epoch} has written to ${topic}-${index}`
+    )
   }
   if (known !== undefined && wanted.coordinatorEpoch < known.coordinatorEpoch) {
-    return fault('TRANSACTION_COORDINATOR_FENCED', `a marker of coordinator epoch ${wanted.coordinatorEpoch}: `
-      + `epoch ${known.coordinatorEpoch} has written to ${topic}-${index}`)
+    return fault(
+      'TRANSACTION_COORDINATOR_FENCED',
+      `a marker of coordinator epoch ${wanted.coordinatorEpoch}: ` +
+        `epoch ${known.coordinatorEpoch} has written to ${topic}-${index}`
+    )
   }
-  return leader!.hasMinIsr && leader!.mayWait ? undefined
+  return leader!.hasMinIsr && leader!.mayWait
+    ? undefined
     : fault('NOT_ENOUGH_REPLICAS', `${topic}-${index} has too few in-sync replicas: nothing was written`, 'retry')
 }

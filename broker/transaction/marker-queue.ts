@@ -7,7 +7,10 @@ const CALLS_MAX = 16
 /** A call takes no markers of further transactions once it has so many. */
 const MARKERS_PER_CALL = 200
 
-interface Call<M, A> { readonly markers: M[]; readonly answers: Deferred<readonly A[]> }
+interface Call<M, A> {
+  readonly markers: M[]
+  readonly answers: Deferred<readonly A[]>
+}
 
 export class MarkerQueue<M, A> {
   readonly #send: (markers: readonly M[]) => Promise<readonly A[]>

@@ -39,13 +39,16 @@ const ASKED_TOPICS_MAX = 1_000
 
 /** The partition needs no marker any more: a newer producer, or a newer coordinator, has ended the transaction. */
 const NOT_NEEDED: ReadonlySet<number> = new Set([
-  ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.TRANSACTION_COORDINATOR_FENCED])
+  ErrorCode.INVALID_PRODUCER_EPOCH,
+  ErrorCode.TRANSACTION_COORDINATOR_FENCED
+])
 
 export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, random: Random): TransactionMarkers {
   /** Resolves with whether each is still needed. It looks for the leaders again, since the markers may have waited. */
   const send = async (markers: readonly (Marker & Place)[]) => {
-    const codes = (await brokerCalls.askLeaders(methods.replica.writeMarkers, markers, CALLER))
-      .map((answer) => ('code' in answer ? answer.code : answer.status?.code ?? 0))
+    const codes = (await brokerCalls.askLeaders(methods.replica.writeMarkers, markers, CALLER)).map((answer) =>
+      'code' in answer ? answer.code : (answer.status?.code ?? 0)
+    )
     const unknown = markers.filter((_marker, index) => codes[index] === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     const deleted = new Set(unknown.length === 0 ? [] : await deletedAmong(unknown, calls))
     return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))
@@ -69,18 +72,29 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
       const isNeeded = await queueOf(leader).write(places.map((place) => ({ ...place, ...marker })))
       return places.filter((_place, index) => isNeeded[index])
     })
-    attempts.set(key, Promise.allSettled(writes).then(() => attempts.delete(key)))
+    attempts.set(
+      key,
+      Promise.allSettled(writes).then(() => attempts.delete(key))
+    )
     return (await Promise.all(writes)).flat()
   }
   return {
     write: async (marker, partitions, timers) => {
-      let left: readonly Place[] = [...partitions].flatMap(([topic, ids]) => (
-        Array.from(ids, (partition) => ({ topic, partition }))))
+      let left: readonly Place[] = [...partitions].flatMap(([topic, ids]) =>
+        Array.from(ids, (partition) => ({ topic, partition }))
+      )
       for (let attempt = 1; left.length > 0; attempt++) {
         left = await writeOnce(marker, left)
         if (left.length === 0) return
-        await sleep(timers, backoffMs({
-          attempt, firstMs: RETRY_MS, maxMs: RETRY_MAX_MS, unit: random.uint32() / 2 ** 32 }))
+        await sleep(
+          timers,
+          backoffMs({
+            attempt,
+            firstMs: RETRY_MS,
+            maxMs: RETRY_MAX_MS,
+            unit: random.uint32() / 2 ** 32
+          })
+        )
       }
     }
   }

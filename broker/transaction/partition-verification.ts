@@ -19,8 +19,13 @@ const RETRY_MAX_MS = 100
 
 /** The coordinator changes, or still ends the transaction before. */
 const PASSING: ReadonlySet<number> = new Set([
-  ErrorCode.CONCURRENT_TRANSACTIONS, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.NETWORK_EXCEPTION, ErrorCode.REQUEST_TIMED_OUT])
+  ErrorCode.CONCURRENT_TRANSACTIONS,
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  ErrorCode.NETWORK_EXCEPTION,
+  ErrorCode.REQUEST_TIMED_OUT
+])
 
 export interface JoinNeeds {
   readonly clock: Clock
@@ -30,13 +35,18 @@ export interface JoinNeeds {
 }
 
 export function joinTransactionOver({ brokerCalls, clock, image, timers }: JoinNeeds): JoinTransaction {
-  const ask = async (request: Parameters<typeof methods.replica.joinTransaction.encodeRequest>[0], id: string,
-    timeoutMs: number): Promise<Fault | undefined> => {
+  const ask = async (
+    request: Parameters<typeof methods.replica.joinTransaction.encodeRequest>[0],
+    id: string,
+    timeoutMs: number
+  ): Promise<Fault | undefined> => {
     const leader = coordinatorPartition(image(), TRANSACTIONS_TOPIC, id)?.leader ?? -1
     if (leader < 0) return fault('COORDINATOR_NOT_AVAILABLE', 'the transaction has no coordinator now', 'retry')
     try {
-      const answer = await brokerCalls.call(
-        leader, methods.replica.joinTransaction, request, { principal: NODE, timeoutMs })
+      const answer = await brokerCalls.call(leader, methods.replica.joinTransaction, request, {
+        principal: NODE,
+        timeoutMs
+      })
       return faultOf(answer.status)
     } catch (error) {
       if (error instanceof WeirError) return error.fault()
@@ -65,5 +75,6 @@ function forProducers(refused: Fault): Fault {
 /** The answer for offsets of a group. Clients give up after NOT_ENOUGH_REPLICAS, which they know of Produce only. */
 export function forOffsetCommits(refused: Fault | undefined): Fault | undefined {
   return refused?.code === ErrorCode.NOT_ENOUGH_REPLICAS
-    ? { ...refused, code: ErrorCode.COORDINATOR_NOT_AVAILABLE } : refused
+    ? { ...refused, code: ErrorCode.COORDINATOR_NOT_AVAILABLE }
+    : refused
 }

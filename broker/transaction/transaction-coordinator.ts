@@ -43,10 +43,19 @@ export class TransactionCoordinator {
 
   // ---- producers --------------------------------------------------------------------------------------------
 
-  async initialize(id: string, timeoutMs: number, former: Producer | undefined, who: Principal):
-    Promise<Result<Producer>> {
+  async initialize(
+    id: string,
+    timeoutMs: number,
+    former: Producer | undefined,
+    who: Principal
+  ): Promise<Result<Producer>> {
     const found = await this.#shardFor(who, 'useTransaction', id)
-    const currentState = () => callShard(found, (shard) => shard.describe(id), () => undefined)
+    const currentState = () =>
+      callShard(
+        found,
+        (shard) => shard.describe(id),
+        () => undefined
+      )
     const before = currentState()
     const result = await callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, former), refuseWith)
     // Kafka's tools abort a transaction in this way, by posing as a new instance of its producer.
@@ -58,13 +67,18 @@ export class TransactionCoordinator {
   }
 
   /** Why the partitions are not in the transaction, for each of them. */
-  async addPartitions(id: string, producer: Producer, places: readonly Place[], who: Principal):
-    Promise<readonly (Fault | undefined)[]> {
+  async addPartitions(
+    id: string,
+    producer: Producer,
+    places: readonly Place[],
+    who: Principal
+  ): Promise<readonly (Fault | undefined)[]> {
     const found = await this.#shardFor(who, 'addPartitionsToTransaction', id)
     if (!found.ok) return places.map(() => found.fault)
     const image = this.#image()
-    const faults = places.map((place) => (
-      this.#access.fault(who, 'produce', place.topic) ?? checkPartitionExists(image, place)))
+    const faults = places.map(
+      (place) => this.#access.fault(who, 'produce', place.topic) ?? checkPartitionExists(image, place)
+    )
     if (faults.some((one) => one !== undefined)) return faults.map((one) => one ?? NOT_ATTEMPTED)
     const refused = await callShardAsync(found, (shard) => shard.join(id, producer, places), asFault)
     return places.map(() => refused)
@@ -85,7 +99,10 @@ export class TransactionCoordinator {
   async admit(id: string, producer: Producer, place: Place, joins: boolean): Promise<Fault | undefined> {
     const found = await this.#shard(id)
     return callShardAsync(
-      found, (shard) => (joins ? shard.join(id, producer, [place]) : shard.verify(id, producer, place)), asFault)
+      found,
+      (shard) => (joins ? shard.join(id, producer, [place]) : shard.verify(id, producer, place)),
+      asFault
+    )
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
@@ -95,19 +112,24 @@ export class TransactionCoordinator {
     // The list must be complete: a transaction that is missing from it can be aborted as a hanging one.
     const listed = this.#runtime.listAll((shard) => shard.list())
     if (!listed.ok) return listed
-    return ok(listed.value
-      .filter(({ transactionalId }) => this.#access.may(who, 'describeTransaction', transactionalId)))
+    return ok(
+      listed.value.filter(({ transactionalId }) => this.#access.may(who, 'describeTransaction', transactionalId))
+    )
   }
 
   /** Leaves out the partitions of topics that `who` may not describe. */
   async describe(id: string, who: Principal): Promise<Result<TransactionState>> {
     const found = await this.#shardFor(who, 'describeTransaction', id)
-    return callShard(found, (shard) => {
-      const state = shard.describe(id)
-      if (state === undefined) return refuseWith(unknownId(id))
-      const visible = [...state.partitions].filter(([topic]) => this.#access.may(who, 'describeTopic', topic))
-      return ok({ ...state, partitions: new Map(visible) })
-    }, refuseWith)
+    return callShard(
+      found,
+      (shard) => {
+        const state = shard.describe(id)
+        if (state === undefined) return refuseWith(unknownId(id))
+        const visible = [...state.partitions].filter(([topic]) => this.#access.may(who, 'describeTopic', topic))
+        return ok({ ...state, partitions: new Map(visible) })
+      },
+      refuseWith
+    )
   }
 
   async abort(id: string, who: Principal): Promise<Fault | undefined> {

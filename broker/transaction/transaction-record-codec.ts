@@ -15,17 +15,23 @@ const RAISING_VERSION = 2
 
 const KEY = { transactionalId: string }
 const VALUE = {
-  producerId: int64, previousProducerId: int64.from(1).tagged(0), nextProducerId: int64.from(1).tagged(1),
-  producerEpoch: int16, transactionTimeoutMs: int32, transactionStatus: int8,
+  producerId: int64,
+  previousProducerId: int64.from(1).tagged(0),
+  nextProducerId: int64.from(1).tagged(1),
+  producerEpoch: int16,
+  transactionTimeoutMs: int32,
+  transactionStatus: int8,
   transactionPartitions: list({ topic: string, partitionIds: list(int32) }).nullable(),
-  transactionLastUpdateTimestampMs: int64, transactionStartTimestampMs: int64,
+  transactionLastUpdateTimestampMs: int64,
+  transactionStartTimestampMs: int64,
   clientTransactionVersion: int16.from(1).tagged(2)
 }
 
 export const transactionCodec: RecordCodec<TransactionRecord> = {
   encode: ({ transactionalId, value }) => ({
     key: writeVersioned(KEY_VERSION, KEY, { transactionalId }, false),
-    value: value === null ? null : writeVersioned(VALUE_VERSION, VALUE, fieldsOf(value), true) }),
+    value: value === null ? null : writeVersioned(VALUE_VERSION, VALUE, fieldsOf(value), true)
+  }),
   decode: (keyBytes, valueBytes) => {
     const keyReader = new ByteReader(keyBytes)
     if (keyReader.int16() !== KEY_VERSION && keyReader.fault === undefined) return ok(undefined)
@@ -35,32 +41,50 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
     const reader = new ByteReader(valueBytes)
     const version = reader.int16()
     if (version < 0 || version > VALUE_VERSION) reader.fail(`version ${version}, known are 0 to ${VALUE_VERSION}`)
-    const fields = reader.fault !== undefined ? undefined
-      : readFields(VALUE, version, version >= FLEXIBLE_FROM, reader) as Received<typeof VALUE>
+    const fields =
+      reader.fault !== undefined
+        ? undefined
+        : (readFields(VALUE, version, version >= FLEXIBLE_FROM, reader) as Received<typeof VALUE>)
     const status = STATUSES[fields?.transactionStatus ?? -1]
     if (fields === undefined || reader.fault !== undefined) return damaged('value', reader)
     if (status === undefined) return refuse('INVALID_RECORD', `there is no status ${fields.transactionStatus}`)
-    return ok({ transactionalId, value: {
-      producerId: fields.producerId, producerEpoch: fields.producerEpoch,
-      previousProducerId: fields.previousProducerId ?? -1, nextProducerId: fields.nextProducerId ?? -1,
-      timeoutMs: fields.transactionTimeoutMs, status,
-      partitions: new Map(
-        fields.transactionPartitions?.map(({ partitionIds, topic }) => [topic, new Set(partitionIds)])),
-      raisesEpoch: (fields.clientTransactionVersion ?? 0) >= RAISING_VERSION,
-      lastUpdateMs: fields.transactionLastUpdateTimestampMs, startMs: fields.transactionStartTimestampMs } })
+    return ok({
+      transactionalId,
+      value: {
+        producerId: fields.producerId,
+        producerEpoch: fields.producerEpoch,
+        previousProducerId: fields.previousProducerId ?? -1,
+        nextProducerId: fields.nextProducerId ?? -1,
+        timeoutMs: fields.transactionTimeoutMs,
+        status,
+        partitions: new Map(
+          fields.transactionPartitions?.map(({ partitionIds, topic }) => [topic, new Set(partitionIds)])
+        ),
+        raisesEpoch: (fields.clientTransactionVersion ?? 0) >= RAISING_VERSION,
+        lastUpdateMs: fields.transactionLastUpdateTimestampMs,
+        startMs: fields.transactionStartTimestampMs
+      }
+    })
   }
 }
 
 function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
   const given = (id: number) => (id < 0 ? undefined : id)
   return {
-    producerId: state.producerId, previousProducerId: given(state.previousProducerId),
-    nextProducerId: given(state.nextProducerId), producerEpoch: state.producerEpoch,
-    transactionTimeoutMs: state.timeoutMs, transactionStatus: STATUSES.indexOf(state.status),
-    transactionPartitions: state.status === 'Empty' ? null
-      : [...state.partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] })),
-    transactionLastUpdateTimestampMs: state.lastUpdateMs, transactionStartTimestampMs: state.startMs,
-    clientTransactionVersion: state.raisesEpoch ? RAISING_VERSION : undefined }
+    producerId: state.producerId,
+    previousProducerId: given(state.previousProducerId),
+    nextProducerId: given(state.nextProducerId),
+    producerEpoch: state.producerEpoch,
+    transactionTimeoutMs: state.timeoutMs,
+    transactionStatus: STATUSES.indexOf(state.status),
+    transactionPartitions:
+      state.status === 'Empty'
+        ? null
+        : [...state.partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] })),
+    transactionLastUpdateTimestampMs: state.lastUpdateMs,
+    transactionStartTimestampMs: state.startMs,
+    clientTransactionVersion: state.raisesEpoch ? RAISING_VERSION : undefined
+  }
 }
 
 function damaged(what: string, { fault }: ByteReader): Result<never> {

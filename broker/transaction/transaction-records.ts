@@ -2,7 +2,13 @@
 
 /** By Kafka's number. `Dead` and what follows it is never written. */
 export const STATUSES = [
-  'Empty', 'Ongoing', 'PrepareCommit', 'PrepareAbort', 'CompleteCommit', 'CompleteAbort'] as const
+  'Empty',
+  'Ongoing',
+  'PrepareCommit',
+  'PrepareAbort',
+  'CompleteCommit',
+  'CompleteAbort'
+] as const
 export type TransactionStatus = (typeof STATUSES)[number]
 
 /** Partitions by topic. */

@@ -10,8 +10,22 @@ import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import type { TransactionMarkers } from './markers.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import {
-  aborted, completed, ended, ending, fenced, hasUsableEpoch, includes, initialized, isExhausted, joined, newState,
-  producerOf, unknownProducer, type End, type Place, type Producer
+  aborted,
+  completed,
+  ended,
+  ending,
+  fenced,
+  hasUsableEpoch,
+  includes,
+  initialized,
+  isExhausted,
+  joined,
+  newState,
+  producerOf,
+  unknownProducer,
+  type End,
+  type Place,
+  type Producer
 } from './transitions.ts'
 
 export interface TransactionSettings {
@@ -81,17 +95,24 @@ export class TransactionShard implements Shard<TransactionRecord> {
     this.#transactions.clear()
   }
 
-  metadataChanged(): void { /* the markers look for their leaders themselves */ }
+  metadataChanged(): void {
+    /* the markers look for their leaders themselves */
+  }
 
   /** What the present state of the transaction demands: a time limit, or markers. */
   #goOn(transaction: Transaction): void {
-    const { state: { startMs, status, timeoutMs }, timer } = transaction
+    const {
+      state: { startMs, status, timeoutMs },
+      timer
+    } = transaction
     const { clock, timers } = this.#context
     if (timer !== undefined) timers.cancel(timer)
     transaction.timer = undefined
     if (status === 'Ongoing') {
       const leftMs = Math.max(startMs + timeoutMs - clock.wallMs(), 0)
-      transaction.timer = timers.after(leftMs, () => { this.#timedOut(transaction) })
+      transaction.timer = timers.after(leftMs, () => {
+        this.#timedOut(transaction)
+      })
     } else if (status === 'PrepareCommit' || status === 'PrepareAbort') this.#context.spawn(this.#complete(transaction))
     if (ending(transaction.state) !== undefined) return
     for (const wake of transaction.waiting.splice(0)) wake()
@@ -114,7 +135,10 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const { id, state } = transaction
     if (state.status !== 'Ongoing') return
     this.#context.logger.info('a transaction took too long, and is aborted', {
-      transactionalId: id, producerId: state.producerId, timeoutMs: state.timeoutMs })
+      transactionalId: id,
+      producerId: state.producerId,
+      timeoutMs: state.timeoutMs
+    })
     this.#context.spawn(this.#abort(transaction))
   }
 
@@ -124,7 +148,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const next = aborted(state, this.#context.clock.wallMs())
     const written = this.#save(transaction, next)
     if (transaction.state === state) {
-      transaction.timer = this.#context.timers.after(RETRY_MS, () => { this.#timedOut(transaction) })
+      transaction.timer = this.#context.timers.after(RETRY_MS, () => {
+        this.#timedOut(transaction)
+      })
     }
     return written
   }
@@ -137,10 +163,17 @@ export class TransactionShard implements Shard<TransactionRecord> {
     // replicas need not be asked for that.
     while (!(await this.#context.write([])).ok) await sleep(timers, RETRY_MS)
     if (transaction.state !== state) return
-    await this.#needs.markers.write({
-      producerId: state.producerId, producerEpoch: state.producerEpoch, isCommitted: state.status === 'PrepareCommit',
-      coordinatorEpoch: this.#context.leaderEpoch, raisesEpoch: state.raisesEpoch
-    }, state.partitions, timers)
+    await this.#needs.markers.write(
+      {
+        producerId: state.producerId,
+        producerEpoch: state.producerEpoch,
+        isCommitted: state.status === 'PrepareCommit',
+        coordinatorEpoch: this.#context.leaderEpoch,
+        raisesEpoch: state.raisesEpoch
+      },
+      state.partitions,
+      timers
+    )
     while (transaction.state === state) {
       const written = await this.#save(transaction, completed(state, clock.wallMs()))
       if (!written.ok) await sleep(timers, RETRY_MS)
@@ -167,8 +200,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
 
   #expire(): void {
     const beforeMs = this.#context.clock.wallMs() - this.#needs.settings.expirationMs
-    const over = [...this.#transactions.values()].filter(({ state }) => (
-      state.lastUpdateMs < beforeMs && state.status !== 'Ongoing' && ending(state) === undefined))
+    const over = [...this.#transactions.values()].filter(
+      ({ state }) => state.lastUpdateMs < beforeMs && state.status !== 'Ongoing' && ending(state) === undefined
+    )
     for (let at = 0; at < over.length; at += TOMBSTONES_MAX) {
       const some = over.slice(at, at + TOMBSTONES_MAX)
       this.#context.spawn(this.#context.write(some.map(({ id }) => ({ transactionalId: id, value: null }))))
@@ -184,8 +218,10 @@ export class TransactionShard implements Shard<TransactionRecord> {
   async initialize(id: string, timeoutMs: number, former: Producer | undefined): Promise<Result<Producer>> {
     const { timeoutMaxMs } = this.#needs.settings
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
-      return refuse('INVALID_TRANSACTION_TIMEOUT',
-        `a time limit of ${timeoutMs} ms: 1 to transaction.max.timeout.ms=${timeoutMaxMs}`)
+      return refuse(
+        'INVALID_TRANSACTION_TIMEOUT',
+        `a time limit of ${timeoutMs} ms: 1 to transaction.max.timeout.ms=${timeoutMaxMs}`
+      )
     }
     const transaction = this.#transactions.get(id)
     if (transaction === undefined) return this.#begin(id, timeoutMs)
@@ -200,18 +236,29 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (wait !== undefined) return refuseWith(wait)
     if (state.status === 'Ongoing') return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
     // The producer already has its next epoch: the abort raised it, or the response to this request was lost.
-    if (former?.producerId === state.producerId && former.producerEpoch !== state.producerEpoch
-      && hasUsableEpoch(state)) {
+    if (
+      former?.producerId === state.producerId &&
+      former.producerEpoch !== state.producerEpoch &&
+      hasUsableEpoch(state)
+    ) {
       const isReady = state.status === 'Empty' && state.timeoutMs === timeoutMs
-      return this.#answer(isReady ? this.#context.replicated() : this.#save(transaction, {
-        ...initialized(state, timeoutMs, this.#context.clock.wallMs(), undefined, true),
-        producerEpoch: state.producerEpoch }), transaction)
+      return this.#answer(
+        isReady
+          ? this.#context.replicated()
+          : this.#save(transaction, {
+              ...initialized(state, timeoutMs, this.#context.clock.wallMs(), undefined, true),
+              producerEpoch: state.producerEpoch
+            }),
+        transaction
+      )
     }
     const newId = isExhausted(state) ? await this.#needs.newProducerId() : ok(undefined)
     if (!newId.ok) return newId
     if (transaction.state !== state) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
     const written = this.#save(
-      transaction, initialized(state, timeoutMs, this.#context.clock.wallMs(), newId.value, former !== undefined))
+      transaction,
+      initialized(state, timeoutMs, this.#context.clock.wallMs(), newId.value, former !== undefined)
+    )
     // No instance before this one may go on.
     if (former === undefined) transaction.formerEpoch = -1
     return this.#answer(written, transaction)
@@ -240,7 +287,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
     await this.#whenOver(transaction)
     const next = joined(id, transaction.state, producer, places, this.#context.clock.wallMs())
     if (!next.ok) return next.fault
-    const written = await (next.value === transaction.state ? this.#context.replicated()
+    const written = await (next.value === transaction.state
+      ? this.#context.replicated()
       : this.#save(transaction, next.value))
     return written.ok ? undefined : written.fault
   }
@@ -267,19 +315,25 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (!nextId.ok) return nextId
     const next = ended(id, transaction.state, end, this.#context.clock.wallMs(), nextId.value)
     if (!next.ok) return next
-    return this.#answer(next.value === transaction.state ? this.#context.replicated()
-      : this.#save(transaction, next.value), transaction)
+    return this.#answer(
+      next.value === transaction.state ? this.#context.replicated() : this.#save(transaction, next.value),
+      transaction
+    )
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
 
-  get size(): number { return this.#transactions.size }
+  get size(): number {
+    return this.#transactions.size
+  }
 
   list(): readonly TransactionListing[] {
     return Array.from(this.#transactions.values(), ({ id, state }) => ({ transactionalId: id, state }))
   }
 
-  describe(id: string): TransactionState | undefined { return this.#transactions.get(id)?.state }
+  describe(id: string): TransactionState | undefined {
+    return this.#transactions.get(id)?.state
+  }
 
   /** Ends an open transaction, whoever it belongs to. */
   async abort(id: string): Promise<Fault | undefined> {
@@ -287,8 +341,14 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (transaction === undefined) return unknownId(id)
     const { state } = transaction
     if (state.status !== 'Ongoing') {
-      return ending(state) ?? fault('INVALID_TXN_STATE', `transactional id ${id} has no open transaction`,
-        'if a partition still has one, use `weir transaction abort PRODUCER_ID --partition TOPIC:P`')
+      return (
+        ending(state) ??
+        fault(
+          'INVALID_TXN_STATE',
+          `transactional id ${id} has no open transaction`,
+          'if a partition still has one, use `weir transaction abort PRODUCER_ID --partition TOPIC:P`'
+        )
+      )
     }
     const written = await this.#abort(transaction)
     return written.ok ? undefined : written.fault
@@ -296,8 +356,11 @@ export class TransactionShard implements Shard<TransactionRecord> {
 }
 
 export function unknownId(id: string): Fault {
-  return fault('TRANSACTIONAL_ID_NOT_FOUND', `there is no transactional id ${JSON.stringify(id.slice(0, 249))}`,
-    '`weir transaction list` shows all')
+  return fault(
+    'TRANSACTIONAL_ID_NOT_FOUND',
+    `there is no transactional id ${JSON.stringify(id.slice(0, 249))}`,
+    '`weir transaction list` shows all'
+  )
 }
 
 /** Whether `former` may go on: it is this producer, or none was named. */

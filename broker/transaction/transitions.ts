@@ -11,21 +11,30 @@ const EPOCH_MAX = 32_766
 const NO_PARTITIONS: TransactionPartitions = new Map()
 
 /** A producer as its requests name it. */
-export interface Producer { readonly producerId: number; readonly producerEpoch: number }
+export interface Producer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
 
 export type Place = { readonly topic: string; readonly partition: number }
 
-const concurrent = (what: string): Fault => (
-  fault('CONCURRENT_TRANSACTIONS', `the transaction before is still being ${what}`, 'retry'))
+const concurrent = (what: string): Fault =>
+  fault('CONCURRENT_TRANSACTIONS', `the transaction before is still being ${what}`, 'retry')
 
 export function fenced({ producerEpoch }: Producer, state: TransactionState): Fault {
-  return fault('PRODUCER_FENCED', `epoch ${producerEpoch} of this producer is over; it is ${state.producerEpoch} now`,
-    'a newer instance is at work, or the transaction took too long: begin again')
+  return fault(
+    'PRODUCER_FENCED',
+    `epoch ${producerEpoch} of this producer is over; it is ${state.producerEpoch} now`,
+    'a newer instance is at work, or the transaction took too long: begin again'
+  )
 }
 
 export function unknownProducer(transactionalId: string): Fault {
-  return fault('INVALID_PRODUCER_ID_MAPPING',
-    `transactional id ${JSON.stringify(transactionalId.slice(0, 249))} has no such producer`, 'initialize it first')
+  return fault(
+    'INVALID_PRODUCER_ID_MAPPING',
+    `transactional id ${JSON.stringify(transactionalId.slice(0, 249))} has no such producer`,
+    'initialize it first'
+  )
 }
 
 /** Why the state may not change now; undefined when the last transaction is over, or one is open. */
@@ -36,32 +45,63 @@ export function ending({ status }: TransactionState): Fault | undefined {
 
 export function newState(producerId: number, timeoutMs: number, nowMs: number): TransactionState {
   return {
-    producerId, producerEpoch: 0, previousProducerId: -1, nextProducerId: -1, timeoutMs, status: 'Empty',
-    partitions: NO_PARTITIONS, raisesEpoch: false, lastUpdateMs: nowMs, startMs: -1 }
+    producerId,
+    producerEpoch: 0,
+    previousProducerId: -1,
+    nextProducerId: -1,
+    timeoutMs,
+    status: 'Empty',
+    partitions: NO_PARTITIONS,
+    raisesEpoch: false,
+    lastUpdateMs: nowMs,
+    startMs: -1
+  }
 }
 
-export function isExhausted({ producerEpoch }: TransactionState): boolean { return producerEpoch >= EPOCH_MAX }
+export function isExhausted({ producerEpoch }: TransactionState): boolean {
+  return producerEpoch >= EPOCH_MAX
+}
 
 /** False for the epoch after the last one, which only markers may use. */
-export function hasUsableEpoch({ producerEpoch }: TransactionState): boolean { return producerEpoch <= EPOCH_MAX }
+export function hasUsableEpoch({ producerEpoch }: TransactionState): boolean {
+  return producerEpoch <= EPOCH_MAX
+}
 
 /**
  * The next epoch. `newId` is needed when the epochs are used up. `isSame`: the producer itself goes on; otherwise this
  * is a new instance, and all before it are fenced.
  */
-export function initialized(state: TransactionState, timeoutMs: number, nowMs: number, newId: number | undefined,
-  isSame: boolean): TransactionState {
-  const producer = newId === undefined ? { producerEpoch: state.producerEpoch + 1 }
-    : { producerId: newId, producerEpoch: 0 }
+export function initialized(
+  state: TransactionState,
+  timeoutMs: number,
+  nowMs: number,
+  newId: number | undefined,
+  isSame: boolean
+): TransactionState {
+  const producer =
+    newId === undefined ? { producerEpoch: state.producerEpoch + 1 } : { producerId: newId, producerEpoch: 0 }
   const former = newId === undefined ? state.previousProducerId : state.producerId
   return {
-    ...state, ...producer, previousProducerId: isSame ? former : -1, nextProducerId: -1, timeoutMs, status: 'Empty',
-    partitions: NO_PARTITIONS, raisesEpoch: false, lastUpdateMs: nowMs, startMs: -1 }
+    ...state,
+    ...producer,
+    previousProducerId: isSame ? former : -1,
+    nextProducerId: -1,
+    timeoutMs,
+    status: 'Empty',
+    partitions: NO_PARTITIONS,
+    raisesEpoch: false,
+    lastUpdateMs: nowMs,
+    startMs: -1
+  }
 }
 
 /** The same state when all of `places` are in the transaction. */
 export function joined(
-  id: string, state: TransactionState, producer: Producer, places: readonly Place[], nowMs: number
+  id: string,
+  state: TransactionState,
+  producer: Producer,
+  places: readonly Place[],
+  nowMs: number
 ): Result<TransactionState> {
   if (producer.producerId !== state.producerId) return refuseWith(unknownProducer(id))
   if (producer.producerEpoch !== state.producerEpoch) return refuseWith(fenced(producer, state))
@@ -77,8 +117,13 @@ export function joined(
   }
   const partitions = new Map([...before, ...grown])
   return ok({
-    ...state, status: 'Ongoing', partitions, raisesEpoch: false, lastUpdateMs: nowMs,
-    startMs: isOpen ? state.startMs : nowMs })
+    ...state,
+    status: 'Ongoing',
+    partitions,
+    raisesEpoch: false,
+    lastUpdateMs: nowMs,
+    startMs: isOpen ? state.startMs : nowMs
+  })
 }
 
 export function includes({ partitions }: TransactionState, { partition, topic }: Place): boolean {
@@ -88,7 +133,12 @@ export function includes({ partitions }: TransactionState, { partition, topic }:
 /** The decision about an open transaction, by somebody else than its producer, which is fenced by that. */
 export function aborted(state: TransactionState, nowMs: number): TransactionState {
   return {
-    ...state, status: 'PrepareAbort', producerEpoch: state.producerEpoch + 1, raisesEpoch: true, lastUpdateMs: nowMs }
+    ...state,
+    status: 'PrepareAbort',
+    producerEpoch: state.producerEpoch + 1,
+    raisesEpoch: true,
+    lastUpdateMs: nowMs
+  }
 }
 
 export interface End extends Producer {
@@ -106,7 +156,12 @@ export interface End extends Producer {
  * The next state, or the same one when this end was carried out before. `nextId` is needed when the epochs are used up.
  */
 export function ended(
-  id: string, state: TransactionState, end: End, nowMs: number, nextId: number | undefined): Result<TransactionState> {
+  id: string,
+  state: TransactionState,
+  end: End,
+  nowMs: number,
+  nextId: number | undefined
+): Result<TransactionState> {
   const { isCommitted, raisesEpoch } = end
   const isRepeated = raisesEpoch && isFormer(state, end)
   if (!isRepeated && end.producerId !== state.producerId) return refuseWith(unknownProducer(id))
@@ -115,8 +170,9 @@ export function ended(
   if (isRepeated && !state.raisesEpoch) return refuseWith(fenced(end, state))
   const isAborted = state.status === 'PrepareAbort' || state.status === 'CompleteAbort'
   if (isRepeated && isCommitted && isAborted && end.fencesIfAborted === true) return refuseWith(fenced(end, state))
-  const [prepared, complete] = isCommitted ? ['PrepareCommit', 'CompleteCommit'] as const
-    : ['PrepareAbort', 'CompleteAbort'] as const
+  const [prepared, complete] = isCommitted
+    ? (['PrepareCommit', 'CompleteCommit'] as const)
+    : (['PrepareAbort', 'CompleteAbort'] as const)
   if (state.status === 'Ongoing') {
     const next = raisesEpoch ? { producerEpoch: state.producerEpoch + 1, nextProducerId: nextId ?? -1 } : {}
     return ok({ ...state, ...next, status: prepared, raisesEpoch, lastUpdateMs: nowMs })
@@ -129,27 +185,39 @@ export function ended(
   const isOver = ending(state) === undefined
   if (raisesEpoch && (!isRepeated || needsNewId) && !isCommitted && isOver) {
     return ok({
-      ...initialized(state, state.timeoutMs, nowMs, nextId, true), status: 'CompleteAbort', raisesEpoch,
-      startMs: nowMs })
+      ...initialized(state, state.timeoutMs, nowMs, nextId, true),
+      status: 'CompleteAbort',
+      raisesEpoch,
+      startMs: nowMs
+    })
   }
-  return refuse('INVALID_TXN_STATE',
-    `a transaction in state ${state.status} cannot be ${isCommitted ? 'committed' : 'aborted'}`)
+  return refuse(
+    'INVALID_TXN_STATE',
+    `a transaction in state ${state.status} cannot be ${isCommitted ? 'committed' : 'aborted'}`
+  )
 }
 
 /** Whether this is the producer as it was before the last transaction ended. */
 function isFormer(state: TransactionState, { producerEpoch, producerId }: Producer): boolean {
-  return producerId === state.producerId ? producerEpoch === state.producerEpoch - 1
+  return producerId === state.producerId
+    ? producerEpoch === state.producerEpoch - 1
     : producerId === state.previousProducerId && producerEpoch === EPOCH_MAX && state.producerEpoch === 0
 }
 
 /** All partitions have their markers. */
 export function completed(state: TransactionState, nowMs: number): TransactionState {
   const { nextProducerId, producerId } = state
-  const producer = nextProducerId < 0 ? {}
-    : { producerId: nextProducerId, producerEpoch: 0, previousProducerId: producerId, nextProducerId: -1 }
+  const producer =
+    nextProducerId < 0
+      ? {}
+      : { producerId: nextProducerId, producerEpoch: 0, previousProducerId: producerId, nextProducerId: -1 }
   return {
-    ...state, ...producer, status: state.status === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort',
-    partitions: NO_PARTITIONS, lastUpdateMs: nowMs }
+    ...state,
+    ...producer,
+    status: state.status === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort',
+    partitions: NO_PARTITIONS,
+    lastUpdateMs: nowMs
+  }
 }
 
 /** With whom the producer goes on after its request. */

@@ -26,15 +26,19 @@ export interface AdvertisingOptions {
 
 /** Rejects with WeirError INVALID_CONFIG when other nodes could not reach this broker. */
 export async function advertisedAddresses(
-  given: BrokerAddresses, options: AdvertisingOptions): Promise<BrokerAddresses> {
+  given: BrokerAddresses,
+  options: AdvertisingOptions
+): Promise<BrokerAddresses> {
   const grpc = await replaceWildcard(given.grpc, 'advertised', undefined, options)
   // The whole cluster is on this machine then.
   if (isLoopback(grpc)) return { ...given, grpc }
   const { host } = parseAddress(grpc) ?? {}
   const kafka = new Map<string, string>()
   for (const [name, address] of given.kafka) {
-    kafka.set(name, canAccept(address, host)
-      ? address : await replaceWildcard(address, 'kafka.advertised', undefined, options))
+    kafka.set(
+      name,
+      canAccept(address, host) ? address : await replaceWildcard(address, 'kafka.advertised', undefined, options)
+    )
   }
   return { grpc, kafka, http: await replaceWildcard(given.http, 'http', host, options) }
 }
@@ -45,15 +49,23 @@ function canAccept(listenAddress: string, host: string | undefined): boolean {
 }
 
 async function replaceWildcard(
-  address: string, setting: string, preferredHost: string | undefined, options: AdvertisingOptions): Promise<string> {
+  address: string,
+  setting: string,
+  preferredHost: string | undefined,
+  options: AdvertisingOptions
+): Promise<string> {
   if (!isWildcard(address)) return address
   const { controllers, findLocalHost, logger } = options
   const { port } = parseAddress(address)!
   const host = canAccept(address, preferredHost)
-    ? preferredHost : await findLocalHost(controllers, address.startsWith('['))
+    ? preferredHost
+    : await findLocalHost(controllers, address.startsWith('['))
   if (host === undefined && !controllers.every((controller) => isLoopback(controller) || isWildcard(controller))) {
-    throw weirError('INVALID_CONFIG', `cannot advertise ${address}, and found no network address to use instead`,
-      `set ${setting} to a host:port that others can reach`)
+    throw weirError(
+      'INVALID_CONFIG',
+      `cannot advertise ${address}, and found no network address to use instead`,
+      `set ${setting} to a host:port that others can reach`
+    )
   }
   const advertised = `${host ?? '127.0.0.1'}:${port}`
   logger.info('derived the advertised address of a wildcard listener', { address, advertised, setting })

@@ -13,8 +13,8 @@ export function cleaningThread(): SegmentCleaning {
     return thread.call(name, request, signal)
   }
   return {
-    readKeys: async (request, signal) => await call('readKeys', request, signal) as number,
-    rewrite: async (request, signal) => await call('rewrite', request, signal) as RewriteResult,
+    readKeys: async (request, signal) => (await call('readKeys', request, signal)) as number,
+    rewrite: async (request, signal) => (await call('rewrite', request, signal)) as RewriteResult,
     end: () => {
       thread?.end()
       thread = undefined
@@ -25,7 +25,11 @@ export function cleaningThread(): SegmentCleaning {
 serveThread(import.meta.url, () => {
   lowerThreadPriority()
   const cleaner = new SegmentCleaner({
-    disk: nodeDisk(), clock: systemClock(), timers: systemTimers(), random: systemRandom() })
+    disk: nodeDisk(),
+    clock: systemClock(),
+    timers: systemTimers(),
+    random: systemRandom()
+  })
   return {
     readKeys: (request: Parameters<SegmentCleaning['readKeys']>[0], signal) => cleaner.readKeys(request, signal),
     rewrite: (request: Parameters<SegmentCleaning['rewrite']>[0], signal) => cleaner.rewrite(request, signal)

@@ -5,7 +5,11 @@ import { codecByName, type Codec } from '../../src/records/compression.ts'
 import { recompressBatch } from '../../src/records/recompress.ts'
 import type { RecompressBatch } from '../replica/batch-recompression.ts'
 
-interface Request { readonly batch: Uint8Array; readonly codec: Codec['name']; readonly level: number | undefined }
+interface Request {
+  readonly batch: Uint8Array
+  readonly codec: Codec['name']
+  readonly level: number | undefined
+}
 
 export function compressionThread(): RecompressBatch {
   let thread: CalledThread | undefined
@@ -13,7 +17,7 @@ export function compressionThread(): RecompressBatch {
     if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
     // A view would take the whole request that it is part of to the thread.
     const copy = new Uint8Array(batch)
-    return await thread.call('recompress', { batch: copy, codec, level } satisfies Request) as Uint8Array
+    return (await thread.call('recompress', { batch: copy, codec, level } satisfies Request)) as Uint8Array
   }
 }
 

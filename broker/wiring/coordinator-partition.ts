@@ -22,14 +22,24 @@ export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedP
   const refusal = (): Fault | undefined => {
     if (leader === undefined || partition.leader !== leader) return NOT_LEADER
     if (leader.hasMinIsr && leader.mayWait) return undefined
-    return fault('NOT_ENOUGH_REPLICAS', `${partition.topic}-${index} has too few in-sync replicas, or too many `
-      + 'requests wait for them: nothing was written')
+    return fault(
+      'NOT_ENOUGH_REPLICAS',
+      `${partition.topic}-${index} has too few in-sync replicas, or too many ` +
+        'requests wait for them: nothing was written'
+    )
   }
   return {
-    index, leaderEpoch,
-    get batchBytesMax() { return partition.config['max.message.bytes'] },
-    get logStartOffset() { return log.logStartOffset },
-    get logEndOffset() { return log.logEndOffset },
+    index,
+    leaderEpoch,
+    get batchBytesMax() {
+      return partition.config['max.message.bytes']
+    },
+    get logStartOffset() {
+      return log.logStartOffset
+    },
+    get logEndOffset() {
+      return log.logEndOffset
+    },
     read: async (offset) => {
       try {
         return await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
@@ -44,8 +54,10 @@ export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedP
       if (refused !== undefined) return refuseWith(refused)
       const bytesMax = partition.config['max.message.bytes']
       if (batch.length > bytesMax) {
-        return refuse('RECORD_LIST_TOO_LARGE',
-          `${batch.length} bytes for ${partition.topic}-${index}: at most max.message.bytes=${bytesMax}`)
+        return refuse(
+          'RECORD_LIST_TOO_LARGE',
+          `${batch.length} bytes for ${partition.topic}-${index}: at most max.message.bytes=${bytesMax}`
+        )
       }
       const appended = leader!.append(batch)
       return appended.ok ? ok(appended.value.lastOffset + 1) : appended
@@ -53,11 +65,18 @@ export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedP
     awaitReplicas: (endOffset, wake) => {
       if (partition.leader === leader) return leader!.awaitHighWatermark(endOffset, wake)
       wake(NOT_LEADER.code)
-      return () => { /* woken at once */ }
+      return () => {
+        /* woken at once */
+      }
     },
     confirmLeadership: () => leadership.confirm(),
     onLost: (lost) => {
-      partition.watchers.add({ highWatermarkMoved: () => { /* replicas are awaited above */ }, lost })
+      partition.watchers.add({
+        highWatermarkMoved: () => {
+          /* replicas are awaited above */
+        },
+        lost
+      })
     }
   }
 }
@@ -66,8 +85,15 @@ export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedP
 export function epochKnownBy(calls: BrokerCalls): LeadershipNeeds['epochKnownBy'] {
   return async (brokerId, { index: partition, topicId }) => {
     try {
-      const { leaderEpoch } = await calls.call(brokerId, methods.replica.knownEpoch, { topicId, partition }, {
-        principal: NODE, timeoutMs: EPOCH_TIMEOUT_MS })
+      const { leaderEpoch } = await calls.call(
+        brokerId,
+        methods.replica.knownEpoch,
+        { topicId, partition },
+        {
+          principal: NODE,
+          timeoutMs: EPOCH_TIMEOUT_MS
+        }
+      )
       return leaderEpoch < 0 ? undefined : leaderEpoch
     } catch (error) {
       if (!(error instanceof WeirError)) throw error

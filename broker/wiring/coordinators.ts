@@ -33,10 +33,13 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: Coordi
     const place = coordinatorPartition(image(), OFFSETS_TOPIC, groupId)
     const topicId = image().topicIdByName.get(OFFSETS_TOPIC)
     const admission = place && partition(topicId!, place.partition)?.admission
-    return admission === undefined ? undefined : {
-      mustWait: (producer) => admission.mustWait(producer),
-      run: (producer, ask, admit) => admission.run(producer, ask, admit),
-      ask: (transaction, producer) => joinTransaction(transaction, producer, place!).then(forOffsetCommits) }
+    return admission === undefined
+      ? undefined
+      : {
+          mustWait: (producer) => admission.mustWait(producer),
+          run: (producer, ask, admit) => admission.run(producer, ask, admit),
+          ask: (transaction, producer) => joinTransaction(transaction, producer, place!).then(forOffsetCommits)
+        }
   }
   const onMarker: MarkerNeeds['onMarker'] = ({ index, topicId }, producerId, isCommitted) => {
     if (image().topicIdByName.get(OFFSETS_TOPIC) !== topicId) return
@@ -44,12 +47,18 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: Coordi
   }
   const leadership = { timers, epochKnownBy: epochKnownBy(brokerCalls) }
   return {
-    groupShards, transactionShards, joinTransaction, onMarker,
+    groupShards,
+    transactionShards,
+    joinTransaction,
+    onMarker,
     groups: new GroupCoordinator(groupShards, access, admissionOf, timers),
     transactions: new TransactionCoordinator(transactionShards, access, image),
     /** This broker leads the partition from now on. */
     onLead: (led: Partition): void => {
-      for (const [topic, runtime] of [[OFFSETS_TOPIC, groupShards], [TRANSACTIONS_TOPIC, transactionShards]] as const) {
+      for (const [topic, runtime] of [
+        [OFFSETS_TOPIC, groupShards],
+        [TRANSACTIONS_TOPIC, transactionShards]
+      ] as const) {
         if (coordinatorTopic(image(), topic)?.id === led.topicId) runtime.lead(ledPartition(led, leadership))
       }
     }

@@ -18,16 +18,35 @@ import { compileTopicPattern } from './topic-pattern.ts'
 const MINUTE_MS = 60_000
 
 export function groupRuntime(
-  config: BrokerConfig, ports: Ports, image: () => MetadataImage, access: Access
+  config: BrokerConfig,
+  ports: Ports,
+  image: () => MetadataImage,
+  access: Access
 ): CoordinatorRuntime<GroupRecord, GroupShard> {
   const { clock, timers, random, logger, metrics, onInternalError } = ports
   const settings = groupSettings(config)
-  const limit = idLimit({
-    noun: 'groups', setting: 'max.groups', max: config['max.groups'], error: 'GROUP_MAX_SIZE_REACHED',
-    count: () => runtime.sum(({ groups }) => groups.size) }, ports)
+  const limit = idLimit(
+    {
+      noun: 'groups',
+      setting: 'max.groups',
+      max: config['max.groups'],
+      error: 'GROUP_MAX_SIZE_REACHED',
+      count: () => runtime.sum(({ groups }) => groups.size)
+    },
+    ports
+  )
   const runtime: CoordinatorRuntime<GroupRecord, GroupShard> = new CoordinatorRuntime({
-    topic: OFFSETS_TOPIC, brokerId: config['node.id'], codec: recordCodec, clock, timers, random, logger, metrics,
-    image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
+    topic: OFFSETS_TOPIC,
+    brokerId: config['node.id'],
+    codec: recordCodec,
+    clock,
+    timers,
+    random,
+    logger,
+    metrics,
+    image,
+    onInternalError,
+    writeTimeoutMs: config['offsets.commit.timeout.ms'],
     newShard: (context) => new GroupShard(context, settings, compileTopicPattern, access, limit)
   })
   return runtime
@@ -39,11 +58,14 @@ export function groupRuntime(
  */
 export function offsetsTopic(config: BrokerConfig): MissingTopic {
   return {
-    name: OFFSETS_TOPIC, partitions: config['offsets.topic.num.partitions'],
+    name: OFFSETS_TOPIC,
+    partitions: config['offsets.topic.num.partitions'],
     replicationFactor: config['offsets.topic.replication.factor'],
     configs: [
-      COORDINATOR_POLICY, { key: 'compression.type', value: 'producer' },
-      { key: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) }]
+      COORDINATOR_POLICY,
+      { key: 'compression.type', value: 'producer' },
+      { key: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) }
+    ]
   }
 }
 
@@ -55,7 +77,9 @@ function groupSettings(config: BrokerConfig): GroupSettings {
     initialRebalanceDelayMs: config['group.initial.rebalance.delay.ms'],
     membersMax: config['group.max.size'],
     connectionLossGraceMs: {
-      kafka: graceMs, grpc: graceMs < 0 ? config['group.grpc.connection.loss.grace.ms'] : graceMs },
+      kafka: graceMs,
+      grpc: graceMs < 0 ? config['group.grpc.connection.loss.grace.ms'] : graceMs
+    },
     offsetsRetentionMs: config['offsets.retention.minutes'] * MINUTE_MS,
     offsetsCheckIntervalMs: config['offsets.retention.check.interval.ms'],
     metadataBytesMax: config['offset.metadata.max.bytes'],

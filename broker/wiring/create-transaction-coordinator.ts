@@ -17,7 +17,9 @@ import { TransactionShard } from '../transaction/transaction-shard.ts'
 
 const PRODUCER_ID_TIMEOUT_MS = 2_000
 
-export interface TransactionParts extends MarkerRoutes { readonly producerIds: ProducerIdManager }
+export interface TransactionParts extends MarkerRoutes {
+  readonly producerIds: ProducerIdManager
+}
 
 export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: TransactionParts): TransactionRuntime {
   const { image, producerIds } = parts
@@ -25,15 +27,33 @@ export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: Tr
   const needs = {
     markers: transactionMarkers(parts, random),
     newProducerId: () => newProducerId(producerIds),
-    checkLimit: idLimit({
-      noun: 'transactional ids', setting: 'max.transactional.ids', max: config['max.transactional.ids'],
-      error: 'POLICY_VIOLATION', count: () => runtime.sum(({ size }) => size) }, ports),
+    checkLimit: idLimit(
+      {
+        noun: 'transactional ids',
+        setting: 'max.transactional.ids',
+        max: config['max.transactional.ids'],
+        error: 'POLICY_VIOLATION',
+        count: () => runtime.sum(({ size }) => size)
+      },
+      ports
+    ),
     settings: {
-      timeoutMaxMs: config['transaction.max.timeout.ms'], expirationMs: config['transactional.id.expiration.ms'] }
+      timeoutMaxMs: config['transaction.max.timeout.ms'],
+      expirationMs: config['transactional.id.expiration.ms']
+    }
   }
   const runtime: TransactionRuntime = new CoordinatorRuntime({
-    topic: TRANSACTIONS_TOPIC, brokerId: config['node.id'], codec: transactionCodec, clock, timers, random, logger,
-    metrics, image, onInternalError, writeTimeoutMs: config['offsets.commit.timeout.ms'],
+    topic: TRANSACTIONS_TOPIC,
+    brokerId: config['node.id'],
+    codec: transactionCodec,
+    clock,
+    timers,
+    random,
+    logger,
+    metrics,
+    image,
+    onInternalError,
+    writeTimeoutMs: config['offsets.commit.timeout.ms'],
     newShard: (context) => new TransactionShard(context, needs)
   })
   return runtime
@@ -52,10 +72,13 @@ async function newProducerId(producerIds: ProducerIdManager): Promise<Result<num
 /** `__transaction_state` as this broker makes it. See `offsetsTopic`. */
 export function transactionsTopic(config: BrokerConfig): MissingTopic {
   return {
-    name: TRANSACTIONS_TOPIC, partitions: config['transaction.state.log.num.partitions'],
+    name: TRANSACTIONS_TOPIC,
+    partitions: config['transaction.state.log.num.partitions'],
     replicationFactor: config['transaction.state.log.replication.factor'],
     configs: [
-      COORDINATOR_POLICY, { key: 'compression.type', value: 'producer' },
-      { key: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) }]
+      COORDINATOR_POLICY,
+      { key: 'compression.type', value: 'producer' },
+      { key: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) }
+    ]
   }
 }

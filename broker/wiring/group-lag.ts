@@ -23,8 +23,15 @@ export interface GroupLagNeeds extends BoundaryNeeds {
   readonly brokerCalls: BrokerCalls
 }
 
-interface Labels extends Readonly<Record<string, string>> { readonly group: string; readonly topic: string }
-interface Lag { readonly labels: Labels; readonly records: number; readonly ageMs: number }
+interface Labels extends Readonly<Record<string, string>> {
+  readonly group: string
+  readonly topic: string
+}
+interface Lag {
+  readonly labels: Labels
+  readonly records: number
+  readonly ageMs: number
+}
 
 export class GroupLagMetrics {
   readonly #needs: GroupLagNeeds
@@ -40,7 +47,11 @@ export class GroupLagMetrics {
 
   start(): void {
     this.#timer = this.#boundary.after(INTERVAL_MS, () => {
-      this.#boundary.spawn(this.measure().finally(() => { if (!this.#closed) this.start() }))
+      this.#boundary.spawn(
+        this.measure().finally(() => {
+          if (!this.#closed) this.start()
+        })
+      )
     })
   }
 
@@ -65,8 +76,10 @@ export class GroupLagMetrics {
   async #lags(): Promise<ReadonlyMap<string, Lag>> {
     const { brokerCalls, clock } = this.#needs
     const committed = await this.#committed()
-    const found = await brokerCalls.askLeaders(
-      methods.data.describeLag, committed, { principal: NODE, timeoutMs: CALL_TIMEOUT_MS })
+    const found = await brokerCalls.askLeaders(methods.data.describeLag, committed, {
+      principal: NODE,
+      timeoutMs: CALL_TIMEOUT_MS
+    })
     const lags = new Map<string, Lag>()
     const nowMs = clock.wallMs()
     for (const [index, { group, topic }] of committed.entries()) {
@@ -76,8 +89,10 @@ export class GroupLagMetrics {
       const before = lags.get(name)
       const ageMs = lag.timestamp < 0 ? 0 : Math.max(nowMs - lag.timestamp, 0)
       lags.set(name, {
-        labels: { group, topic }, records: (before?.records ?? 0) + lag.records,
-        ageMs: Math.max(before?.ageMs ?? 0, ageMs) })
+        labels: { group, topic },
+        records: (before?.records ?? 0) + lag.records,
+        ageMs: Math.max(before?.ageMs ?? 0, ageMs)
+      })
     }
     return lags
   }
@@ -86,8 +101,11 @@ export class GroupLagMetrics {
     const { groups } = this.#needs
     const listed = groups.list(NODE)
     const groupIds = listed.ok ? listed.value.slice(0, GROUPS_MAX).map(({ groupId }) => groupId) : []
-    const fetched = await Promise.all(groupIds.map((groupId) => (
-      groups.fetchOffsets({ groupId, memberId: null, memberEpoch: -1, partitions: null }, NODE))))
+    const fetched = await Promise.all(
+      groupIds.map((groupId) =>
+        groups.fetchOffsets({ groupId, memberId: null, memberEpoch: -1, partitions: null }, NODE)
+      )
+    )
     const found: { group: string; topic: string; partition: number; offset: number }[] = []
     for (const [index, offsets] of fetched.entries()) {
       if (!offsets.ok) continue

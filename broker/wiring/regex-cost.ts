@@ -10,14 +10,18 @@ export interface RegexCost {
 
 const ESCAPE = String.raw`\\[pPx]\{[^}]*\}|\\[pP].|\\.`
 /** One element of RE2's syntax. Invalid expressions need no exact estimate, since the parser rejects them. */
-const TOKEN = new RegExp([
-  String.raw`\\Q(?<quoted>.*?)(?:\\E|$)`,
-  String.raw`(?<ignored>\(\?[a-zA-Z-]*\)|[|*+?])`,
-  String.raw`(?<open>\((?:\?[a-zA-Z-]*:|\?P?<\w+>)?)`,
-  String.raw`\{(?<min>0|[1-9]\d*)(?:,(?<max>0|[1-9]\d*)?)?\}`,
-  String.raw`\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?`,
-  ESCAPE, '.'
-].join('|'), 'gs')
+const TOKEN = new RegExp(
+  [
+    String.raw`\\Q(?<quoted>.*?)(?:\\E|$)`,
+    String.raw`(?<ignored>\(\?[a-zA-Z-]*\)|[|*+?])`,
+    String.raw`(?<open>\((?:\?[a-zA-Z-]*:|\?P?<\w+>)?)`,
+    String.raw`\{(?<min>0|[1-9]\d*)(?:,(?<max>0|[1-9]\d*)?)?\}`,
+    String.raw`\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?`,
+    ESCAPE,
+    '.'
+  ].join('|'),
+  'gs'
+)
 const UNICODE_SET = /\\[pP]|-(?:\\x\{|[\u0080-\uffff])/g
 
 export function estimateRegexCost(text: string): RegexCost {

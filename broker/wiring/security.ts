@@ -29,11 +29,16 @@ export function securityOf(config: BrokerConfig, ports: Ports, metadata: Metadat
   const boundary = new ErrorBoundary(ports, { task: 'authentication' })
   const logins = loginsBy(config, { ...ports, timers: boundary }, image, audit)
   metadata.subscribe(() => {
-    boundary.run(() => { logins?.endInvalid() })
+    boundary.run(() => {
+      logins?.endInvalid()
+    })
     authorizer?.refresh()
     return Promise.resolve()
   })
   return {
-    access, logins, quotas: new Quotas(ports.clock, () => image().quotas),
-    visitorFault: visitorFault(logins, access) }
+    access,
+    logins,
+    quotas: new Quotas(ports.clock, () => image().quotas),
+    visitorFault: visitorFault(logins, access)
+  }
 }

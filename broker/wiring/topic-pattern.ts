@@ -24,18 +24,24 @@ export function compileTopicPattern(text: string): Result<TopicPattern> {
   if (text.length > LENGTH_MAX) return refuseWith(invalid(`${text.length} characters: at most ${LENGTH_MAX}`))
   const { expandedLength, unicodeSets } = estimateRegexCost(text)
   if (expandedLength > EXPANDED_LENGTH_MAX) {
-    return refuseWith(invalid(
-      `its repetitions expand to ${expandedLength} characters: at most ${EXPANDED_LENGTH_MAX}`, 'repeat less'))
+    return refuseWith(
+      invalid(`its repetitions expand to ${expandedLength} characters: at most ${EXPANDED_LENGTH_MAX}`, 'repeat less')
+    )
   }
   if (unicodeSets > UNICODE_SETS_MAX) {
-    return refuseWith(invalid(`${unicodeSets} Unicode classes and ranges: at most ${UNICODE_SETS_MAX}`,
-      'topic names have only ASCII characters'))
+    return refuseWith(
+      invalid(
+        `${unicodeSets} Unicode classes and ranges: at most ${UNICODE_SETS_MAX}`,
+        'topic names have only ASCII characters'
+      )
+    )
   }
   engine ??= require('re2js') as typeof Re2
   try {
     const compiled = engine.RE2JS.compile(text)
     const steps = compiled.programSize()
-    return steps <= STEPS_MAX ? ok({ steps, matches: (name) => compiled.testExact(name) })
+    return steps <= STEPS_MAX
+      ? ok({ steps, matches: (name) => compiled.testExact(name) })
       : refuseWith(invalid(`it takes ${steps} steps: at most ${STEPS_MAX}`, 'repeat less'))
   } catch (error) {
     if (!(error instanceof engine.RE2JSException)) throw error

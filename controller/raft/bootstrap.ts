@@ -75,20 +75,25 @@ export function handleBootstrapProbe(state: RaftState, message: Message): void {
 }
 
 /** `unheard` and `replaced` of the status. */
-export function missingVoters(
-  { voterState, bootstrap, settings }: RaftState): Record<'unheard' | 'replaced', readonly number[]> {
+export function missingVoters({
+  voterState,
+  bootstrap,
+  settings
+}: RaftState): Record<'unheard' | 'replaced', readonly number[]> {
   if (voterState.canVote) return { unheard: [], replaced: [] }
-  const isReplaced = ({ id, storeId }: InitialVoter) => (
-    bootstrap.storeIds.has(id) && bootstrap.storeIds.get(id) !== storeId)
+  const isReplaced = ({ id, storeId }: InitialVoter) =>
+    bootstrap.storeIds.has(id) && bootstrap.storeIds.get(id) !== storeId
   return {
     unheard: settings.peers.filter((id) => !bootstrap.storeIds.has(id)),
-    replaced: voterState.initialVoters.filter(isReplaced).map(({ id }) => id) }
+    replaced: voterState.initialVoters.filter(isReplaced).map(({ id }) => id)
+  }
 }
 
 function fixVoterSet(state: RaftState): void {
   const { bootstrap, settings, voterState } = state
   const stores = [...bootstrap.storeIds, [settings.id, voterState.storeId] as const]
-  const initialVoters = stores.map(([id, storeId]): InitialVoter => ({ id, storeId }))
+  const initialVoters = stores
+    .map(([id, storeId]): InitialVoter => ({ id, storeId }))
     .sort((left, right) => left.id - right.id)
   state.voterState = { ...voterState, initialVoters }
   if (settings.peers.length === 0) becomeVoter(state, initialVoters)
@@ -97,8 +102,11 @@ function fixVoterSet(state: RaftState): void {
 
 /** Whether the sender of a probe has fixed the same voter set as this node. */
 function hasSameVoterSet({ voterState: { initialVoters } }: RaftState, { entries }: Message): boolean {
-  return initialVoters.length > 0 && initialVoters.length === entries.length
-    && initialVoters.every(({ id, storeId }, at) => entries[at]!.index === id && entries[at]!.term === storeId)
+  return (
+    initialVoters.length > 0 &&
+    initialVoters.length === entries.length &&
+    initialVoters.every(({ id, storeId }, at) => entries[at]!.index === id && entries[at]!.term === storeId)
+  )
 }
 
 function sendProbes(state: RaftState): void {

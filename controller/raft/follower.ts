@@ -7,8 +7,10 @@ import type { Message, SnapshotMessage } from './types.ts'
 /** The sender leads the current term, so this node follows it, whatever its role was. */
 export function followLeader(state: RaftState, from: number): void {
   assert(state.role !== 'leader', () => `two leaders in term ${state.term}: ${state.settings.id} and ${from}`)
-  assert(state.leaderId === 0 || state.leaderId === from,
-    () => `two leaders in term ${state.term}: ${state.leaderId} and ${from}`)
+  assert(
+    state.leaderId === 0 || state.leaderId === from,
+    () => `two leaders in term ${state.term}: ${state.leaderId} and ${from}`
+  )
   if (state.role !== 'follower' || state.leaderId !== from) becomeFollower(state, state.term, from)
   state.electionElapsed = 0
 }

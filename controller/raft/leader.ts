@@ -113,9 +113,8 @@ export function handleAppendReply(state: RaftState, message: Message): void {
     return
   }
   if (message.reject) {
-    const best = message.hintTerm === 0
-      ? message.rejectHint
-      : state.log.conflictHint(message.rejectHint, message.hintTerm).index
+    const best =
+      message.hintTerm === 0 ? message.rejectHint : state.log.conflictHint(message.rejectHint, message.hintTerm).index
     if (follower.reject(message.index, best)) sendAppend(state, follower, true)
     return
   }

@@ -40,14 +40,30 @@ export class RaftLog {
     this.#check()
   }
 
-  get compacted(): number { return this.#compacted.index }
-  get committed(): number { return this.#committed }
-  get applied(): number { return this.#applied }
-  get stable(): number { return this.#stable }
-  get last(): number { return this.#compacted.index + this.#entries.length }
-  get lastTerm(): number { return this.#entries.at(-1)?.term ?? this.#compacted.term }
-  get snapshot(): Snapshot | undefined { return this.#snapshot }
-  get pendingSnapshot(): Snapshot | undefined { return this.#pendingSnapshot }
+  get compacted(): number {
+    return this.#compacted.index
+  }
+  get committed(): number {
+    return this.#committed
+  }
+  get applied(): number {
+    return this.#applied
+  }
+  get stable(): number {
+    return this.#stable
+  }
+  get last(): number {
+    return this.#compacted.index + this.#entries.length
+  }
+  get lastTerm(): number {
+    return this.#entries.at(-1)?.term ?? this.#compacted.term
+  }
+  get snapshot(): Snapshot | undefined {
+    return this.#snapshot
+  }
+  get pendingSnapshot(): Snapshot | undefined {
+    return this.#pendingSnapshot
+  }
 
   /** Undefined when the entry is compacted away or does not exist yet. */
   termAt(index: number): number | undefined {
@@ -55,7 +71,9 @@ export class RaftLog {
     return this.#entries[index - this.#compacted.index - 1]?.term
   }
 
-  matches(index: number, term: number): boolean { return this.termAt(index) === term }
+  matches(index: number, term: number): boolean {
+    return this.termAt(index) === term
+  }
 
   /**
    * Whether a log whose last entry is (index, term) is at least as up to date as this one, as Raft's vote rule has it.
@@ -128,14 +146,22 @@ export class RaftLog {
   }
 
   /** Entries not yet durable. */
-  unstable(): readonly Entry[] { return this.slice(this.#stable + 1, this.last) }
+  unstable(): readonly Entry[] {
+    return this.slice(this.#stable + 1, this.last)
+  }
 
-  get hasUnstable(): boolean { return this.#stable < this.last }
+  get hasUnstable(): boolean {
+    return this.#stable < this.last
+  }
 
   /** The last entry that is committed and durable on this node, and so may be applied. */
-  get applicable(): number { return Math.min(this.#committed, this.#stable) }
+  get applicable(): number {
+    return Math.min(this.#committed, this.#stable)
+  }
 
-  toApply(): readonly Entry[] { return this.slice(this.#applied + 1, this.applicable) }
+  toApply(): readonly Entry[] {
+    return this.slice(this.#applied + 1, this.applicable)
+  }
 
   /**
    * `entries` are durable. Some may have been replaced meanwhile, which shows in their terms; those do not count. While
@@ -195,9 +221,17 @@ export class RaftLog {
   }
 
   #check(): void {
-    const ordered = this.compacted <= this.#applied && this.#applied <= this.#committed
-      && this.#stable <= this.last && this.#applied <= this.#stable && this.#committed <= this.last
-    assert(ordered, () => `compacted ${this.compacted} ≤ applied ${this.#applied} ≤ committed ${this.#committed}, `
-      + `applied ≤ stable ${this.#stable} ≤ last ${this.last}`)
+    const ordered =
+      this.compacted <= this.#applied &&
+      this.#applied <= this.#committed &&
+      this.#stable <= this.last &&
+      this.#applied <= this.#stable &&
+      this.#committed <= this.last
+    assert(
+      ordered,
+      () =>
+        `compacted ${this.compacted} ≤ applied ${this.#applied} ≤ committed ${this.#committed}, ` +
+        `applied ≤ stable ${this.#stable} ≤ last ${this.last}`
+    )
   }
 }

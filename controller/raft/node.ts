@@ -7,8 +7,16 @@ import { campaign, handleVoteReply, handleVoteRequest, isTransferVote } from './
 import { beginBootstrap, handleBootstrapProbe, missingVoters, tickBootstrap } from './bootstrap.ts'
 import { handleAppend, handleHeartbeat, handleSnapshot, followLeader } from './follower.ts'
 import {
-  advanceCommit, flushAppends, handleAppendReply, handleHeartbeatReply, handleSnapshotReply, readIndex,
-  snapshotReported, tickLeader, transfer, markUnreachable
+  advanceCommit,
+  flushAppends,
+  handleAppendReply,
+  handleHeartbeatReply,
+  handleSnapshotReply,
+  readIndex,
+  snapshotReported,
+  tickLeader,
+  transfer,
+  markUnreachable
 } from './leader.ts'
 import { RaftLog } from './log.ts'
 import { becomeFollower, inLease, initialState, send, type RaftSettings, type RaftState } from './state.ts'
@@ -56,20 +64,30 @@ export class RaftNode {
   /** As of the last Ready. */
   #saved: HardState
   /** As of the last Ready. */
-  #reported: { readonly role: string, readonly leaderId: number, readonly term: number }
+  #reported: { readonly role: string; readonly leaderId: number; readonly term: number }
 
   constructor(options: RaftOptions) {
     const { id, voters, hardState, electionTicks, heartbeatTicks, random } = options
     this.#voters = new Set(voters)
     assert(id >= 1 && this.#voters.has(id), `node ${id} is one of the voters ${voters.join(', ')}`)
-    assert(heartbeatTicks >= 1 && electionTicks > heartbeatTicks,
-      `electionTicks ${electionTicks} > heartbeatTicks ${heartbeatTicks} >= 1`)
+    assert(
+      heartbeatTicks >= 1 && electionTicks > heartbeatTicks,
+      `electionTicks ${electionTicks} > heartbeatTicks ${heartbeatTicks} >= 1`
+    )
     const log = new RaftLog(options.snapshot, options.entries, hardState.commit, options.applied)
     assert(hardState.term >= log.lastTerm, `term ${hardState.term} is not below ${log.lastTerm} of the last entry`)
     const peers = [...this.#voters].filter((voter) => voter !== id)
     const { maxInflightMessages, maxAppendBytes } = options
     const settings = {
-      id, voters: [...this.#voters], peers, electionTicks, heartbeatTicks, maxInflightMessages, maxAppendBytes, random }
+      id,
+      voters: [...this.#voters],
+      peers,
+      electionTicks,
+      heartbeatTicks,
+      maxInflightMessages,
+      maxAppendBytes,
+      random
+    }
     const voterState = options.voterState ?? VOTING
     this.#state = initialState(settings, log, hardState.term, hardState.vote, voterState)
     this.#savedVoterState = voterState
@@ -112,7 +130,7 @@ export class RaftNode {
    * Appends one entry for each buffer; none is empty, and they belong to the node from now on. Undefined when this node
    * does not lead or transfers its leadership.
    */
-  propose(datas: readonly Uint8Array[]): { first: number, last: number, term: number } | undefined {
+  propose(datas: readonly Uint8Array[]): { first: number; last: number; term: number } | undefined {
     const { log, leadership, term } = this.#state
     if (leadership === undefined || leadership.transferee !== 0) return undefined
     assert(datas.length > 0 && datas.every((data) => data.length > 0), 'a proposal has data')
@@ -154,15 +172,25 @@ export class RaftNode {
   }
 
   /** Campaigns now, as if the election timer had expired. */
-  campaign(): void { campaign(this.#state, false) }
+  campaign(): void {
+    campaign(this.#state, false)
+  }
 
   hasReady(): boolean {
     const { log, outbox, immediate, leadership, confirmedReads } = this.#state
     if (this.#outstanding !== undefined) return false
-    return outbox.length > 0 || immediate.length > 0 || log.hasUnstable || log.pendingSnapshot !== undefined
-      || log.applied < log.applicable || leadership?.appendPending === true || this.#hardStateChanged()
-      || this.#state.voterState !== this.#savedVoterState || this.#roleChanged()
-      || confirmedReads.some(({ index }) => index <= log.applicable)
+    return (
+      outbox.length > 0 ||
+      immediate.length > 0 ||
+      log.hasUnstable ||
+      log.pendingSnapshot !== undefined ||
+      log.applied < log.applicable ||
+      leadership?.appendPending === true ||
+      this.#hardStateChanged() ||
+      this.#state.voterState !== this.#savedVoterState ||
+      this.#roleChanged() ||
+      confirmedReads.some(({ index }) => index <= log.applicable)
+    )
   }
 
   /** Takes everything there is to do. The next Ready may be taken only after `advance`. */
@@ -177,9 +205,16 @@ export class RaftNode {
     const ready: Ready = {
       hardState: this.#hardStateChanged() ? { term, vote, commit: log.committed } : undefined,
       voterState: state.voterState === this.#savedVoterState ? undefined : state.voterState,
-      entries: log.unstable(), snapshot: log.pendingSnapshot, messages: state.outbox, immediate: state.immediate,
-      committed: log.toApply(), reads: state.confirmedReads.filter(({ index }) => index <= log.applicable), role,
-      leaderId, term }
+      entries: log.unstable(),
+      snapshot: log.pendingSnapshot,
+      messages: state.outbox,
+      immediate: state.immediate,
+      committed: log.toApply(),
+      reads: state.confirmedReads.filter(({ index }) => index <= log.applicable),
+      role,
+      leaderId,
+      term
+    }
     state.outbox = []
     state.immediate = []
     state.confirmedReads = state.confirmedReads.filter(({ index }) => index > log.applicable)
@@ -205,7 +240,9 @@ export class RaftNode {
   /**
    * A snapshot of the state machine, up to an applied entry, is durable. Keeps a tail of entries for slow followers.
    */
-  compact(snapshot: Snapshot): void { this.#state.log.compact(snapshot, this.#tailEntries) }
+  compact(snapshot: Snapshot): void {
+    this.#state.log.compact(snapshot, this.#tailEntries)
+  }
 
   /** The transport could not send to voter `id`. */
   reportUnreachable(id: number): void {
@@ -217,13 +254,23 @@ export class RaftNode {
     if (this.#state.leadership?.followers.has(id) === true) snapshotReported(this.#state, id, ok)
   }
 
-  get term(): number { return this.#state.term }
-  get role(): Role { return this.#state.role }
-  get commit(): number { return this.#state.log.committed }
+  get term(): number {
+    return this.#state.term
+  }
+  get role(): Role {
+    return this.#state.role
+  }
+  get commit(): number {
+    return this.#state.log.committed
+  }
   /** Index of the last entry in the log. */
-  get last(): number { return this.#state.log.last }
+  get last(): number {
+    return this.#state.log.last
+  }
   /** Whether this node may vote and lead. */
-  get canVote(): boolean { return this.#state.voterState.canVote }
+  get canVote(): boolean {
+    return this.#state.voterState.canVote
+  }
 
   /** A leader needs no tick before its next heartbeat or check of the quorum; 1 for the other roles. */
   get ticksUntilDue(): number {
@@ -241,10 +288,19 @@ export class RaftNode {
   status(): RaftStatus {
     const { settings, term, role, leaderId, log, leadership } = this.#state
     return {
-      id: settings.id, term, role, leaderId, commit: log.committed, applied: log.applied, stable: log.stable,
-      last: log.last, transferee: leadership?.transferee ?? 0,
-      canVote: this.#state.voterState.canVote, ...missingVoters(this.#state),
-      followers: [...leadership?.followers.values() ?? []].map((follower) => follower.status()) }
+      id: settings.id,
+      term,
+      role,
+      leaderId,
+      commit: log.committed,
+      applied: log.applied,
+      stable: log.stable,
+      last: log.last,
+      transferee: leadership?.transferee ?? 0,
+      canVote: this.#state.voterState.canVote,
+      ...missingVoters(this.#state),
+      followers: [...(leadership?.followers.values() ?? [])].map((follower) => follower.status())
+    }
   }
 
   #hardStateChanged(): boolean {
@@ -295,13 +351,19 @@ function dispatch(state: RaftState, message: Message): void {
   if (isOfLeader(message.kind)) followLeader(state, message.from)
   switch (message.kind) {
     case 'pre-vote':
-    case 'vote': return handleVoteRequest(state, message)
+    case 'vote':
+      return handleVoteRequest(state, message)
     case 'pre-vote-reply':
-    case 'vote-reply': return handleVoteReply(state, message)
-    case 'append': return handleAppend(state, message)
-    case 'heartbeat': return handleHeartbeat(state, message)
-    case 'bootstrap-probe': return
-    case 'snapshot': return handleSnapshot(state, message)
+    case 'vote-reply':
+      return handleVoteReply(state, message)
+    case 'append':
+      return handleAppend(state, message)
+    case 'heartbeat':
+      return handleHeartbeat(state, message)
+    case 'bootstrap-probe':
+      return
+    case 'snapshot':
+      return handleSnapshot(state, message)
     case 'timeout-now':
       if (state.role === 'follower') campaign(state, true)
       return

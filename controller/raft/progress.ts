@@ -47,32 +47,55 @@ export class Progress {
     this.#limits = limits
   }
 
-  get match(): number { return this.#match }
-  get next(): number { return this.#next }
-  get state(): FollowerState { return this.#state }
-  get snapshotIndex(): number { return this.#snapshotIndex }
+  get match(): number {
+    return this.#match
+  }
+  get next(): number {
+    return this.#next
+  }
+  get state(): FollowerState {
+    return this.#state
+  }
+  get snapshotIndex(): number {
+    return this.#snapshotIndex
+  }
 
-  get canVote(): boolean { return this.#canVote }
+  get canVote(): boolean {
+    return this.#canVote
+  }
   /** The matching index as it counts toward commits. */
-  get countedMatch(): number { return this.#canVote ? this.#match : 0 }
+  get countedMatch(): number {
+    return this.#canVote ? this.#match : 0
+  }
 
   get windowFull(): boolean {
-    return this.#window.length >= this.#limits.messages
-      || (this.#window.length > 0 && this.#windowBytes >= this.#limits.bytes)
+    return (
+      this.#window.length >= this.#limits.messages ||
+      (this.#window.length > 0 && this.#windowBytes >= this.#limits.bytes)
+    )
   }
 
   /** Whether appends with entries must wait. */
   get paused(): boolean {
     switch (this.#state) {
-      case 'probe': return this.#probing
-      case 'replicate': return this.windowFull
-      case 'snapshot': return true
+      case 'probe':
+        return this.#probing
+      case 'replicate':
+        return this.windowFull
+      case 'snapshot':
+        return true
     }
   }
 
   status(): FollowerStatus {
-    return { id: this.id, match: this.#match, next: this.#next, state: this.#state, recentActive: this.recentActive,
-      canVote: this.#canVote }
+    return {
+      id: this.id,
+      match: this.#match,
+      next: this.#next,
+      state: this.#state,
+      recentActive: this.recentActive,
+      canVote: this.#canVote
+    }
   }
 
   /**
@@ -141,7 +164,9 @@ export class Progress {
   }
 
   /** The follower replied: a probe may be sent again. */
-  resume(): void { this.#probing = false }
+  resume(): void {
+    this.#probing = false
+  }
 
   /** From now on one message is sent at a time; after a snapshot was sent, the entry behind it comes first. */
   toProbe(): void {

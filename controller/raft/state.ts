@@ -4,7 +4,13 @@ import { assert } from '../../src/base/assert.ts'
 import type { RaftLog } from './log.ts'
 import { Progress } from './progress.ts'
 import {
-  plainMessage, type ConfirmedRead, type InitialVoter, type Message, type MessageFields, type PlainMessage, type Role,
+  plainMessage,
+  type ConfirmedRead,
+  type InitialVoter,
+  type Message,
+  type MessageFields,
+  type PlainMessage,
+  type Role,
   type VoterState
 } from './types.ts'
 
@@ -84,19 +90,37 @@ export interface RaftState {
 }
 
 export function initialState(
-  settings: RaftSettings, log: RaftLog, term: number, vote: number, voterState: VoterState
+  settings: RaftSettings,
+  log: RaftLog,
+  term: number,
+  vote: number,
+  voterState: VoterState
 ): RaftState {
   return {
-    settings, log, term, vote, voterState,
+    settings,
+    log,
+    term,
+    vote,
+    voterState,
     bootstrap: { storeIds: new Map(), agreed: new Set(), elapsed: settings.heartbeatTicks },
-    role: 'follower', leaderId: 0,
-    electionElapsed: 0, electionTimeout: drawTimeout(settings), votes: new Map(), leadership: undefined, outbox: [],
-    immediate: [], confirmedReads: [] }
+    role: 'follower',
+    leaderId: 0,
+    electionElapsed: 0,
+    electionTimeout: drawTimeout(settings),
+    votes: new Map(),
+    leadership: undefined,
+    outbox: [],
+    immediate: [],
+    confirmedReads: []
+  }
 }
 
 /** Queues a message of the current term, or of `fields.term`. */
 export function send(
-  state: RaftState, kind: PlainMessage['kind'], to: number, fields: Partial<MessageFields> = {}
+  state: RaftState,
+  kind: PlainMessage['kind'],
+  to: number,
+  fields: Partial<MessageFields> = {}
 ): void {
   const immediate = kind === 'append' || kind === 'heartbeat'
   const queue = immediate ? state.immediate : state.outbox
@@ -105,7 +129,9 @@ export function send(
 
 /** Queues a reply to a leader, with the id of this store and whether it may vote: only then does the reply count. */
 export function answer(
-  state: RaftState, kind: 'append-reply' | 'heartbeat-reply' | 'snapshot-reply', to: number,
+  state: RaftState,
+  kind: 'append-reply' | 'heartbeat-reply' | 'snapshot-reply',
+  to: number,
   fields: Partial<MessageFields>
 ): void {
   const { storeId, canVote } = state.voterState
@@ -148,8 +174,16 @@ export function becomeLeader(state: RaftState): Leadership {
   const limits = { messages: settings.maxInflightMessages, bytes: WINDOW_APPENDS * settings.maxAppendBytes }
   const followers = new Map(settings.peers.map((id) => [id, new Progress(id, log.last + 1, limits)]))
   const leadership: Leadership = {
-    followers, firstIndex: log.last + 1, transferee: 0, transferElapsed: 0, heartbeatElapsed: 0, appendPending: true,
-    reads: [], readRound: 0, readRoundOpen: false }
+    followers,
+    firstIndex: log.last + 1,
+    transferee: 0,
+    transferElapsed: 0,
+    heartbeatElapsed: 0,
+    appendPending: true,
+    reads: [],
+    readRound: 0,
+    readRoundOpen: false
+  }
   state.leadership = leadership
   log.append([{ index: log.last + 1, term: state.term, data: new Uint8Array() }])
   return leadership

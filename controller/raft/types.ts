@@ -47,8 +47,18 @@ export interface Snapshot extends SnapshotMeta {
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
 export const MESSAGE_KINDS = [
-  'pre-vote', 'pre-vote-reply', 'vote', 'vote-reply', 'append', 'append-reply', 'heartbeat', 'heartbeat-reply',
-  'snapshot', 'snapshot-reply', 'timeout-now', 'bootstrap-probe'
+  'pre-vote',
+  'pre-vote-reply',
+  'vote',
+  'vote-reply',
+  'append',
+  'append-reply',
+  'heartbeat',
+  'heartbeat-reply',
+  'snapshot',
+  'snapshot-reply',
+  'timeout-now',
+  'bootstrap-probe'
 ] as const
 
 export type MessageKind = (typeof MESSAGE_KINDS)[number]
@@ -183,13 +193,29 @@ const NO_ENTRIES: readonly Entry[] = []
 
 /** `fields` are those that this kind uses. */
 export function plainMessage(
-  kind: PlainMessage['kind'], from: number, to: number, term: number, fields: Partial<MessageFields> = {}
+  kind: PlainMessage['kind'],
+  from: number,
+  to: number,
+  term: number,
+  fields: Partial<MessageFields> = {}
 ): PlainMessage {
   return {
-    kind, from, to, term, index: fields.index ?? 0, logTerm: fields.logTerm ?? 0, commit: fields.commit ?? 0,
-    reject: fields.reject ?? false, rejectHint: fields.rejectHint ?? 0, hintTerm: fields.hintTerm ?? 0,
-    context: fields.context ?? 0, entries: fields.entries ?? NO_ENTRIES, storeId: fields.storeId ?? 0,
-    nonVoting: fields.nonVoting ?? false, snapshot: undefined }
+    kind,
+    from,
+    to,
+    term,
+    index: fields.index ?? 0,
+    logTerm: fields.logTerm ?? 0,
+    commit: fields.commit ?? 0,
+    reject: fields.reject ?? false,
+    rejectHint: fields.rejectHint ?? 0,
+    hintTerm: fields.hintTerm ?? 0,
+    context: fields.context ?? 0,
+    entries: fields.entries ?? NO_ENTRIES,
+    storeId: fields.storeId ?? 0,
+    nonVoting: fields.nonVoting ?? false,
+    snapshot: undefined
+  }
 }
 
 export function snapshotMessage(from: number, to: number, term: number, snapshot: Snapshot): SnapshotMessage {
@@ -204,9 +230,11 @@ export function describe(message: Message): string {
 function detail(message: Message): string {
   switch (message.kind) {
     case 'pre-vote':
-    case 'vote': return ` last ${message.index}/${message.logTerm}${message.context === 1 ? ' transfer' : ''}`
+    case 'vote':
+      return ` last ${message.index}/${message.logTerm}${message.context === 1 ? ' transfer' : ''}`
     case 'pre-vote-reply':
-    case 'vote-reply': return message.reject ? ' refused' : ' granted'
+    case 'vote-reply':
+      return message.reject ? ' refused' : ' granted'
     case 'append': {
       const entries = message.entries.map(({ index, term, data }) => `${index}/${term}${data.length === 0 ? '∅' : ''}`)
       const promotion = message.storeId === 0 ? '' : ` promotes ${message.storeId}`
@@ -216,11 +244,16 @@ function detail(message: Message): string {
       return message.reject
         ? ` refused ${message.index} hint ${message.rejectHint}/${message.hintTerm}${store(message)}`
         : ` match ${message.index}${store(message)}`
-    case 'heartbeat': return ` commit ${message.commit}${round(message)}`
-    case 'heartbeat-reply': return `${round(message)}${store(message)}`
-    case 'snapshot': return ` ${message.snapshot.index}/${message.snapshot.term}`
-    case 'snapshot-reply': return ` match ${message.index}${store(message)}`
-    case 'timeout-now': return ''
+    case 'heartbeat':
+      return ` commit ${message.commit}${round(message)}`
+    case 'heartbeat-reply':
+      return `${round(message)}${store(message)}`
+    case 'snapshot':
+      return ` ${message.snapshot.index}/${message.snapshot.term}`
+    case 'snapshot-reply':
+      return ` match ${message.index}${store(message)}`
+    case 'timeout-now':
+      return ''
     case 'bootstrap-probe': {
       const initialVoters = message.entries.map(({ index, term }) => `${index}=${term}`)
       return `${store(message)}${message.nonVoting ? '' : ' voting'} voter set [${initialVoters.join(' ')}]`
@@ -228,6 +261,10 @@ function detail(message: Message): string {
   }
 }
 
-function round({ context }: Message): string { return context === 0 ? '' : ` round ${context}` }
+function round({ context }: Message): string {
+  return context === 0 ? '' : ` round ${context}`
+}
 
-function store({ storeId, nonVoting }: Message): string { return nonVoting ? ` non-voting ${storeId}` : '' }
+function store({ storeId, nonVoting }: Message): string {
+  return nonVoting ? ` non-voting ${storeId}` : ''
+}

@@ -14,7 +14,14 @@ import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
 
 const EVERYTHING: WireAcl = {
-  resourceType: '', resourceName: '', patternType: '', principal: '', host: '', operation: '', permission: '' }
+  resourceType: '',
+  resourceName: '',
+  patternType: '',
+  principal: '',
+  host: '',
+  operation: '',
+  permission: ''
+}
 
 export interface AccessServiceNeeds {
   readonly controller: ActiveController
@@ -29,20 +36,33 @@ export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
     forwarder.idempotent(methods.admin.createAcls, async ({ acls, requestId }) => {
       enforced(needs, acls)
       const read = acls.map(aclOf)
-      const created = await controller.submit({
-        kind: 'createAcls', acls: read.flatMap((acl) => (acl.ok ? acl.value : [])) }, requestId)
+      const created = await controller.submit(
+        {
+          kind: 'createAcls',
+          acls: read.flatMap((acl) => (acl.ok ? acl.value : []))
+        },
+        requestId
+      )
       let next = 0
-      return { acls: read.map((acl) => statusOf(acl.ok ? created[next++] ?? undefined : acl.fault)) }
+      return { acls: read.map((acl) => statusOf(acl.ok ? (created[next++] ?? undefined) : acl.fault)) }
     }),
     forwarder.idempotent(methods.admin.deleteAcls, async ({ filters, requestId }) => {
       enforced(needs, filters)
       const read = filters.map(aclFilterOf)
-      const deleted = await controller.submit({
-        kind: 'deleteAcls', filters: read.flatMap((filter) => (filter.ok ? filter.value : [])) }, requestId)
+      const deleted = await controller.submit(
+        {
+          kind: 'deleteAcls',
+          filters: read.flatMap((filter) => (filter.ok ? filter.value : []))
+        },
+        requestId
+      )
       let next = 0
-      return { filters: read.map((filter) => (
-        filter.ok ? { status: statusOf(undefined), acls: deleted[next++]! }
-          : { status: statusOf(filter.fault), acls: [] }))
+      return {
+        filters: read.map((filter) =>
+          filter.ok
+            ? { status: statusOf(undefined), acls: deleted[next++]! }
+            : { status: statusOf(filter.fault), acls: [] }
+        )
       }
     }),
     forwarder.active(methods.admin.describeAcls, async ({ filter }) => {
@@ -55,14 +75,27 @@ export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
       const authorizer = enforced(needs, [])
       const { host, operation, principal, resourceName, resourceType } = request
       // The same names as in a list.
-      valueOf(aclOf({
-        resourceType, resourceName, principal, operation, host: '*', patternType: 'LITERAL', permission: 'ALLOW' }))
+      valueOf(
+        aclOf({
+          resourceType,
+          resourceName,
+          principal,
+          operation,
+          host: '*',
+          patternType: 'LITERAL',
+          permission: 'ALLOW'
+        })
+      )
       await controller.read()
       authorizer.refresh()
       const colon = principal.indexOf(':')
       const who = { type: principal.slice(0, colon), name: principal.slice(colon + 1), host: canonicalHost(host) }
       const { by, isAllowed } = authorizer.decide(
-        who, operation as Operation, resourceType as ResourceType, resourceName)
+        who,
+        operation as Operation,
+        resourceType as ResourceType,
+        resourceName
+      )
       return { allowed: isAllowed, reason: reasonOf(by), acl: typeof by === 'string' ? null : by }
     }),
     forwarder.idempotent(methods.admin.alterQuotas, async ({ quotas, requestId, validateOnly }) => {
@@ -71,16 +104,25 @@ export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
         const found = quotaEntityOf(entity)
         return found.ok ? { ok: true as const, value: { entity: found.value, set, unset } } : found
       })
-      const altered = await controller.submit({
-        kind: 'alterQuotas', validateOnly, quotas: read.flatMap((one) => (one.ok ? one.value : [])) }, requestId)
+      const altered = await controller.submit(
+        {
+          kind: 'alterQuotas',
+          validateOnly,
+          quotas: read.flatMap((one) => (one.ok ? one.value : []))
+        },
+        requestId
+      )
       let next = 0
-      return { quotas: read.map((one) => statusOf(one.ok ? altered[next++] ?? undefined : one.fault)) }
+      return { quotas: read.map((one) => statusOf(one.ok ? (altered[next++] ?? undefined) : one.fault)) }
     }),
     forwarder.active(methods.admin.describeQuotas, async () => {
       const { quotas } = await controller.read()
-      return { quotas: [...quotas].map(([key, limits]) => ({
-        entity: quotaParts(quotaEntity(key)).map(({ name, type }) => (name === null ? { type } : { type, name })),
-        limits: [...limits].map(([limit, value]) => ({ key: limit, value: Number(value) })) })) }
+      return {
+        quotas: [...quotas].map(([key, limits]) => ({
+          entity: quotaParts(quotaEntity(key)).map(({ name, type }) => (name === null ? { type } : { type, name })),
+          limits: [...limits].map(([limit, value]) => ({ key: limit, value: Number(value) }))
+        }))
+      }
     })
   ]
 }
@@ -89,8 +131,13 @@ export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
 function enforced({ authorizer }: AccessServiceNeeds, items: readonly unknown[]): Authorizer {
   bounded(items)
   if (authorizer !== undefined) return authorizer
-  throw weirError('SECURITY_DISABLED', 'ACLs are not in force here: nobody is refused anything',
-    'set super.users on every node')
+  throw weirError(
+    'SECURITY_DISABLED',
+    'ACLs are not in force here: nobody is refused anything',
+    'set super.users on every node'
+  )
 }
 
-function reasonOf(by: Decision['by']): string { return typeof by === 'string' ? by : 'an ACL' }
+function reasonOf(by: Decision['by']): string {
+  return typeof by === 'string' ? by : 'an ACL'
+}

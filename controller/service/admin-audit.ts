@@ -15,7 +15,10 @@ const CHANGES_PER_TURN = 1_000
 
 export type Handle<Req, Res> = (request: Req, caller: Caller) => Promise<Res>
 
-interface ChangeOptions { readonly requestId?: string; readonly validateOnly?: boolean }
+interface ChangeOptions {
+  readonly requestId?: string
+  readonly validateOnly?: boolean
+}
 
 export class AdminAudit {
   readonly #controller: ActiveController
@@ -62,7 +65,10 @@ export class AdminAudit {
       const hasNoEffect = !isRepeat && controller.commandsWithoutEffect > commandsWithoutEffect
       const response = await handled.catch(async (error: unknown) => {
         if (error instanceof WeirError && !isRedirect(error, hasNoEffect)) {
-          await log(splitLazily(request as object, (part) => split(part, undefined, before)), error.fault())
+          await log(
+            splitLazily(request as object, (part) => split(part, undefined, before)),
+            error.fault()
+          )
         }
         throw error
       })

@@ -21,7 +21,10 @@ export interface ChangeContext {
 
 /** `response` is undefined when the request failed as a whole. */
 export type SplitChanges<Req, Res> = (
-  request: Req, response: Res | undefined, before: ChangeContext) => readonly ResourceChange[]
+  request: Req,
+  response: Res | undefined,
+  before: ChangeContext
+) => readonly ResourceChange[]
 
 const TOPIC_SCOPE = 0
 const { admin } = methods
@@ -43,34 +46,73 @@ function exists(acl: Acl, { acls }: MetadataImage): boolean {
 
 /** By method path. */
 export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> = new Map([
-  row(admin.createTopics, ({ topics }, response) => topics.map(({ name, ...request }, index) => (
-    { resource: `TOPIC:${name}`, request, status: response?.topics[index]?.status }))),
-  row(admin.deleteTopics, ({ names }, response) => names.map((name, index) => (
-    { resource: `TOPIC:${name}`, status: response?.topics[index]?.status }))),
-  row(admin.addPartitions, ({ topics }, response) => topics.map(({ name, ...request }, index) => (
-    { resource: `TOPIC:${name}`, request, status: response?.topics[index]?.status }))),
-  row(admin.alterConfigs, ({ resources }, response) => resources.map(({ resource, ...request }, index) => ({
-    resource: `${(resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE ? 'TOPIC' : 'BROKER'}:${resource?.name || '*'}`,
-    request, status: response?.resources[index]?.status }))),
-  row(admin.movePartitions, ({ partitions }, response) => partitions.map(({ topic, ...request }, index) => (
-    { resource: `TOPIC:${topic}`, request, status: response?.partitions[index]?.status }))),
-  row(admin.electLeaders, ({ partitions, unclean }, response) => partitions.map(({ partition, topic }, index) => (
-    { resource: `TOPIC:${topic}`, request: { partition, unclean }, status: response?.partitions[index]?.status }))),
+  row(admin.createTopics, ({ topics }, response) =>
+    topics.map(({ name, ...request }, index) => ({
+      resource: `TOPIC:${name}`,
+      request,
+      status: response?.topics[index]?.status
+    }))
+  ),
+  row(admin.deleteTopics, ({ names }, response) =>
+    names.map((name, index) => ({ resource: `TOPIC:${name}`, status: response?.topics[index]?.status }))
+  ),
+  row(admin.addPartitions, ({ topics }, response) =>
+    topics.map(({ name, ...request }, index) => ({
+      resource: `TOPIC:${name}`,
+      request,
+      status: response?.topics[index]?.status
+    }))
+  ),
+  row(admin.alterConfigs, ({ resources }, response) =>
+    resources.map(({ resource, ...request }, index) => ({
+      resource: `${(resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE ? 'TOPIC' : 'BROKER'}:${resource?.name || '*'}`,
+      request,
+      status: response?.resources[index]?.status
+    }))
+  ),
+  row(admin.movePartitions, ({ partitions }, response) =>
+    partitions.map(({ topic, ...request }, index) => ({
+      resource: `TOPIC:${topic}`,
+      request,
+      status: response?.partitions[index]?.status
+    }))
+  ),
+  row(admin.electLeaders, ({ partitions, unclean }, response) =>
+    partitions.map(({ partition, topic }, index) => ({
+      resource: `TOPIC:${topic}`,
+      request: { partition, unclean },
+      status: response?.partitions[index]?.status
+    }))
+  ),
   row(admin.drainBroker, ofBroker),
   row(admin.resumeBroker, ofBroker),
   row(admin.decommissionBroker, ofBroker),
-  row(admin.transferLeadership, ({ to }, _response, { activeControllerId }) => (
-    to === activeControllerId ? [] : [{ resource: `CONTROLLER:${to}` }])),
-  row(admin.alterUsers, ({ users }, response) => users.map(({ user, ...request }, index) => (
-    { resource: `USER:${user}`, request, status: response?.users[index]?.status }))),
-  row(admin.createAcls, ({ acls }, response, { image }) => acls.flatMap((acl, index) => (
-    exists(acl, image) ? [] : [ofAcl(acl, response?.acls[index])]))),
-  row(admin.deleteAcls, ({ filters }, response) => filters.flatMap((filter, index) => {
-    const result = response?.filters[index]
-    return result?.status?.code === 0 ? result.acls.map((acl) => ofAcl(acl, result.status))
-      : [ofAcl(filter, result?.status)]
-  })),
-  row(admin.alterQuotas, ({ quotas }, response) => quotas.map(({ entity, ...request }, index) => ({
-    resource: `QUOTA:${entity.map(({ name, type }) => `${type}=${name ?? '*'}`).join()}`, request,
-    status: response?.quotas[index] })))
+  row(admin.transferLeadership, ({ to }, _response, { activeControllerId }) =>
+    to === activeControllerId ? [] : [{ resource: `CONTROLLER:${to}` }]
+  ),
+  row(admin.alterUsers, ({ users }, response) =>
+    users.map(({ user, ...request }, index) => ({
+      resource: `USER:${user}`,
+      request,
+      status: response?.users[index]?.status
+    }))
+  ),
+  row(admin.createAcls, ({ acls }, response, { image }) =>
+    acls.flatMap((acl, index) => (exists(acl, image) ? [] : [ofAcl(acl, response?.acls[index])]))
+  ),
+  row(admin.deleteAcls, ({ filters }, response) =>
+    filters.flatMap((filter, index) => {
+      const result = response?.filters[index]
+      return result?.status?.code === 0
+        ? result.acls.map((acl) => ofAcl(acl, result.status))
+        : [ofAcl(filter, result?.status)]
+    })
+  ),
+  row(admin.alterQuotas, ({ quotas }, response) =>
+    quotas.map(({ entity, ...request }, index) => ({
+      resource: `QUOTA:${entity.map(({ name, type }) => `${type}=${name ?? '*'}`).join()}`,
+      request,
+      status: response?.quotas[index]
+    }))
+  )
 ])

@@ -5,7 +5,11 @@ import { fault, WeirError, weirError, type Fault } from '../../src/base/error-co
 import { streamBoundary, type BoundaryNeeds } from '../../src/error-boundary.ts'
 import { stream, unary, type Handler, type Logger, type MessageStream } from '../../src/ports.ts'
 import type {
-  AlterPartitionsRequest, AlterPartitionsResponse, RegisterBrokerRequest, RegisterBrokerResponse, WatchRequest,
+  AlterPartitionsRequest,
+  AlterPartitionsResponse,
+  RegisterBrokerRequest,
+  RegisterBrokerResponse,
+  WatchRequest,
   WatchResponse
 } from '../../src/rpc/messages.ts'
 import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
@@ -40,12 +44,16 @@ export function brokerService(needs: BrokerServiceNeeds): readonly Handler[] {
   const elections = new LogEndElections(controller, needs.logger)
   return [
     unary(methods.brokerLink.register, (request) => register(needs, request)),
-    stream(methods.brokerLink.watch, (incoming) => { new BrokerStream(needs, incoming).start() }),
+    stream(methods.brokerLink.watch, (incoming) => {
+      new BrokerStream(needs, incoming).start()
+    }),
     unary(methods.brokerLink.alterPartitions, (request) => alterPartitions(controller, request)),
     unary(methods.brokerLink.failReplicas, async ({ brokerId, brokerEpoch, replicas }) => {
       checkCount(replicas)
-      return { status: okStatus,
-        leaderEpochs: await controller.submit({ kind: 'failReplicas', brokerId, brokerEpoch, replicas }) }
+      return {
+        status: okStatus,
+        leaderEpochs: await controller.submit({ kind: 'failReplicas', brokerId, brokerEpoch, replicas })
+      }
     }),
     unary(methods.brokerLink.reportLogEnds, async (request) => {
       checkCount(request.logEnds)
@@ -59,33 +67,52 @@ export function brokerService(needs: BrokerServiceNeeds): readonly Handler[] {
   ]
 }
 
-async function register(
-  needs: BrokerServiceNeeds, request: RegisterBrokerRequest): Promise<RegisterBrokerResponse> {
+async function register(needs: BrokerServiceNeeds, request: RegisterBrokerRequest): Promise<RegisterBrokerResponse> {
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = request
   if (!needs.controller.isActive) needs.stranded.redirected(brokerId, incarnationId)
   const { brokerEpoch } = await needs.controller.submit({
-    kind: 'registerBroker', clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack,
-    directoryId, hasState: request.hasState, topicIds: request.topicIds })
+    kind: 'registerBroker',
+    clusterId,
+    brokerId,
+    incarnationId,
+    address,
+    httpAddress,
+    kafkaAddress,
+    rack,
+    directoryId,
+    hasState: request.hasState,
+    topicIds: request.topicIds
+  })
   needs.sessions.started(brokerId, brokerEpoch)
   return { status: okStatus, brokerEpoch, clusterId }
 }
 
 function checkCount(partitions: readonly unknown[]): void {
   if (partitions.length <= PARTITIONS_MAX) return
-  throw weirError('INVALID_REQUEST',
-    `${partitions.length} partitions in one request, at most ${PARTITIONS_MAX} are taken`, 'split it')
+  throw weirError(
+    'INVALID_REQUEST',
+    `${partitions.length} partitions in one request, at most ${PARTITIONS_MAX} are taken`,
+    'split it'
+  )
 }
 
 async function alterPartitions(
-  controller: ActiveController, request: AlterPartitionsRequest): Promise<AlterPartitionsResponse> {
+  controller: ActiveController,
+  request: AlterPartitionsRequest
+): Promise<AlterPartitionsResponse> {
   checkCount(request.partitions)
   const { brokerId, brokerEpoch, partitions } = request
   const results = await controller.submit({ kind: 'alterPartition', brokerId, brokerEpoch, partitions })
   return {
     status: okStatus,
     partitions: results.map(({ topicId, partition, fault: refused, image }) => ({
-      topicId, partition, status: statusOf(refused), leaderEpoch: image?.leaderEpoch ?? -1,
-      partitionEpoch: image?.partitionEpoch ?? -1, isr: image?.isr ?? [] }))
+      topicId,
+      partition,
+      status: statusOf(refused),
+      leaderEpoch: image?.leaderEpoch ?? -1,
+      partitionEpoch: image?.partitionEpoch ?? -1,
+      isr: image?.isr ?? []
+    }))
   }
 }
 
@@ -112,14 +139,22 @@ export class BrokerStream {
         if (this.#broker === undefined) this.#open(message)
         else this.#heartbeat(message)
       },
-      drain: () => { this.#reader?.resume() },
-      end: () => { this.#finish() },
-      close: () => { this.#closed() }
+      drain: () => {
+        this.#reader?.resume()
+      },
+      end: () => {
+        this.#finish()
+      },
+      close: () => {
+        this.#closed()
+      }
     })
   }
 
   /** Ends the stream with NOT_CONTROLLER, so that the broker looks for the active controller. */
-  redirect(): void { this.#refuse(this.#needs.controller.notController()) }
+  redirect(): void {
+    this.#refuse(this.#needs.controller.notController())
+  }
 
   #open(message: WatchRequest): void {
     const { controller, sessions, feed } = this.#needs
@@ -130,16 +165,25 @@ export class BrokerStream {
     }
     // A running broker would delete the replicas that the new quorum does not know. One that starts sets them aside.
     if (metadataOffset >= 0 && metadataOffset < this.#needs.recovery.epoch) {
-      return this.#refuse(fault('INCONSISTENT_CLUSTER_ID',
-        `its metadata, at offset ${metadataOffset}, are from before the quorum was recovered: start it again`))
+      return this.#refuse(
+        fault(
+          'INCONSISTENT_CLUSTER_ID',
+          `its metadata, at offset ${metadataOffset}, are from before the quorum was recovered: start it again`
+        )
+      )
     }
     const registered = controller.image.brokers.get(brokerId)
     // Brokers of earlier releases send no incarnation id.
     const isOtherProcess = message.incarnationId !== undefined && message.incarnationId !== registered?.incarnationId
     if (registered?.epoch !== brokerEpoch || isOtherProcess) return this.#refuseStale(brokerId, brokerEpoch)
     if (metadataOffset > feed.endOffset) {
-      return this.#refuse(fault('INVALID_REQUEST',
-        `metadata offset ${metadataOffset} is ahead of ${feed.endOffset}`, 'find the active controller again'))
+      return this.#refuse(
+        fault(
+          'INVALID_REQUEST',
+          `metadata offset ${metadataOffset} is ahead of ${feed.endOffset}`,
+          'find the active controller again'
+        )
+      )
     }
     this.#broker = { id: brokerId, epoch: brokerEpoch }
     this.#needs.brokerStreams.add(this)
@@ -187,7 +231,11 @@ export class BrokerStream {
     const { remaining } = await controller.submit({ kind: 'drainBroker', brokerId })
     if (remaining > 0 && canTransferAny(controller.image, brokerId)) return
     const others = [...controller.image.brokers.values()].filter(({ id, fenced }) => id !== brokerId && !fenced)
-    await sessions.whenAt(controller.image.offset, others.map(({ id }) => id), DRAIN_WAIT_MS)
+    await sessions.whenAt(
+      controller.image.offset,
+      others.map(({ id }) => id),
+      DRAIN_WAIT_MS
+    )
     this.#shouldShutdown = true
     if (!this.#ended) this.#sendHeartbeat()
   }
@@ -196,11 +244,20 @@ export class BrokerStream {
     if (this.#submitting || this.#shouldShutdown) return
     this.#submitting = true
     const boundary = streamBoundary(this.#needs, methods.brokerLink.watch.path, this.#stream)
-    boundary.spawn(act().catch((error: unknown) => {
-      if (!(error instanceof WeirError)) throw error
-      this.#needs.logger.debug('decision about a broker not taken', {
-        broker: this.#broker!.id, code: error.name, reason: error.message })
-    }).finally(() => { this.#submitting = false }))
+    boundary.spawn(
+      act()
+        .catch((error: unknown) => {
+          if (!(error instanceof WeirError)) throw error
+          this.#needs.logger.debug('decision about a broker not taken', {
+            broker: this.#broker!.id,
+            code: error.name,
+            reason: error.message
+          })
+        })
+        .finally(() => {
+          this.#submitting = false
+        })
+    )
   }
 
   // ---- answers --------------------------------------------------------------------------------------------
@@ -222,23 +279,40 @@ export class BrokerStream {
   #response(part: FeedPart): WatchResponse {
     const { controller, nodeId } = this.#needs
     return {
-      controllerEpoch: controller.leadership.term, controllerId: nodeId, status: okStatus,
-      ...part, shouldShutdown: this.#shouldShutdown,
+      controllerEpoch: controller.leadership.term,
+      controllerId: nodeId,
+      status: okStatus,
+      ...part,
+      shouldShutdown: this.#shouldShutdown,
       fenced: controller.image.brokers.get(this.#broker!.id)?.fenced ?? true
     }
   }
 
   #refuseStale(brokerId: number, brokerEpoch: number): void {
-    this.#refuse(fault('STALE_BROKER_EPOCH',
-      `broker epoch ${brokerEpoch} of broker ${brokerId} is not the current one`, 'register again'))
+    this.#refuse(
+      fault(
+        'STALE_BROKER_EPOCH',
+        `broker epoch ${brokerEpoch} of broker ${brokerId} is not the current one`,
+        'register again'
+      )
+    )
   }
 
   #refuse(reason: Fault): void {
     if (this.#ended) return
     this.#stream.send({
-      controllerEpoch: this.#needs.controller.leadership.term, controllerId: this.#needs.nodeId,
-      status: statusOf(reason), fromOffset: -1, toOffset: -1, image: false, records: [], fenced: true,
-      shouldShutdown: false, recordsBefore: 0, hasMore: false })
+      controllerEpoch: this.#needs.controller.leadership.term,
+      controllerId: this.#needs.nodeId,
+      status: statusOf(reason),
+      fromOffset: -1,
+      toOffset: -1,
+      image: false,
+      records: [],
+      fenced: true,
+      shouldShutdown: false,
+      recordsBefore: 0,
+      hasMore: false
+    })
     this.#finish()
   }
 

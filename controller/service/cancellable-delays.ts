@@ -11,7 +11,9 @@ export class CancellableDelays {
     this.#timers = timers
   }
 
-  get closed(): boolean { return this.#closed }
+  get closed(): boolean {
+    return this.#closed
+  }
 
   /** Resolves after `delayMs`, or at once when this is closed. */
   for(delayMs: number): Promise<void> {

@@ -10,7 +10,11 @@ import { isUnderReplicated, replicationFactor } from '../../src/metadata/reassig
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { Clock, Handler } from '../../src/ports.ts'
 import type {
-  BrokerDescription, ClusterHealth, DescribeClusterResponse, DescribeQuorumResponse, PartitionListing
+  BrokerDescription,
+  ClusterHealth,
+  DescribeClusterResponse,
+  DescribeQuorumResponse,
+  PartitionListing
 } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { partitionMetadata } from '../../src/rpc/topic-metadata.ts'
@@ -26,7 +30,10 @@ const POLL_MS = 10
 /** The part of the Raft driver that this service uses. */
 export interface Quorum {
   status(): {
-    readonly term: number; readonly commit: number; readonly last: number; readonly leaderId: number
+    readonly term: number
+    readonly commit: number
+    readonly last: number
+    readonly leaderId: number
     /** Target of the leadership transfer under way; 0 = none. */
     readonly transferee: number
     readonly followers: readonly { readonly id: number; readonly match: number; readonly canVote: boolean }[]
@@ -58,14 +65,16 @@ export interface ClusterServiceNeeds {
 export function clusterService(needs: ClusterServiceNeeds): readonly Handler[] {
   const { controller, forwarder } = needs
   return [
-    forwarder.active(methods.admin.describeCluster, async (_request, { principal }) => (
-      describeCluster(needs, principal, await controller.read()))),
+    forwarder.active(methods.admin.describeCluster, async (_request, { principal }) =>
+      describeCluster(needs, principal, await controller.read())
+    ),
     forwarder.active(methods.admin.listPartitions, async ({ topics, onlyUnhealthy }, { principal }) => ({
-      partitions: listPartitions(
-        resolveTopics(needs.access, principal, await controller.read(), topics), onlyUnhealthy) })),
+      partitions: listPartitions(resolveTopics(needs.access, principal, await controller.read(), topics), onlyUnhealthy)
+    })),
     forwarder.idempotent(methods.admin.electLeaders, (request) => electLeaders(needs, request)),
     forwarder.idempotent(methods.admin.drainBroker, ({ id, requestId }) =>
-      controller.submit({ kind: 'drainBroker', brokerId: id }, requestId)),
+      controller.submit({ kind: 'drainBroker', brokerId: id }, requestId)
+    ),
     forwarder.idempotent(methods.admin.resumeBroker, async ({ id, requestId }) => {
       await controller.submit({ kind: 'resumeBroker', brokerId: id }, requestId)
       return {}
@@ -83,9 +92,13 @@ function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: Meta
   const replicas = new Map<number, number>()
   const unavailableInternal = new Set<string>()
   const health = {
-    topics: image.topics.size, partitions: 0, leaderless: 0, underReplicated: 0, underMinIsr: 0,
-    open: needs.isOpen
-      && [...needs.controllers(), ...image.brokers.values()].some(({ address }) => !isLoopback(address))
+    topics: image.topics.size,
+    partitions: 0,
+    leaderless: 0,
+    underReplicated: 0,
+    underMinIsr: 0,
+    open:
+      needs.isOpen && [...needs.controllers(), ...image.brokers.values()].some(({ address }) => !isLoopback(address))
   }
   for (const topic of image.topics.values()) {
     const minIsr = topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'min.insync.replicas')
@@ -101,32 +114,56 @@ function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: Meta
     }
   }
   return {
-    clusterId: image.clusterId, metadataOffset: image.offset, controllerId: leaderId, controllerEpoch: term,
-    brokers: [...image.brokers.values()].sort((a, b) => a.id - b.id).map((broker) => describeBroker(
-      needs, who, broker, { leads: leads.get(broker.id) ?? 0, replicas: replicas.get(broker.id) ?? 0 })),
-    controllers: needs.controllers().map(({ id, address }) => (
-      { id, address, active: id === leaderId, nearlyFull: needs.isNearlyFull(id) })),
+    clusterId: image.clusterId,
+    metadataOffset: image.offset,
+    controllerId: leaderId,
+    controllerEpoch: term,
+    brokers: [...image.brokers.values()]
+      .sort((a, b) => a.id - b.id)
+      .map((broker) =>
+        describeBroker(needs, who, broker, { leads: leads.get(broker.id) ?? 0, replicas: replicas.get(broker.id) ?? 0 })
+      ),
+    controllers: needs
+      .controllers()
+      .map(({ id, address }) => ({ id, address, active: id === leaderId, nearlyFull: needs.isNearlyFull(id) })),
     health: { ...health, unavailableInternalTopics: [...unavailableInternal] } satisfies ClusterHealth
   }
 }
 
 function describeBroker(
-  { access, sessions }: ClusterServiceNeeds, who: Principal, broker: BrokerImage,
-  counts: { readonly leads: number; readonly replicas: number }): BrokerDescription {
+  { access, sessions }: ClusterServiceNeeds,
+  who: Principal,
+  broker: BrokerImage,
+  counts: { readonly leads: number; readonly replicas: number }
+): BrokerDescription {
   const { id, address, rack, epoch, httpAddress, kafkaAddress } = broker
   const metadataOffset = sessions.metadataOffset(id)
   const starting = sessions.isHeard(id) && metadataOffset < 0
-  const state = !broker.fenced ? broker.draining ? 'draining' : 'active' : starting ? 'starting' : 'fenced'
+  const state = !broker.fenced ? (broker.draining ? 'draining' : 'active') : starting ? 'starting' : 'fenced'
   return {
-    id, address, rack, brokerEpoch: epoch, state, ...counts, metadataOffset, httpAddress, kafkaAddress,
-    full: sessions.fullFor(0).includes(id), failedReplicas: sessions.failedReplicas(id),
-    damaged: sessions.damaged(id).filter(({ topic }) => access.may(who, 'describeTopic', topic)) }
+    id,
+    address,
+    rack,
+    brokerEpoch: epoch,
+    state,
+    ...counts,
+    metadataOffset,
+    httpAddress,
+    kafkaAddress,
+    full: sessions.fullFor(0).includes(id),
+    failedReplicas: sessions.failedReplicas(id),
+    damaged: sessions.damaged(id).filter(({ topic }) => access.may(who, 'describeTopic', topic))
+  }
 }
 
 function listPartitions(topics: readonly TopicImage[], onlyUnhealthy: boolean): PartitionListing[] {
-  return topics.flatMap(({ name, partitions }) => partitions.flatMap((partition, index) => (
-    onlyUnhealthy && partition.leader !== -1 && !isUnderReplicated(partition) ? []
-      : [{ topic: name, partition: partitionMetadata(index, partition) }])))
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.flatMap((partition, index) =>
+      onlyUnhealthy && partition.leader !== -1 && !isUnderReplicated(partition)
+        ? []
+        : [{ topic: name, partition: partitionMetadata(index, partition) }]
+    )
+  )
 }
 
 // ---- controllers --------------------------------------------------------------------------------------------
@@ -135,15 +172,21 @@ function describeQuorum(needs: ClusterServiceNeeds): DescribeQuorumResponse {
   const { term, commit, last, followers } = needs.quorum.status()
   const nowMs = needs.clock.monotonicMs()
   return {
-    leaderId: needs.nodeId, term, commitIndex: commit,
+    leaderId: needs.nodeId,
+    term,
+    commitIndex: commit,
     voters: needs.controllers().map(({ id, address }) => {
       if (id === needs.nodeId) return { id, address, role: 'leader', matchIndex: last, lastContactMs: 0 }
       const silentMs = nowMs - (needs.lastHeardMs(id) ?? -Infinity)
       const follower = followers.find((one) => one.id === id)
       return {
-        id, address, role: needs.isConnected(id) && silentMs <= needs.electionTimeoutMs ? 'follower' : 'unknown',
-        matchIndex: follower?.match ?? 0, ...follower?.canVote === false ? { nonVoting: true } : {},
-        lastContactMs: silentMs === Infinity ? -1 : Math.round(silentMs) }
+        id,
+        address,
+        role: needs.isConnected(id) && silentMs <= needs.electionTimeoutMs ? 'follower' : 'unknown',
+        matchIndex: follower?.match ?? 0,
+        ...(follower?.canVote === false ? { nonVoting: true } : {}),
+        lastContactMs: silentMs === Infinity ? -1 : Math.round(silentMs)
+      }
     })
   }
 }
@@ -160,8 +203,11 @@ async function transfer(needs: ClusterServiceNeeds, to: number, timeoutMs: numbe
   while (controller.leadership.leaderId !== to) {
     const givenUp = controller.leadership.leaderId === nodeId && quorum.status().transferee !== to
     if (givenUp || delays.closed || clock.monotonicMs() >= deadlineMs) {
-      throw weirError('REQUEST_TIMED_OUT', `controller ${to} did not take over in time`,
-        'it may be down or far behind: see `weir quorum status`')
+      throw weirError(
+        'REQUEST_TIMED_OUT',
+        `controller ${to} did not take over in time`,
+        'it may be down or far behind: see `weir quorum status`'
+      )
     }
     await delays.for(POLL_MS)
   }

@@ -31,37 +31,51 @@ export function configService(needs: ConfigServiceNeeds): readonly Handler[] {
     forwarder.active(methods.admin.describeConfigs, async ({ resources }, { principal }) => {
       bounded(resources)
       const image = await controller.read()
-      return { resources: await forAllowed(resources, {
-        faultOf: (resource) => (resource.scope === TOPIC_SCOPE
-          ? access.fault(principal, 'describeTopicConfigs', resource.name)
-          : access.fault(principal, 'describeClusterConfigs')),
-        refused: (resource, why) => ({ resource, status: statusOf(why), values: [] }),
-        run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(needs, image, resource))) }) }
+      return {
+        resources: await forAllowed(resources, {
+          faultOf: (resource) =>
+            resource.scope === TOPIC_SCOPE
+              ? access.fault(principal, 'describeTopicConfigs', resource.name)
+              : access.fault(principal, 'describeClusterConfigs'),
+          refused: (resource, why) => ({ resource, status: statusOf(why), values: [] }),
+          run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(needs, image, resource)))
+        })
+      }
     }),
     forwarder.idempotent(methods.admin.alterConfigs, async (request, { principal }) => {
       bounded(request.resources)
       const resources = await forAllowed(request.resources, {
-        faultOf: ({ resource }) => ((resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE
-          ? access.fault(principal, 'alterTopicConfigs', resource?.name)
-          : access.fault(principal, 'alterClusterConfigs')),
+        faultOf: ({ resource }) =>
+          (resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE
+            ? access.fault(principal, 'alterTopicConfigs', resource?.name)
+            : access.fault(principal, 'alterClusterConfigs'),
         refused: ({ resource }, why) => ({ resource, status: statusOf(why) }),
-        run: async (allowed) => (await alterConfigs(controller, { ...request, resources: allowed })).resources })
+        run: async (allowed) => (await alterConfigs(controller, { ...request, resources: allowed })).resources
+      })
       if (!request.validateOnly) await brokersCaughtUp(needs)
       return { resources }
     })
   ]
 }
 
-async function alterConfigs(
-  controller: ActiveController, request: AlterConfigsRequest): Promise<AlterConfigsResponse> {
-  const results = await controller.submit({
-    kind: 'alterConfigs', validateOnly: request.validateOnly,
-    resources: request.resources.map(({ resource, set, unset }) => ({
-      scope: (resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE ? 'topic' : 'broker', name: resource?.name ?? '',
-      set, unset }))
-  }, request.requestId)
+async function alterConfigs(controller: ActiveController, request: AlterConfigsRequest): Promise<AlterConfigsResponse> {
+  const results = await controller.submit(
+    {
+      kind: 'alterConfigs',
+      validateOnly: request.validateOnly,
+      resources: request.resources.map(({ resource, set, unset }) => ({
+        scope: (resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE ? 'topic' : 'broker',
+        name: resource?.name ?? '',
+        set,
+        unset
+      }))
+    },
+    request.requestId
+  )
   return {
     resources: results.map(({ fault: refused }, index) => ({
-      resource: request.resources[index]!.resource, status: statusOf(refused) }))
+      resource: request.resources[index]!.resource,
+      status: statusOf(refused)
+    }))
   }
 }

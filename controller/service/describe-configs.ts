@@ -2,11 +2,19 @@
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import {
-  ADMIN_KEYS, controllerValues, describeValues, kafkaBrokerValues, type DescribedValue
+  ADMIN_KEYS,
+  controllerValues,
+  describeValues,
+  kafkaBrokerValues,
+  type DescribedValue
 } from '../../src/config/admin-keys.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
 import {
-  NO_CONFIGS, topicByName, type BrokerImage, type ConfigEntries, type MetadataImage
+  NO_CONFIGS,
+  topicByName,
+  type BrokerImage,
+  type ConfigEntries,
+  type MetadataImage
 } from '../../src/metadata/image.ts'
 import { NetworkError, type Network } from '../../src/ports.ts'
 import type { ConfigDescription, ConfigResource } from '../../src/rpc/messages.ts'
@@ -22,14 +30,21 @@ export interface ConfigNeeds {
 }
 
 export async function describeConfigs(
-  needs: ConfigNeeds, image: MetadataImage, resource: ConfigResource): Promise<ConfigDescription> {
+  needs: ConfigNeeds,
+  image: MetadataImage,
+  resource: ConfigResource
+): Promise<ConfigDescription> {
   const described = await valuesOf(needs, image, resource)
-  return described.ok ? { resource, status: okStatus, values: described.value }
+  return described.ok
+    ? { resource, status: okStatus, values: described.value }
     : { resource, status: statusOf(described.fault), values: [] }
 }
 
 async function valuesOf(
-  needs: ConfigNeeds, image: MetadataImage, resource: ConfigResource): Promise<Result<DescribedValue[]>> {
+  needs: ConfigNeeds,
+  image: MetadataImage,
+  resource: ConfigResource
+): Promise<Result<DescribedValue[]>> {
   if (resource.scope === TOPIC_SCOPE) {
     const topic = topicByName(image, resource.name)
     if (topic === undefined) {
@@ -60,8 +75,11 @@ async function filesOf(network: Network, { id, address }: BrokerImage): Promise<
     return ok(new Map(configs.map(({ key, value }) => [key, value])))
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
-    return refuse('BROKER_NOT_AVAILABLE', `broker ${id} does not tell its configuration: ${error.message}`,
-      '`weir node list` shows if it is up')
+    return refuse(
+      'BROKER_NOT_AVAILABLE',
+      `broker ${id} does not tell its configuration: ${error.message}`,
+      '`weir node list` shows if it is up'
+    )
   } finally {
     peer.close()
   }

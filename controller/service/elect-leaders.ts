@@ -13,10 +13,14 @@ const PARTITIONS_PER_TURN = 10_000
 
 export async function electLeaders(
   { controller, delays }: { readonly controller: ActiveController; readonly delays: CancellableDelays },
-  { partitions, requestId, unclean }: ElectLeadersRequest): Promise<ElectLeadersResponse> {
+  { partitions, requestId, unclean }: ElectLeadersRequest
+): Promise<ElectLeadersResponse> {
   if (partitions.length > PARTITIONS_MAX) {
-    throw weirError('INVALID_REQUEST',
-      `${partitions.length} partitions in one request, at most ${PARTITIONS_MAX} are taken`, 'split it')
+    throw weirError(
+      'INVALID_REQUEST',
+      `${partitions.length} partitions in one request, at most ${PARTITIONS_MAX} are taken`,
+      'split it'
+    )
   }
   const seen = new StringMap<Set<number>>()
   const distinct: (typeof partitions)[number][] = []

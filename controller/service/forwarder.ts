@@ -8,7 +8,15 @@ import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
 import { ANONYMOUS, principalText, type Principal } from '../../src/base/principal.ts'
 import {
-  NetworkError, unary, type Caller, type Clock, type Handler, type Method, type Network, type Peer, type Timers
+  NetworkError,
+  unary,
+  type Caller,
+  type Clock,
+  type Handler,
+  type Method,
+  type Network,
+  type Peer,
+  type Timers
 } from '../../src/ports.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import { AdminAudit, type Handle } from './admin-audit.ts'
@@ -34,7 +42,9 @@ export interface ForwardNeeds {
   readonly delays: CancellableDelays
 }
 
-interface WithRequestId { readonly requestId: string }
+interface WithRequestId {
+  readonly requestId: string
+}
 
 export class Forwarder {
   readonly #needs: ForwardNeeds
@@ -67,7 +77,10 @@ export class Forwarder {
   }
 
   #handler<Req, Res>(
-    method: Method<Req, Res>, handle: Handle<Req, Res>, repeatable: (request: Req) => boolean): Handler {
+    method: Method<Req, Res>,
+    handle: Handle<Req, Res>,
+    repeatable: (request: Req) => boolean
+  ): Handler {
     const run = this.#guarded(method.path, handle)
     return unary(method, async (request, caller) => {
       const mayRepeat = repeatable(request)
@@ -82,8 +95,11 @@ export class Forwarder {
         if (answer !== undefined) return answer.response
         const leftMs = deadlineMs - clock.monotonicMs()
         if (leftMs <= RETRY_MS || caller.signal.aborted || delays.closed) {
-          throw weirError('REQUEST_TIMED_OUT', 'no active controller was found before the deadline',
-            '`weir cluster health` shows which controllers are down')
+          throw weirError(
+            'REQUEST_TIMED_OUT',
+            'no active controller was found before the deadline',
+            '`weir cluster health` shows which controllers are down'
+          )
         }
         await delays.for(RETRY_MS)
       }
@@ -124,7 +140,11 @@ export class Forwarder {
 
   /** Undefined when the call was certainly not carried out and may be sent again. */
   async #attempt<Req, Res>(
-    method: Method<Req, Res>, request: Req, caller: Caller, handle: Handle<Req, Res>, deadlineMs: number
+    method: Method<Req, Res>,
+    request: Req,
+    caller: Caller,
+    handle: Handle<Req, Res>,
+    deadlineMs: number
   ): Promise<{ readonly response: Res } | undefined> {
     const { controller, clock } = this.#needs
     try {
@@ -133,8 +153,10 @@ export class Forwarder {
       const leftMs = deadlineMs - clock.monotonicMs()
       if (address === '' || leftMs <= 0) return undefined
       // A call that came from a broker goes on as it came, unless this node has verified for whom it is.
-      const forwarded = caller.node === undefined && caller.forwarded !== undefined ? caller.forwarded
-        : { principal: caller.principal, ...NO_BROKER }
+      const forwarded =
+        caller.node === undefined && caller.forwarded !== undefined
+          ? caller.forwarded
+          : { principal: caller.principal, ...NO_BROKER }
       return { response: await this.#peer(address).call(method, request, leftMs, forwarded) }
     } catch (error) {
       if (isResultUnknown(error)) throw error
@@ -154,25 +176,34 @@ export class Forwarder {
     const { brokerId, brokerEpoch } = forwarded
     const isBroker = this.#needs.controller.image.brokers.get(brokerId)?.epoch === brokerEpoch
     return {
-      principal: isBroker ? forwarded.principal : ANONYMOUS, forwarded, peer: caller.peer, dialled: caller.dialled,
-      timeoutMs: caller.timeoutMs, signal: caller.signal }
+      principal: isBroker ? forwarded.principal : ANONYMOUS,
+      forwarded,
+      peer: caller.peer,
+      dialled: caller.dialled,
+      timeoutMs: caller.timeoutMs,
+      signal: caller.signal
+    }
   }
 
   #peer(address: string): Peer {
     let peer = this.#peers.get(address)
-    if (peer === undefined) this.#peers.set(address, peer = this.#needs.network.dial(address))
+    if (peer === undefined) this.#peers.set(address, (peer = this.#needs.network.dial(address)))
     return peer
   }
 }
 
-function isDescription(action: ActionName): boolean { return ACTIONS[action].operation.startsWith('DESCRIBE') }
+function isDescription(action: ActionName): boolean {
+  return ACTIONS[action].operation.startsWith('DESCRIBE')
+}
 
 /** False when there is no id. Throws INVALID_REQUEST for a malformed one. */
 function isRequestId(requestId: string): boolean {
   if (requestId === '' || REQUEST_ID.test(requestId)) return requestId !== ''
-  throw weirError('INVALID_REQUEST',
+  throw weirError(
+    'INVALID_REQUEST',
     `request id ${JSON.stringify(requestId.slice(0, 100))} is not ${REQUEST_ID.source}`,
-    'send a shorter one, of letters, digits, - and _, or none')
+    'send a shorter one, of letters, digits, - and _, or none'
+  )
 }
 
 function isResultUnknown(error: unknown): error is Error {
@@ -181,6 +212,9 @@ function isResultUnknown(error: unknown): error is Error {
 
 /** The call may have been carried out before the active controller or the connection to it was lost. */
 function resultUnknownError(error: Error): WeirError {
-  return weirError('NETWORK_EXCEPTION', `the active controller was lost during the call: ${error.message}`,
-    'look whether it was carried out, then retry')
+  return weirError(
+    'NETWORK_EXCEPTION',
+    `the active controller was lost during the call: ${error.message}`,
+    'look whether it was carried out, then retry'
+  )
 }

@@ -18,6 +18,9 @@ export function checkNestedItems(request: object): void {
     }
   }
   if (count <= NESTED_ITEMS_MAX) return
-  throw weirError('INVALID_REQUEST',
-    `${count} settings, assignments or credentials in one request: at most ${NESTED_ITEMS_MAX}`, 'split it')
+  throw weirError(
+    'INVALID_REQUEST',
+    `${count} settings, assignments or credentials in one request: at most ${NESTED_ITEMS_MAX}`,
+    'split it'
+  )
 }

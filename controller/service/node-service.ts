@@ -16,17 +16,26 @@ export interface NodeServiceNeeds {
 }
 
 export function nodeService(needs: NodeServiceNeeds): readonly Handler[] {
-  return [unary(methods.node.describeNode, (_request, { principal }) => {
-    const refused = needs.access.fault(principal, 'describeCluster')
-    return refused === undefined ? Promise.resolve(describeNode(needs)) : Promise.reject(new WeirError(refused))
-  })]
+  return [
+    unary(methods.node.describeNode, (_request, { principal }) => {
+      const refused = needs.access.fault(principal, 'describeCluster')
+      return refused === undefined ? Promise.resolve(describeNode(needs)) : Promise.reject(new WeirError(refused))
+    })
+  ]
 }
 
 function describeNode({ controller, controllers, nodeId }: NodeServiceNeeds): DescribeNodeResponse {
   const ready = controller.leadership.leaderId !== -1
   return {
-    kind: 'controller', id: nodeId, state: controller.isActive ? 'active' : ready ? 'standby' : 'disconnected', ready,
+    kind: 'controller',
+    id: nodeId,
+    state: controller.isActive ? 'active' : ready ? 'standby' : 'disconnected',
+    ready,
     controllers: controllers(),
     brokers: [...controller.image.brokers.values()].map(({ id, address }) => ({ id, address })),
-    disconnectedBrokers: [], stalledPartitions: 0, metadataStalled: false, unavailableCoordinators: 0 }
+    disconnectedBrokers: [],
+    stalledPartitions: 0,
+    metadataStalled: false,
+    unavailableCoordinators: 0
+  }
 }

@@ -5,5 +5,9 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { RaftTransport } from '../raft-transport.ts'
 
 export function raftService(transport: RaftTransport): readonly Handler[] {
-  return [stream(methods.raft.exchange, (incoming) => { transport.accept(incoming) })]
+  return [
+    stream(methods.raft.exchange, (incoming) => {
+      transport.accept(incoming)
+    })
+  ]
 }

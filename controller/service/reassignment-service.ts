@@ -28,19 +28,28 @@ export function reassignmentService({ controller, forwarder, random }: Reassignm
   return [
     forwarder.idempotent(methods.admin.movePartitions, async ({ partitions: moves, requestId }) => {
       if (moves.length > MOVES_MAX) {
-        throw weirError('INVALID_REQUEST',
-          `${moves.length} partitions in one request, at most ${MOVES_MAX} are taken`, 'split it')
+        throw weirError(
+          'INVALID_REQUEST',
+          `${moves.length} partitions in one request, at most ${MOVES_MAX} are taken`,
+          'split it'
+        )
       }
       const results = await controller.submit({ kind: 'movePartitions', moves }, requestId)
       return {
         partitions: results.map(({ topic, partition, fault: refused }) => ({
-          topic, partition, status: statusOf(refused) })) }
+          topic,
+          partition,
+          status: statusOf(refused)
+        }))
+      }
     }),
     forwarder.active(methods.admin.listMoves, async ({ topics }, { principal }) => ({
       // Who may see the cluster may see what moves in it.
-      moves: resolveTopics(OPEN_ACCESS, principal, await controller.read(), topics).flatMap(movesOf) })),
-    forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) => (
-      controller.submit({ kind: 'decommissionBroker', brokerId: id, seed: random.uint32() }, requestId)))
+      moves: resolveTopics(OPEN_ACCESS, principal, await controller.read(), topics).flatMap(movesOf)
+    })),
+    forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) =>
+      controller.submit({ kind: 'decommissionBroker', brokerId: id, seed: random.uint32() }, requestId)
+    )
   ]
 }
 

@@ -14,7 +14,10 @@ import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import type { Handler, Random } from '../../src/ports.ts'
 import type {
-  AddPartitionsRequest, CreateTopicsRequest, CreateTopicsResponse, TopicDescription
+  AddPartitionsRequest,
+  CreateTopicsRequest,
+  CreateTopicsResponse,
+  TopicDescription
 } from '../../src/rpc/messages.ts'
 import { checkRepeatedTopics } from '../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
@@ -41,10 +44,15 @@ export interface TopicServiceNeeds {
 export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
   const { access, controller, forwarder, quotas } = needs
   /** Why `who` may not change partitions now. */
-  const changeFault = (who: Principal, action: ActionName, name: string): Fault | undefined => (
-    access.fault(who, action, name) ?? (quotas.delayMs({ principal: who }, MUTATIONS) === 0 ? undefined
-      : fault('THROTTLING_QUOTA_EXCEEDED',
-        `${who.name} changes more partitions than ${MUTATIONS} allows`, 'retry later')))
+  const changeFault = (who: Principal, action: ActionName, name: string): Fault | undefined =>
+    access.fault(who, action, name) ??
+    (quotas.delayMs({ principal: who }, MUTATIONS) === 0
+      ? undefined
+      : fault(
+          'THROTTLING_QUOTA_EXCEEDED',
+          `${who.name} changes more partitions than ${MUTATIONS} allows`,
+          'retry later'
+        ))
   const awaitBrokers = () => brokersCaughtUp(needs)
   /** Charges the partitions that the topics have gained or lost since `before`. */
   const chargeChanges = (principal: Principal, before: MetadataImage, results: readonly TopicResult[]) => {
@@ -60,18 +68,30 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
       const topics = await forAllowed(request.topics, {
         faultOf: ({ name }) => changeFault(principal, 'createTopic', name),
         refused: ({ name }, why) => ({
-          name, status: statusOf(why), topicId: '', partitions: 0, replicationFactor: 0 }),
-        run: async (allowed) => (await createTopics(needs, { ...request, topics: allowed })).topics })
+          name,
+          status: statusOf(why),
+          topicId: '',
+          partitions: 0,
+          replicationFactor: 0
+        }),
+        run: async (allowed) => (await createTopics(needs, { ...request, topics: allowed })).topics
+      })
       if (!request.validateOnly) await awaitBrokers()
-      quotas.use({ principal }, MUTATIONS, topics.reduce((sum, { partitions }) => sum + partitions, 0))
+      quotas.use(
+        { principal },
+        MUTATIONS,
+        topics.reduce((sum, { partitions }) => sum + partitions, 0)
+      )
       return { topics }
     }),
     forwarder.idempotent(methods.admin.deleteTopics, async ({ names, requestId }, { principal }) => {
       bounded(names)
       const before = controller.image
       const results = await forAllowed(names, {
-        faultOf: (name) => changeFault(principal, 'deleteTopic', name), refused: (name, why) => ({ name, fault: why }),
-        run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed }, requestId) })
+        faultOf: (name) => changeFault(principal, 'deleteTopic', name),
+        refused: (name, why) => ({ name, fault: why }),
+        run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed }, requestId)
+      })
       chargeChanges(principal, before, results)
       await awaitBrokers()
       return { topics: results.map(topicStatus) }
@@ -82,7 +102,8 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
       const results = await forAllowed(request.topics, {
         faultOf: ({ name }) => changeFault(principal, 'addPartitions', name),
         refused: ({ name }, why) => ({ name, fault: why }),
-        run: (allowed) => addPartitions(needs, { ...request, topics: allowed }) })
+        run: (allowed) => addPartitions(needs, { ...request, topics: allowed })
+      })
       chargeChanges(principal, before, results)
       if (!request.validateOnly) await awaitBrokers()
       return { topics: results.map(topicStatus) }
@@ -96,10 +117,15 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
     forwarder.active(methods.admin.listTopics, async (_request, { principal }) => {
       const image = await controller.read()
       return {
-        topics: visibleTopics(access, principal, image).map(({ name, id, partitions }) => ({
-          name, topicId: id, partitions: partitions.length, ...replicationFactorRange(partitions),
-          internal: isInternalTopic(name)
-        })).sort((a, b) => (a.name < b.name ? -1 : 1))
+        topics: visibleTopics(access, principal, image)
+          .map(({ name, id, partitions }) => ({
+            name,
+            topicId: id,
+            partitions: partitions.length,
+            ...replicationFactorRange(partitions),
+            internal: isInternalTopic(name)
+          }))
+          .sort((a, b) => (a.name < b.name ? -1 : 1))
       }
     })
   ]
@@ -109,40 +135,76 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
  * Waits until the connected brokers have applied the change, so that a new topic can be written to as soon as its
  * creation is answered.
  */
-export async function brokersCaughtUp(
-  { controller, sessions }: Pick<TopicServiceNeeds, 'controller' | 'sessions'>): Promise<void> {
+export async function brokersCaughtUp({
+  controller,
+  sessions
+}: Pick<TopicServiceNeeds, 'controller' | 'sessions'>): Promise<void> {
   const { image } = controller
   const active = [...image.brokers.values()].filter(({ id, fenced }) => !fenced && sessions.isConnected(id))
-  await sessions.whenAt(image.offset, active.map(({ id }) => id), CATCH_UP_MS)
+  await sessions.whenAt(
+    image.offset,
+    active.map(({ id }) => id),
+    CATCH_UP_MS
+  )
 }
 
 async function createTopics(needs: TopicServiceNeeds, request: CreateTopicsRequest): Promise<CreateTopicsResponse> {
-  const results = await needs.controller.submit({
-    kind: 'createTopics', validateOnly: request.validateOnly, seed: needs.random.uint32(),
-    partitionsMax: needs.config['max.partitions'], limits: needs.sessions.limits(),
-    defaults: {
-      partitions: needs.config['num.partitions'], replicationFactor: needs.config['default.replication.factor'] },
-    topics: request.topics.map(({ name, partitions, replicationFactor, configs, assignment }) => ({
-      name, topicId: needs.random.id(), partitions, replicationFactor, configs,
-      assignment: assignment.map(({ brokers }) => brokers) }))
-  }, request.requestId)
+  const results = await needs.controller.submit(
+    {
+      kind: 'createTopics',
+      validateOnly: request.validateOnly,
+      seed: needs.random.uint32(),
+      partitionsMax: needs.config['max.partitions'],
+      limits: needs.sessions.limits(),
+      defaults: {
+        partitions: needs.config['num.partitions'],
+        replicationFactor: needs.config['default.replication.factor']
+      },
+      topics: request.topics.map(({ name, partitions, replicationFactor, configs, assignment }) => ({
+        name,
+        topicId: needs.random.id(),
+        partitions,
+        replicationFactor,
+        configs,
+        assignment: assignment.map(({ brokers }) => brokers)
+      }))
+    },
+    request.requestId
+  )
   return {
     topics: results.map(({ name, fault: refused, topicId, partitions, replicationFactor }) => ({
-      name, status: statusOf(refused), topicId, partitions, replicationFactor }))
+      name,
+      status: statusOf(refused),
+      topicId,
+      partitions,
+      replicationFactor
+    }))
   }
 }
 
 function addPartitions({ config, controller, random, sessions }: TopicServiceNeeds, request: AddPartitionsRequest) {
   const { requestId, topics, validateOnly } = request
-  return controller.submit({
-    kind: 'addPartitions', validateOnly, partitionsMax: config['max.partitions'], seed: random.uint32(),
-    limits: sessions.limits(),
-    topics: topics.map(({ name, total, assignment }) => (
-      { name, total, assignment: assignment.map(({ brokers }) => brokers) }))
-  }, requestId)
+  return controller.submit(
+    {
+      kind: 'addPartitions',
+      validateOnly,
+      partitionsMax: config['max.partitions'],
+      seed: random.uint32(),
+      limits: sessions.limits(),
+      topics: topics.map(({ name, total, assignment }) => ({
+        name,
+        total,
+        assignment: assignment.map(({ brokers }) => brokers)
+      }))
+    },
+    requestId
+  )
 }
 
-interface TopicResult { readonly name: string; readonly fault: Fault | undefined }
+interface TopicResult {
+  readonly name: string
+  readonly fault: Fault | undefined
+}
 
 function topicStatus({ name, fault: refused }: TopicResult) {
   return { name, status: statusOf(refused) }
@@ -158,5 +220,7 @@ function describeTopic(access: Access, who: Principal, image: MetadataImage, nam
   const showsConfigs = access.may(who, 'describeTopicConfigs', name)
   const configs = (showsConfigs ? image.configs.topics.get(topic.id) : undefined) ?? NO_CONFIGS
   return {
-    topic: topicMetadata(topic, isInternalTopic(name)), configs: [...configs].map(([key, value]) => ({ key, value })) }
+    topic: topicMetadata(topic, isInternalTopic(name)),
+    configs: [...configs].map(([key, value]) => ({ key, value }))
+  }
 }

@@ -14,25 +14,47 @@ const CREDENTIALS_READ = 3
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 
-export function userService(
-  { controller, forwarder }: { readonly controller: ActiveController; readonly forwarder: Forwarder }
-): readonly Handler[] {
+export function userService({
+  controller,
+  forwarder
+}: {
+  readonly controller: ActiveController
+  readonly forwarder: Forwarder
+}): readonly Handler[] {
   return [
     forwarder.idempotent(methods.admin.alterUsers, async ({ requestId, users }) => {
       if (users.length > USERS_MAX) {
         throw weirError('INVALID_REQUEST', `${users.length} users in one request, at most ${USERS_MAX}`, 'split it')
       }
-      const results = await controller.submit({ kind: 'alterUsers', users: users.map(({ remove, set, user }) => ({
-        user, remove,
-        set: set.slice(0, CREDENTIALS_READ).map(({ iterations, mechanism, salt, serverKey, storedKey }) => ({
-          mechanism, iterations, salt: base64(salt), serverKey: base64(serverKey), storedKey: base64(storedKey) }))
-      })) }, requestId)
+      const results = await controller.submit(
+        {
+          kind: 'alterUsers',
+          users: users.map(({ remove, set, user }) => ({
+            user,
+            remove,
+            set: set.slice(0, CREDENTIALS_READ).map(({ iterations, mechanism, salt, serverKey, storedKey }) => ({
+              mechanism,
+              iterations,
+              salt: base64(salt),
+              serverKey: base64(serverKey),
+              storedKey: base64(storedKey)
+            }))
+          }))
+        },
+        requestId
+      )
       return { users: results.map(({ fault, user }) => ({ user, status: statusOf(fault) })) }
     }),
     forwarder.active(methods.admin.listUsers, async () => {
       const { users } = await controller.read()
-      return { users: [...users].sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, credentials]) => ({
-        name, mechanisms: [...credentials].map(([mechanism, { iterations }]) => ({ mechanism, iterations })) })) }
+      return {
+        users: [...users]
+          .sort(([a], [b]) => (a < b ? -1 : 1))
+          .map(([name, credentials]) => ({
+            name,
+            mechanisms: [...credentials].map(([mechanism, { iterations }]) => ({ mechanism, iterations }))
+          }))
+      }
     })
   ]
 }

@@ -9,8 +9,14 @@ import { accept, type CommandResult } from './command-result.ts'
 
 const ACLS_MAX = 10_000
 
-export interface CreateAcls { readonly kind: 'createAcls'; readonly acls: readonly Acl[] }
-export interface DeleteAcls { readonly kind: 'deleteAcls'; readonly filters: readonly AclFilter[] }
+export interface CreateAcls {
+  readonly kind: 'createAcls'
+  readonly acls: readonly Acl[]
+}
+export interface DeleteAcls {
+  readonly kind: 'deleteAcls'
+  readonly filters: readonly AclFilter[]
+}
 
 /** A fault for each that was not added, null for the others. */
 export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandResult<readonly (Fault | null)[]> {
@@ -19,18 +25,23 @@ export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandR
     const key = aclKey(acl)
     if (image.acls.has(key) || added.has(key)) return null
     if (image.acls.size + added.size >= ACLS_MAX) {
-      return fault('POLICY_VIOLATION', `there are ${ACLS_MAX} ACLs, the most there can be`,
-        'name many resources at once, by * or by what their names begin with')
+      return fault(
+        'POLICY_VIOLATION',
+        `there are ${ACLS_MAX} ACLs, the most there can be`,
+        'name many resources at once, by * or by what their names begin with'
+      )
     }
     added.set(key, acl)
     return null
   })
-  return accept(reply, [...added.values()].map((acl): MetadataRecord => ({ kind: 'acl', ...acl })))
+  return accept(
+    reply,
+    [...added.values()].map((acl): MetadataRecord => ({ kind: 'acl', ...acl }))
+  )
 }
 
 /** What each filter has removed. */
-export function deleteAcls(
-  image: MetadataImage, { filters }: DeleteAcls): CommandResult<readonly (readonly Acl[])[]> {
+export function deleteAcls(image: MetadataImage, { filters }: DeleteAcls): CommandResult<readonly (readonly Acl[])[]> {
   const all = [...image.acls.values()]
   const [byName, byPrincipal] = [new Map<string, Acl[]>(), new Map<string, Acl[]>()]
   for (const acl of all) {
@@ -40,11 +51,18 @@ export function deleteAcls(
   const gone = new Set<Acl>()
   const reply = filters.map((filter) => {
     const { patternType, principal, resourceName } = filter
-    const candidates = resourceName !== undefined && patternType !== 'MATCH' ? byName.get(resourceName)
-      : principal !== undefined ? byPrincipal.get(principal) : all
+    const candidates =
+      resourceName !== undefined && patternType !== 'MATCH'
+        ? byName.get(resourceName)
+        : principal !== undefined
+          ? byPrincipal.get(principal)
+          : all
     const removed = candidates?.filter((acl) => matchesAcl(filter, acl) && !gone.has(acl)) ?? []
     for (const acl of removed) gone.add(acl)
     return removed
   })
-  return accept(reply, reply.flat().map((acl): MetadataRecord => ({ kind: 'removeAcl', ...acl })))
+  return accept(
+    reply,
+    reply.flat().map((acl): MetadataRecord => ({ kind: 'removeAcl', ...acl }))
+  )
 }

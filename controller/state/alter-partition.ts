@@ -11,7 +11,10 @@ import { partitionChange } from './leadership.ts'
 import { completion } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
-export interface IsrMember { readonly brokerId: number; readonly brokerEpoch: number }
+export interface IsrMember {
+  readonly brokerId: number
+  readonly brokerEpoch: number
+}
 
 export interface IsrProposal {
   readonly topicId: string
@@ -37,7 +40,9 @@ export interface AlterPartitionResult {
 }
 
 export function alterPartition(
-  image: MetadataImage, command: AlterPartition): CommandResult<readonly AlterPartitionResult[]> {
+  image: MetadataImage,
+  command: AlterPartition
+): CommandResult<readonly AlterPartitionResult[]> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
   if (stale !== undefined) return refuseWith(stale)
   const records: MetadataRecord[] = []
@@ -80,17 +85,25 @@ function checkTarget(image: MetadataImage, { topicId, partition }: IsrProposal):
  */
 function isAnswered(old: PartitionImage, proposal: IsrProposal, senderId: number): boolean {
   const asked = proposal.newIsr.map(({ brokerId }) => brokerId)
-  return senderId === old.leader && proposal.leaderEpoch === old.leaderEpoch
-    && proposal.partitionEpoch <= old.partitionEpoch && !old.leaderRecovering
-    && asked.length === old.isr.length && new Set(asked).size === asked.length
-    && asked.every((id) => old.isr.includes(id))
+  return (
+    senderId === old.leader &&
+    proposal.leaderEpoch === old.leaderEpoch &&
+    proposal.partitionEpoch <= old.partitionEpoch &&
+    !old.leaderRecovering &&
+    asked.length === old.isr.length &&
+    new Set(asked).size === asked.length &&
+    asked.every((id) => old.isr.includes(id))
+  )
 }
 
 function checkEpochs(old: PartitionImage, proposal: IsrProposal, senderId: number): Fault | undefined {
   const { leaderEpoch, partitionEpoch } = proposal
   if (leaderEpoch > old.leaderEpoch || partitionEpoch > old.partitionEpoch) {
-    return fault('NOT_CONTROLLER', `epochs (${leaderEpoch}, ${partitionEpoch}) are ahead of `
-      + `(${old.leaderEpoch}, ${old.partitionEpoch}) here`, 'ask the active controller')
+    return fault(
+      'NOT_CONTROLLER',
+      `epochs (${leaderEpoch}, ${partitionEpoch}) are ahead of ` + `(${old.leaderEpoch}, ${old.partitionEpoch}) here`,
+      'ask the active controller'
+    )
   }
   if (leaderEpoch < old.leaderEpoch) {
     return fault('FENCED_LEADER_EPOCH', `leader epoch ${leaderEpoch} is over, ${old.leaderEpoch} is current`)
@@ -99,14 +112,21 @@ function checkEpochs(old: PartitionImage, proposal: IsrProposal, senderId: numbe
     return fault('INVALID_REQUEST', `broker ${senderId} does not lead this partition, ${old.leader} does`)
   }
   if (partitionEpoch < old.partitionEpoch) {
-    return fault('INVALID_UPDATE_VERSION',
-      `partition epoch ${partitionEpoch} is over, ${old.partitionEpoch} is current`, 'wait for the metadata')
+    return fault(
+      'INVALID_UPDATE_VERSION',
+      `partition epoch ${partitionEpoch} is over, ${old.partitionEpoch} is current`,
+      'wait for the metadata'
+    )
   }
   return undefined
 }
 
 function checkIsr(
-  image: MetadataImage, old: PartitionImage, { newIsr }: IsrProposal, leaderId: number): Fault | undefined {
+  image: MetadataImage,
+  old: PartitionImage,
+  { newIsr }: IsrProposal,
+  leaderId: number
+): Fault | undefined {
   const asked = newIsr.map(({ brokerId }) => brokerId)
   const text = `ISR [${asked.join(', ')}]`
   if (new Set(asked).size !== asked.length) return fault('INVALID_REQUEST', `${text} names a broker twice`)
@@ -125,7 +145,10 @@ function checkIsr(
 }
 
 function ineligible(
-  image: MetadataImage, { brokerId, brokerEpoch }: IsrMember, isr: readonly number[]): string | undefined {
+  image: MetadataImage,
+  { brokerId, brokerEpoch }: IsrMember,
+  isr: readonly number[]
+): string | undefined {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return 'is not registered'
   if (broker.fenced) return 'is fenced'

@@ -33,7 +33,9 @@ export interface RegisterBroker {
   readonly topicIds: readonly string[]
 }
 
-export interface RegisterReply { readonly brokerEpoch: number }
+export interface RegisterReply {
+  readonly brokerEpoch: number
+}
 
 /**
  * Sent by a broker process when it starts. The same incarnation keeps its epoch. A new incarnation gets a new epoch,
@@ -41,7 +43,10 @@ export interface RegisterReply { readonly brokerEpoch: number }
  * data.
  */
 export function registerBroker(
-  image: MetadataImage, command: RegisterBroker, keepAlive: KeepAlive): CommandResult<RegisterReply> {
+  image: MetadataImage,
+  command: RegisterBroker,
+  keepAlive: KeepAlive
+): CommandResult<RegisterReply> {
   const refused = checkRegistration(image, command) ?? checkSameHistory(image, command)
   if (refused !== undefined) return refused
   const { brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
@@ -49,35 +54,55 @@ export function registerBroker(
   if (before?.incarnationId === incarnationId) return accept({ brokerEpoch: before.epoch }, [])
   const diskLost = before !== undefined && before.directoryId !== directoryId
   if (diskLost && !before.fenced) {
-    return refuse('DUPLICATE_BROKER_REGISTRATION',
+    return refuse(
+      'DUPLICATE_BROKER_REGISTRATION',
       `broker ${brokerId} is active with another data directory (${before.directoryId}, not ${directoryId})`,
-      `give one of the two another node.id, or wait until broker ${brokerId} is fenced`)
+      `give one of the two another node.id, or wait until broker ${brokerId} is fenced`
+    )
   }
   const brokerEpoch = image.offset + 1
   return accept({ brokerEpoch }, [
     ...(before === undefined ? [] : removeFromPartitions(image, brokerId, { diskLost, restarted: true }, keepAlive)),
-    { kind: 'registerBroker', brokerId, brokerEpoch, incarnationId, address, httpAddress, kafkaAddress, rack,
-      directoryId }
+    {
+      kind: 'registerBroker',
+      brokerId,
+      brokerEpoch,
+      incarnationId,
+      address,
+      httpAddress,
+      kafkaAddress,
+      rack,
+      directoryId
+    }
   ])
 }
 
 function checkRegistration(image: MetadataImage, command: RegisterBroker): Refused | undefined {
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
   if (clusterId !== image.clusterId) {
-    return refuse('INCONSISTENT_CLUSTER_ID',
+    return refuse(
+      'INCONSISTENT_CLUSTER_ID',
       `broker ${brokerId} is of cluster ${clusterId.slice(0, ID_LENGTH_MAX)}, this is ${image.clusterId}`,
-      'correct cluster.id or controllers')
+      'correct cluster.id or controllers'
+    )
   }
-  const tooLong = [incarnationId, rack, directoryId].some((text) => text.length > ID_LENGTH_MAX)
-    || [address, httpAddress].some((text) => text.length > ADDRESS_LENGTH_MAX)
-    || kafkaAddress.length > KAFKA_ADDRESS_LENGTH_MAX
+  const tooLong =
+    [incarnationId, rack, directoryId].some((text) => text.length > ID_LENGTH_MAX) ||
+    [address, httpAddress].some((text) => text.length > ADDRESS_LENGTH_MAX) ||
+    kafkaAddress.length > KAFKA_ADDRESS_LENGTH_MAX
   if (brokerId < 0 || incarnationId === '' || address === '' || tooLong) {
-    return refuse('INVALID_REQUEST', `registration of broker ${brokerId}: id from 0, incarnation id, rack `
-      + `and directory id up to ${ID_LENGTH_MAX}, addresses up to ${ADDRESS_LENGTH_MAX} characters`)
+    return refuse(
+      'INVALID_REQUEST',
+      `registration of broker ${brokerId}: id from 0, incarnation id, rack ` +
+        `and directory id up to ${ID_LENGTH_MAX}, addresses up to ${ADDRESS_LENGTH_MAX} characters`
+    )
   }
   if (command.topicIds.length > REGISTRATION_TOPIC_IDS_MAX) {
-    return refuse('INVALID_REQUEST', `registration of broker ${brokerId} has ${command.topicIds.length} topic ids, `
-      + `the limit is ${REGISTRATION_TOPIC_IDS_MAX}`)
+    return refuse(
+      'INVALID_REQUEST',
+      `registration of broker ${brokerId} has ${command.topicIds.length} topic ids, ` +
+        `the limit is ${REGISTRATION_TOPIC_IDS_MAX}`
+    )
   }
   return undefined
 }
@@ -92,12 +117,14 @@ function checkSameHistory(image: MetadataImage, command: RegisterBroker): Refuse
   const { brokerId, directoryId, hasState, topicIds } = command
   if (!hasState || image.brokers.get(brokerId)?.directoryId === directoryId) return undefined
   if (topicIds.some((topicId) => image.topics.has(topicId))) return undefined
-  return refuse('INCONSISTENT_CLUSTER_ID',
-    `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They may `
-    + `have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are `
-    + 'unchanged. Check the setting controllers, and start the controllers with their original disks, or run '
-    + '`weir quorum recover` on one that still has its disk. To give up the data instead, start this broker with an '
-    + 'empty data.dir')
+  return refuse(
+    'INCONSISTENT_CLUSTER_ID',
+    `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They may ` +
+      `have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are ` +
+      'unchanged. Check the setting controllers, and start the controllers with their original disks, or run ' +
+      '`weir quorum recover` on one that still has its disk. To give up the data instead, start this broker with an ' +
+      'empty data.dir'
+  )
 }
 
 // ---- fence and unfence ----------------------------------------------------------------------------------
@@ -112,7 +139,10 @@ export interface FenceBroker {
 }
 
 export function fenceBroker(
-  image: MetadataImage, command: FenceBroker, keepAlive: KeepAlive): CommandResult<undefined> {
+  image: MetadataImage,
+  command: FenceBroker,
+  keepAlive: KeepAlive
+): CommandResult<undefined> {
   const { brokerId, brokerEpoch, responsive } = command
   return withBroker(image, command, (broker) => [
     ...(broker.fenced ? [] : [{ kind: 'brokerChange', brokerId, brokerEpoch, fenced: true } as const]),
@@ -128,19 +158,27 @@ export interface UnfenceBroker {
 }
 
 export function unfenceBroker(
-  image: MetadataImage, command: UnfenceBroker, keepAlive: KeepAlive): CommandResult<undefined> {
+  image: MetadataImage,
+  command: UnfenceBroker,
+  keepAlive: KeepAlive
+): CommandResult<undefined> {
   const { brokerId, brokerEpoch } = command
-  return withBroker(image, command, (broker) => (!broker.fenced ? [] : [
-    // Also while it drains: a draining broker keeps leading partitions that no other broker can lead.
-    ...electWhereLeaderless(image, brokerId, keepAlive),
-    // It may have stayed in the ISRs of partitions that have got a leader since.
-    ...(broker.draining ? transferLeaderships(image, brokerId, keepAlive).records : []),
-    { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }
-  ]))
+  return withBroker(image, command, (broker) =>
+    !broker.fenced
+      ? []
+      : [
+          // Also while it drains: a draining broker keeps leading partitions that no other broker can lead.
+          ...electWhereLeaderless(image, brokerId, keepAlive),
+          // It may have stayed in the ISRs of partitions that have got a leader since.
+          ...(broker.draining ? transferLeaderships(image, brokerId, keepAlive).records : []),
+          { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }
+        ]
+  )
 }
 
 function withBroker(
-  image: MetadataImage, command: { readonly brokerId: number; readonly brokerEpoch: number },
+  image: MetadataImage,
+  command: { readonly brokerId: number; readonly brokerEpoch: number },
   records: (broker: BrokerImage) => readonly MetadataRecord[]
 ): CommandResult<undefined> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
@@ -151,10 +189,16 @@ function withBroker(
 // ---- drain, resume, unregister --------------------------------------------------------------------------
 
 /** May be repeated: each time it moves the leaderships that can be moved by then. */
-export interface DrainBroker { readonly kind: 'drainBroker'; readonly brokerId: number }
+export interface DrainBroker {
+  readonly kind: 'drainBroker'
+  readonly brokerId: number
+}
 
 export function drainBroker(
-  image: MetadataImage, { brokerId }: DrainBroker, keepAlive: KeepAlive): CommandResult<DrainReply> {
+  image: MetadataImage,
+  { brokerId }: DrainBroker,
+  keepAlive: KeepAlive
+): CommandResult<DrainReply> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
   const { reply, records } = transferLeaderships(image, brokerId, keepAlive)
@@ -163,10 +207,16 @@ export function drainBroker(
   return accept(reply, [draining, ...records])
 }
 
-export interface ResumeBroker { readonly kind: 'resumeBroker'; readonly brokerId: number }
+export interface ResumeBroker {
+  readonly kind: 'resumeBroker'
+  readonly brokerId: number
+}
 
 export function resumeBroker(
-  image: MetadataImage, { brokerId }: ResumeBroker, keepAlive: KeepAlive): CommandResult<undefined> {
+  image: MetadataImage,
+  { brokerId }: ResumeBroker,
+  keepAlive: KeepAlive
+): CommandResult<undefined> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
   if (!broker.draining) return accept(undefined, [])
@@ -177,10 +227,16 @@ export function resumeBroker(
 }
 
 /** Removes a fenced broker. Replicas assigned to it stay assigned, and are back if it registers again. */
-export interface UnregisterBroker { readonly kind: 'unregisterBroker'; readonly brokerId: number }
+export interface UnregisterBroker {
+  readonly kind: 'unregisterBroker'
+  readonly brokerId: number
+}
 
 export function unregisterBroker(
-  image: MetadataImage, { brokerId }: UnregisterBroker, keepAlive: KeepAlive): CommandResult<undefined> {
+  image: MetadataImage,
+  { brokerId }: UnregisterBroker,
+  keepAlive: KeepAlive
+): CommandResult<undefined> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
   if (!broker.fenced) {
@@ -203,13 +259,19 @@ export interface AllocateProducerIds {
 }
 
 /** The ids [first, first + count) belong to this broker and are never given to another. */
-export interface ProducerIdBlock { readonly first: number; readonly count: number }
+export interface ProducerIdBlock {
+  readonly first: number
+  readonly count: number
+}
 
 export function allocateProducerIds(
-  image: MetadataImage, command: AllocateProducerIds): CommandResult<ProducerIdBlock> {
+  image: MetadataImage,
+  command: AllocateProducerIds
+): CommandResult<ProducerIdBlock> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
   if (stale !== undefined) return refuseWith(stale)
   const first = image.nextProducerId
-  return accept({ first, count: PRODUCER_ID_BLOCK },
-    [{ kind: 'producerIds', nextProducerId: first + PRODUCER_ID_BLOCK }])
+  return accept({ first, count: PRODUCER_ID_BLOCK }, [
+    { kind: 'producerIds', nextProducerId: first + PRODUCER_ID_BLOCK }
+  ])
 }

@@ -6,7 +6,13 @@
 import { noop } from '../../src/base/async.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import {
-  allocateProducerIds, drainBroker, fenceBroker, registerBroker, resumeBroker, unfenceBroker, unregisterBroker
+  allocateProducerIds,
+  drainBroker,
+  fenceBroker,
+  registerBroker,
+  resumeBroker,
+  unfenceBroker,
+  unregisterBroker
 } from './broker-commands.ts'
 import { alterConfigs } from './config-commands.ts'
 import { decommissionBroker } from './decommission.ts'
@@ -31,17 +37,43 @@ export type { CreateTopicResult, CreateTopics, NewTopic, TopicResult } from './t
 export { canTransferAny, type ElectResult } from './leadership.ts'
 
 /** Submitted by the first active controller of a new cluster, which has its id from then on. */
-export interface FormCluster { readonly kind: 'formCluster'; readonly clusterId: string }
+export interface FormCluster {
+  readonly kind: 'formCluster'
+  readonly clusterId: string
+}
 
 function formCluster(image: MetadataImage, { clusterId }: FormCluster): CommandResult<undefined> {
   return accept(undefined, image.clusterId === '' ? [{ kind: 'clusterId', clusterId }] : [])
 }
 
 const HANDLERS = {
-  formCluster, createTopics, deleteTopics, addPartitions, alterConfigs, registerBroker, unregisterBroker,
-  fenceBroker, unfenceBroker, drainBroker, resumeBroker, alterPartition, electLeaders, rebalanceLeaders,
-  movePartitions, decommissionBroker, allocateProducerIds, failReplicas, leaveFullBrokers, alterUsers,
-  createAcls, deleteAcls, alterQuotas, electNewestLogs, leaveDamagedReplicas, avoidDisconnections, removeFencedPeers
+  formCluster,
+  createTopics,
+  deleteTopics,
+  addPartitions,
+  alterConfigs,
+  registerBroker,
+  unregisterBroker,
+  fenceBroker,
+  unfenceBroker,
+  drainBroker,
+  resumeBroker,
+  alterPartition,
+  electLeaders,
+  rebalanceLeaders,
+  movePartitions,
+  decommissionBroker,
+  allocateProducerIds,
+  failReplicas,
+  leaveFullBrokers,
+  alterUsers,
+  createAcls,
+  deleteAcls,
+  alterQuotas,
+  electNewestLogs,
+  leaveDamagedReplicas,
+  avoidDisconnections,
+  removeFencedPeers
 }
 
 export type CommandKind = keyof typeof HANDLERS
@@ -52,8 +84,14 @@ export type ReplyOf<K extends CommandKind> = Extract<HandledBy<K>, { readonly ok
 
 /** `image` must include the effect of all earlier commands, committed or not. */
 export function handle<C extends Command>(
-  image: MetadataImage, command: C, keepAlive: KeepAlive = noop): CommandResult<ReplyOf<C['kind']>> {
+  image: MetadataImage,
+  command: C,
+  keepAlive: KeepAlive = noop
+): CommandResult<ReplyOf<C['kind']>> {
   const handler = HANDLERS[command.kind] as (
-    image: MetadataImage, command: Command, keepAlive: KeepAlive) => CommandResult<ReplyOf<C['kind']>>
+    image: MetadataImage,
+    command: Command,
+    keepAlive: KeepAlive
+  ) => CommandResult<ReplyOf<C['kind']>>
   return handler(image, command, keepAlive)
 }

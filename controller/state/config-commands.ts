@@ -4,9 +4,7 @@
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, plainTopicValue } from '../../src/config/admin-keys.ts'
 import { lookup, parseValue, topicSetting, unknownKey } from '../../src/config/keys.ts'
-import {
-  NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage
-} from '../../src/metadata/image.ts'
+import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { ConfigRecord, ConfigScope, MetadataRecord } from '../../src/metadata/records.ts'
 import { electUncleanly } from './leadership.ts'
@@ -42,7 +40,9 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
     const key = `${scope}/${name}`
     const change = seen.has(key)
       ? refuse('INVALID_REQUEST', `${scope} ${name} is named twice`)
-      : scope === 'topic' ? alterTopic(image, resource) : alterBroker(image, resource)
+      : scope === 'topic'
+        ? alterTopic(image, resource)
+        : alterBroker(image, resource)
     seen.add(key)
     if (!change.ok) return { scope, name, fault: change.fault }
     records.push(...change.value)
@@ -58,11 +58,14 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
   const after = altered(before, { ...resource, set })
   if (topic === undefined) {
     return refuseWith(
-      checkTopicConfigs(after) ?? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${resource.name}`))
+      checkTopicConfigs(after) ?? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${resource.name}`)
+    )
   }
   const isCoordinators = coordinatorTopic(image, topic.name) !== undefined
-  const bad = checkTopicConfigs(after) ?? checkUnset(resource, checkTopicKey)
-    ?? (isCoordinators ? compactionFault(topic.name, after) : undefined)
+  const bad =
+    checkTopicConfigs(after) ??
+    checkUnset(resource, checkTopicKey) ??
+    (isCoordinators ? compactionFault(topic.name, after) : undefined)
   if (bad !== undefined) return refuseWith(bad)
   const records: MetadataRecord[] = differences('topic', topic.id, before, after)
   // Now that any replica may lead, leaderless partitions elect at once and do not wait for an admin.
@@ -84,7 +87,7 @@ function alterBroker(image: MetadataImage, resource: ConfigAlteration): Result<r
   const bad = checkUnset(resource, (key) => checkBrokerKey(key, undefined))
   if (bad !== undefined) return refuseWith(bad)
   const { brokers, cluster } = image.configs
-  const before = name === '' ? cluster : brokers.get(id) ?? NO_CONFIGS
+  const before = name === '' ? cluster : (brokers.get(id) ?? NO_CONFIGS)
   return ok(differences('broker', name === '' ? '' : String(id), before, altered(before, resource)))
 }
 
@@ -96,8 +99,11 @@ function checkBrokerKey(name: string, value: string | undefined): Fault | undefi
   const key = lookup(ADMIN_KEYS.broker, name)
   if (key === undefined) return unknownKey(ADMIN_KEYS.broker, 'broker', name)
   if (key.dynamic !== true) {
-    return fault('INVALID_CONFIG', `${name} is read when a broker starts`,
-      "set it in the broker's configuration file and restart the broker")
+    return fault(
+      'INVALID_CONFIG',
+      `${name} is read when a broker starts`,
+      "set it in the broker's configuration file and restart the broker"
+    )
   }
   const parsed = value === undefined ? undefined : parseValue(name, key, value)
   return parsed?.ok === false ? parsed.fault : undefined
@@ -123,8 +129,7 @@ function altered(before: ConfigEntries, { set, unset }: ConfigAlteration): Confi
   return after
 }
 
-function differences(
-  scope: ConfigScope, name: string, before: ConfigEntries, after: ConfigEntries): ConfigRecord[] {
+function differences(scope: ConfigScope, name: string, before: ConfigEntries, after: ConfigEntries): ConfigRecord[] {
   const records: ConfigRecord[] = []
   for (const key of before.keys()) {
     if (!after.has(key)) records.push({ kind: 'config', scope, name, key, value: null })

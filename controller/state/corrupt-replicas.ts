@@ -7,7 +7,11 @@ import { accept, type CommandResult } from './command-result.ts'
 import { activeIn, electLeader } from './election.ts'
 import { partitionChange } from './leadership.ts'
 
-export interface DamagedReplica { readonly brokerId: number; readonly topic: string; readonly partition: number }
+export interface DamagedReplica {
+  readonly brokerId: number
+  readonly topic: string
+  readonly partition: number
+}
 
 export interface LeaveDamagedReplicas {
   readonly kind: 'leaveDamagedReplicas'

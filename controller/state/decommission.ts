@@ -43,37 +43,62 @@ export interface LeaderlessPartition {
 }
 
 export function decommissionBroker(
-  image: MetadataImage, { brokerId, seed }: DecommissionBroker): CommandResult<DecommissionReply> {
+  image: MetadataImage,
+  { brokerId, seed }: DecommissionBroker
+): CommandResult<DecommissionReply> {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
-  const held = [...image.topics.values()].flatMap((topic) => topic.partitions.flatMap((state, partition) => (
-    state.replicas.includes(brokerId) ? [{ topic, partition, state }] : [])))
+  const held = [...image.topics.values()].flatMap((topic) =>
+    topic.partitions.flatMap((state, partition) =>
+      state.replicas.includes(brokerId) ? [{ topic, partition, state }] : []
+    )
+  )
   if (held.length === 0 && broker.fenced) {
-    return accept({ remaining: 0, forgotten: true, leaderless: 0, firstLeaderless: [] },
-      [{ kind: 'unregisterBroker', brokerId, brokerEpoch: broker.epoch }])
+    return accept({ remaining: 0, forgotten: true, leaderless: 0, firstLeaderless: [] }, [
+      { kind: 'unregisterBroker', brokerId, brokerEpoch: broker.epoch }
+    ])
   }
   const staying = held.filter(({ state }) => targetReplicas(state).includes(brokerId))
-  const moves = moveOff(withoutNew(image, broker), brokerId,
-    staying.slice(0, Math.max(MOVING_MAX - (held.length - staying.length), 0)), seed)
+  const moves = moveOff(
+    withoutNew(image, broker),
+    brokerId,
+    staying.slice(0, Math.max(MOVING_MAX - (held.length - staying.length), 0)),
+    seed
+  )
   if (!moves.ok) return moves
-  const draining: MetadataRecord[] = broker.draining ? []
+  const draining: MetadataRecord[] = broker.draining
+    ? []
     : [{ kind: 'brokerChange', brokerId, brokerEpoch: broker.epoch, draining: true }]
   const leaderless = held.filter(({ state }) => state.leader === -1)
-  return accept({
-    remaining: held.length, forgotten: false, leaderless: leaderless.length,
-    firstLeaderless: leaderless.slice(0, LEADERLESS_MAX).map(({ topic, partition, state }) => (
-      { topic: topic.name, partition, isr: state.isr }))
-  }, [...draining, ...moves.value])
+  return accept(
+    {
+      remaining: held.length,
+      forgotten: false,
+      leaderless: leaderless.length,
+      firstLeaderless: leaderless
+        .slice(0, LEADERLESS_MAX)
+        .map(({ topic, partition, state }) => ({ topic: topic.name, partition, isr: state.isr }))
+    },
+    [...draining, ...moves.value]
+  )
 }
 
 function withoutNew(image: MetadataImage, broker: BrokerImage): MetadataImage {
   return { ...image, brokers: new Map(image.brokers).set(broker.id, { ...broker, draining: true }) }
 }
 
-interface Held { readonly topic: TopicImage; readonly partition: number; readonly state: PartitionImage }
+interface Held {
+  readonly topic: TopicImage
+  readonly partition: number
+  readonly state: PartitionImage
+}
 
 function moveOff(
-  image: MetadataImage, brokerId: number, held: readonly Held[], seed: number): Result<PartitionChangeRecord[]> {
+  image: MetadataImage,
+  brokerId: number,
+  held: readonly Held[],
+  seed: number
+): Result<PartitionChangeRecord[]> {
   const placement = new Placement(image, seed)
   const records: PartitionChangeRecord[] = []
   let current: TopicImage | undefined
@@ -82,9 +107,11 @@ function moveOff(
     current = topic
     const target = placement.replace(targetReplicas(state), brokerId) ?? withFewer(topic, state, brokerId)
     if (target === undefined) {
-      return refuse('INVALID_REPLICATION_FACTOR',
+      return refuse(
+        'INVALID_REPLICATION_FACTOR',
         `${topic.name}-${partition} has ${targetReplicas(state).length} replicas, and no other active broker is free`,
-        'start another broker, or move the partition to fewer with `weir partition move`')
+        'start another broker, or move the partition to fewer with `weir partition move`'
+      )
     }
     const change = beginReassignment(image, state, target)
     if (!change.ok) return change

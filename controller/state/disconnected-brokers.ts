@@ -21,7 +21,10 @@ export interface AvoidDisconnections {
 
 /** The reply is the number of partitions changed. */
 export function avoidDisconnections(
-  image: MetadataImage, { disconnections }: AvoidDisconnections, keepAlive: KeepAlive): CommandResult<number> {
+  image: MetadataImage,
+  { disconnections }: AvoidDisconnections,
+  keepAlive: KeepAlive
+): CommandResult<number> {
   const records = changePartitions(image, (topic, old) => {
     keepAlive()
     const lost = disconnections.get(old.leader)
@@ -33,7 +36,11 @@ export function avoidDisconnections(
 }
 
 function decide(
-  image: MetadataImage, disconnections: Disconnections, old: PartitionImage, minIsr: number): Change | undefined {
+  image: MetadataImage,
+  disconnections: Disconnections,
+  old: PartitionImage,
+  minIsr: number
+): Change | undefined {
   const lostBy = (id: number) => disconnections.get(id) ?? []
   const reachedBy = (id: number, among: readonly number[]) => among.filter((other) => !lostBy(id).includes(other))
   const unfenced = old.replicas.filter(unfencedIn(image))

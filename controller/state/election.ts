@@ -17,7 +17,10 @@ export interface Elected {
 }
 
 export function electLeader(
-  partition: Pick<PartitionImage, 'replicas' | 'isr'>, canLead: CanLead, uncleanAllowed: boolean): Elected {
+  partition: Pick<PartitionImage, 'replicas' | 'isr'>,
+  canLead: CanLead,
+  uncleanAllowed: boolean
+): Elected {
   const able = partition.replicas.filter(canLead)
   const inSync = able.find((id) => partition.isr.includes(id))
   if (inSync !== undefined) return { leader: inSync, unclean: false }

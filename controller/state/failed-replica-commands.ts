@@ -49,14 +49,20 @@ export function failReplicas(image: MetadataImage, command: FailReplicas): Comma
  * also gives way to fenced members, since its log may come back shorter than theirs.
  */
 function without(
-  image: MetadataImage, topic: TopicImage, old: PartitionImage,
-  { brokerId, lost }: { readonly brokerId: number; readonly lost: boolean }): Change {
+  image: MetadataImage,
+  topic: TopicImage,
+  old: PartitionImage,
+  { brokerId, lost }: { readonly brokerId: number; readonly lost: boolean }
+): Change {
   const others = old.isr.filter((id) => id !== brokerId)
   const isr = others.length > 0 || lost ? others : old.isr
   if (old.leader !== brokerId) return { leader: old.leader, isr }
   const active = activeIn(image)
-  const elected = electLeader({ replicas: old.replicas, isr: others }, (id) => id !== brokerId && active(id),
-    others.length === 0 && uncleanElectionEnabled(image, topic.id))
+  const elected = electLeader(
+    { replicas: old.replicas, isr: others },
+    (id) => id !== brokerId && active(id),
+    others.length === 0 && uncleanElectionEnabled(image, topic.id)
+  )
   const staysLeader = elected.leader === -1 && !lost && others.every(unfencedIn(image))
   return staysLeader ? { leader: brokerId } : electedChange(elected, isr)
 }

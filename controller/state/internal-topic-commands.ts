@@ -20,7 +20,9 @@ export function replacedTopic(image: MetadataImage, name: string): TopicImage | 
 
 /** The configuration for a new topic: internal ones are compacted, whoever makes them. */
 export function newTopicConfigs(
-  name: string, configs: readonly { readonly key: string; readonly value: string }[]): ConfigEntries {
+  name: string,
+  configs: readonly { readonly key: string; readonly value: string }[]
+): ConfigEntries {
   const entries = new Map(configs.map(({ key, value }) => [key, plainTopicValue(key, value)]))
   const { key, value } = COORDINATOR_POLICY
   return isInternalTopic(name) && !entries.has(key) ? new Map([[key, value], ...entries]) : entries
@@ -29,15 +31,21 @@ export function newTopicConfigs(
 export function compactionFault(name: string, configs: ConfigEntries): Fault | undefined {
   const { key, value } = COORDINATOR_POLICY
   if (!isInternalTopic(name) || configs.get(key) === value) return undefined
-  return fault('INVALID_CONFIG', `${key}=${configs.get(key) ?? 'delete'} for ${name}: it would lose committed state`,
-    `${key} is ${value} there, always`)
+  return fault(
+    'INVALID_CONFIG',
+    `${key}=${configs.get(key) ?? 'delete'} for ${name}: it would lose committed state`,
+    `${key} is ${value} there, always`
+  )
 }
 
 /**
  * More replicas for an internal topic that was made before `replicationFactor` brokers had joined, as far as there are
  * active brokers now.
  */
-export function addReplicas(image: MetadataImage, placement: Placement, capacity: ReplicaCapacity,
+export function addReplicas(
+  image: MetadataImage,
+  placement: Placement,
+  capacity: ReplicaCapacity,
   { name, replicationFactor }: { readonly name: string; readonly replicationFactor: number }
 ): readonly PartitionChangeRecord[] {
   const topic = coordinatorTopic(image, name)

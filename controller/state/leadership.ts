@@ -4,7 +4,11 @@
 import { fault, ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicSetting } from '../../src/config/keys.ts'
 import {
-  NO_CONFIGS, topicByName, type MetadataImage, type PartitionImage, type TopicImage
+  NO_CONFIGS,
+  topicByName,
+  type MetadataImage,
+  type PartitionImage,
+  type TopicImage
 } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
@@ -14,8 +18,7 @@ import { accept, type CommandResult, type Decision, type KeepAlive } from './com
 /** Changes to one partition. A missing field leaves its value as it is. */
 export type Change = Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition' | 'partitionEpoch'>
 
-export function partitionChange(
-  topic: TopicImage, partition: number, change: Change): PartitionChangeRecord {
+export function partitionChange(topic: TopicImage, partition: number, change: Change): PartitionChangeRecord {
   const partitionEpoch = topic.partitions[partition]!.partitionEpoch + 1
   return { kind: 'partitionChange', topicId: topic.id, partition, partitionEpoch, ...change }
 }
@@ -43,7 +46,10 @@ export interface Removal {
  * in it, since it alone has all acknowledged records: the partition has no leader until that broker is back.
  */
 export function removeFromPartitions(
-  image: MetadataImage, brokerId: number, { diskLost, responsive, restarted }: Removal, keepAlive: KeepAlive
+  image: MetadataImage,
+  brokerId: number,
+  { diskLost, responsive, restarted }: Removal,
+  keepAlive: KeepAlive
 ): PartitionChangeRecord[] {
   const active = activeIn(image)
   const canLead: CanLead = (id) => id !== brokerId && active(id)
@@ -54,8 +60,12 @@ export function removeFromPartitions(
     const leads = old.leader === brokerId
     if (!inIsr && !leads) return undefined
     const others = old.isr.filter((id) => id !== brokerId)
-    const isr = restarted && !diskLost && resumesAlone(image, topic, old, brokerId) ? [brokerId]
-      : diskLost || others.some((id) => remaining?.has(id) ?? true) ? others : old.isr
+    const isr =
+      restarted && !diskLost && resumesAlone(image, topic, old, brokerId)
+        ? [brokerId]
+        : diskLost || others.some((id) => remaining?.has(id) ?? true)
+          ? others
+          : old.isr
     const shrunk = isr.length < old.isr.length ? isr : undefined
     if (!leads) return shrunk === undefined ? undefined : { isr: shrunk }
     const elected = electLeader({ replicas: old.replicas, isr }, canLead, uncleanElectionEnabled(image, topic.id))
@@ -72,28 +82,45 @@ export function removeFromPartitions(
  */
 function resumesAlone(image: MetadataImage, topic: TopicImage, old: PartitionImage, brokerId: number): boolean {
   const lastLeader = old.leader === -1 ? old.isr.at(-1) : old.leader
-  return lastLeader === brokerId && !old.isr.some((id) => id !== brokerId && unfencedIn(image)(id))
-    && topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'flush.mode') === 'sync'
+  return (
+    lastLeader === brokerId &&
+    !old.isr.some((id) => id !== brokerId && unfencedIn(image)(id)) &&
+    topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'flush.mode') === 'sync'
+  )
 }
 
 /** Removes the fenced brokers from the ISRs of `brokerId`, which is responsive. See `Removal`. */
-export interface RemoveFencedPeers { readonly kind: 'removeFencedPeers'; readonly brokerId: number }
+export interface RemoveFencedPeers {
+  readonly kind: 'removeFencedPeers'
+  readonly brokerId: number
+}
 
 export function removeFencedPeers(
-  image: MetadataImage, { brokerId }: RemoveFencedPeers, keepAlive: KeepAlive): CommandResult<undefined> {
+  image: MetadataImage,
+  { brokerId }: RemoveFencedPeers,
+  keepAlive: KeepAlive
+): CommandResult<undefined> {
   const isUnfenced = unfencedIn(image)
-  return accept(undefined, !isUnfenced(brokerId) ? [] : changePartitions(image, (_topic, old) => {
-    keepAlive()
-    if (!old.isr.includes(brokerId)) return undefined
-    // The leader is fenced only between the entries of a divided command.
-    const isr = old.isr.filter((id) => id === old.leader || isUnfenced(id))
-    return isr.length < old.isr.length ? { isr } : undefined
-  }))
+  return accept(
+    undefined,
+    !isUnfenced(brokerId)
+      ? []
+      : changePartitions(image, (_topic, old) => {
+          keepAlive()
+          if (!old.isr.includes(brokerId)) return undefined
+          // The leader is fenced only between the entries of a divided command.
+          const isr = old.isr.filter((id) => id === old.leader || isUnfenced(id))
+          return isr.length < old.isr.length ? { isr } : undefined
+        })
+  )
 }
 
 /** Makes `brokerId`, which may lead from now on, leader of the leaderless partitions in whose ISR it is. */
 export function electWhereLeaderless(
-  image: MetadataImage, brokerId: number, keepAlive: KeepAlive): PartitionChangeRecord[] {
+  image: MetadataImage,
+  brokerId: number,
+  keepAlive: KeepAlive
+): PartitionChangeRecord[] {
   return changePartitions(image, (topic, old) => {
     keepAlive()
     if (old.leader !== -1 || !old.replicas.includes(brokerId) || awaitsLogEnds(old)) return undefined
@@ -114,7 +141,10 @@ export interface DrainReply {
  * leads. It stays in the ISR of a leaderless partition, since the other members may never return.
  */
 export function transferLeaderships(
-  image: MetadataImage, brokerId: number, keepAlive: KeepAlive): Decision<DrainReply> {
+  image: MetadataImage,
+  brokerId: number,
+  keepAlive: KeepAlive
+): Decision<DrainReply> {
   const active = activeIn(image)
   const canLead: CanLead = (id) => id !== brokerId && active(id)
   let moved = 0
@@ -163,10 +193,17 @@ export interface ElectLeaders {
   readonly unclean: boolean
 }
 
-export interface ElectResult { readonly topic: string; readonly partition: number; readonly fault: Fault | undefined }
+export interface ElectResult {
+  readonly topic: string
+  readonly partition: number
+  readonly fault: Fault | undefined
+}
 
 export function electLeaders(
-  image: MetadataImage, command: ElectLeaders, keepAlive: KeepAlive): CommandResult<readonly ElectResult[]> {
+  image: MetadataImage,
+  command: ElectLeaders,
+  keepAlive: KeepAlive
+): CommandResult<readonly ElectResult[]> {
   const active = activeIn(image)
   const reply: ElectResult[] = []
   const records: PartitionChangeRecord[] = []
@@ -193,9 +230,11 @@ function electPreferred(old: PartitionImage, canLead: CanLead): Result<Change> {
     return refuse('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} leads`)
   }
   if (!old.isr.includes(preferred) || !canLead(preferred)) {
-    return refuse('PREFERRED_LEADER_NOT_AVAILABLE',
+    return refuse(
+      'PREFERRED_LEADER_NOT_AVAILABLE',
       `the preferred leader ${preferred} is ${canLead(preferred) ? 'not in the ISR' : 'fenced or draining'}`,
-      'elect again once it is in sync')
+      'elect again once it is in sync'
+    )
   }
   return ok({ leader: preferred })
 }
@@ -206,8 +245,11 @@ function electAnyReplica(old: PartitionImage, canLead: CanLead): Result<Change> 
   }
   const elected = electLeader(old, canLead, true)
   if (elected.leader === -1) {
-    return refuse('ELIGIBLE_LEADERS_NOT_AVAILABLE',
-      `none of the replicas ${old.replicas.join(', ')} is active`, 'start one of these brokers')
+    return refuse(
+      'ELIGIBLE_LEADERS_NOT_AVAILABLE',
+      `none of the replicas ${old.replicas.join(', ')} is active`,
+      'start one of these brokers'
+    )
   }
   return ok(electedChange(elected, undefined))
 }
@@ -245,7 +287,10 @@ export interface LeaveFullBrokers {
 
 /** A leadership stays if no other ISR member has space. The reply is the number moved. */
 export function leaveFullBrokers(
-  image: MetadataImage, { full, notTo }: LeaveFullBrokers, keepAlive: KeepAlive): CommandResult<number> {
+  image: MetadataImage,
+  { full, notTo }: LeaveFullBrokers,
+  keepAlive: KeepAlive
+): CommandResult<number> {
   const active = activeIn(image)
   const canLead: CanLead = (id) => !full.includes(id) && !notTo.includes(id) && active(id)
   const records = changePartitions(image, (_topic, old) => {
@@ -260,7 +305,8 @@ export function leaveFullBrokers(
 // ---- walking --------------------------------------------------------------------------------------------
 
 export function changePartitions(
-  image: MetadataImage, decide: (topic: TopicImage, old: PartitionImage) => Change | undefined
+  image: MetadataImage,
+  decide: (topic: TopicImage, old: PartitionImage) => Change | undefined
 ): PartitionChangeRecord[] {
   const records: PartitionChangeRecord[] = []
   for (const topic of image.topics.values()) records.push(...changeTopicPartitions(topic, (old) => decide(topic, old)))
@@ -268,7 +314,9 @@ export function changePartitions(
 }
 
 function changeTopicPartitions(
-  topic: TopicImage, decide: (old: PartitionImage) => Change | undefined): PartitionChangeRecord[] {
+  topic: TopicImage,
+  decide: (old: PartitionImage) => Change | undefined
+): PartitionChangeRecord[] {
   const records: PartitionChangeRecord[] = []
   for (const [partition, old] of topic.partitions.entries()) {
     const change = decide(old)

@@ -35,8 +35,12 @@ export class Placement {
     this.#loads = [...image.brokers.values()].map((broker) => loadOf(broker, full, counts)).sort((a, b) => a.id - b.id)
   }
 
-  get brokers(): number { return this.#loads.length }
-  get activeBrokers(): number { return this.#loads.filter(({ active }) => active).length }
+  get brokers(): number {
+    return this.#loads.length
+  }
+  get activeBrokers(): number {
+    return this.#loads.filter(({ active }) => active).length
+  }
 
   /** Begins with a topic. `assignments` are the replicas of the partitions that it has already. */
   beginTopic(assignments: readonly (readonly number[])[]): void {
@@ -54,10 +58,19 @@ export class Placement {
     assert(replicationFactor >= 1 && replicationFactor <= this.brokers, 'replication factor fits the brokers')
     const order = this.#shuffled()
     const leader = leastBy(order, (broker) => [
-      broker.reluctance, broker.topicLeaders, broker.clusterLeaders, broker.topicReplicas])
+      broker.reluctance,
+      broker.topicLeaders,
+      broker.clusterLeaders,
+      broker.topicReplicas
+    ])
     const chosen = [leader]
     while (chosen.length < replicationFactor) {
-      chosen.push(chooseFollower(chosen, order.filter((broker) => !chosen.includes(broker))))
+      chosen.push(
+        chooseFollower(
+          chosen,
+          order.filter((broker) => !chosen.includes(broker))
+        )
+      )
     }
     for (const [position, broker] of chosen.entries()) {
       broker.topicReplicas++
@@ -75,7 +88,9 @@ export class Placement {
     const ids = [leader!.id]
     if (followers.length > 0) {
       const successor = leastBy(followers, ({ id, reluctance }) => [
-        reluctance, this.#successions.get(`${leader!.id} ${id}`) ?? 0])
+        reluctance,
+        this.#successions.get(`${leader!.id} ${id}`) ?? 0
+      ])
       ids.push(successor.id, ...followers.filter((broker) => broker !== successor).map(({ id }) => id))
     }
     this.#countSuccession(ids)
@@ -92,10 +107,13 @@ export class Placement {
   replace(replicas: readonly number[], goneId: number): number[] | undefined {
     const free = this.#shuffled().filter(({ id, active }) => active && id !== goneId && !replicas.includes(id))
     if (free.length === 0) return undefined
-    const replacement = chooseFollower(this.#loads.filter(({ id }) => id !== goneId && replicas.includes(id)), free)
+    const replacement = chooseFollower(
+      this.#loads.filter(({ id }) => id !== goneId && replicas.includes(id)),
+      free
+    )
     replacement.topicReplicas++
     replacement.clusterReplicas++
-    return replicas.map((id) => id === goneId ? replacement.id : id)
+    return replicas.map((id) => (id === goneId ? replacement.id : id))
   }
 
   /**
@@ -143,7 +161,7 @@ export class Placement {
     this.#seed = (this.#seed + 0x6d2b79f5) | 0
     let mixed = Math.imul(this.#seed ^ (this.#seed >>> 15), this.#seed | 1)
     mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61)
-    return Math.floor(((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32 * bound)
+    return Math.floor((((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32) * bound)
   }
 }
 
@@ -162,17 +180,25 @@ function loadOf(broker: BrokerImage, full: readonly number[], cluster: ReplicaCo
   const count = cluster.get(broker.id)
   const active = !broker.fenced && !broker.draining
   return {
-    id: broker.id, rack: broker.rack === '' ? `broker ${broker.id}` : broker.rack,
-    active, reluctance: !active ? 2 : full.includes(broker.id) ? 1 : 0,
-    topicLeaders: 0, topicReplicas: 0, clusterLeaders: count?.leaders ?? 0, clusterReplicas: count?.replicas ?? 0
+    id: broker.id,
+    rack: broker.rack === '' ? `broker ${broker.id}` : broker.rack,
+    active,
+    reluctance: !active ? 2 : full.includes(broker.id) ? 1 : 0,
+    topicLeaders: 0,
+    topicReplicas: 0,
+    clusterLeaders: count?.leaders ?? 0,
+    clusterReplicas: count?.replicas ?? 0
   }
 }
 
 /** The best of `free` for one more replica beside `chosen`: in another rack if possible, then the least loaded. */
 function chooseFollower(chosen: readonly BrokerLoad[], free: readonly BrokerLoad[]): BrokerLoad {
   return leastBy(free, (broker) => [
-    broker.reluctance, chosen.filter(({ rack }) => rack === broker.rack).length,
-    broker.topicReplicas, broker.clusterReplicas])
+    broker.reluctance,
+    chosen.filter(({ rack }) => rack === broker.rack).length,
+    broker.topicReplicas,
+    broker.clusterReplicas
+  ])
 }
 
 /** The first broker with the smallest key, compared element by element. */

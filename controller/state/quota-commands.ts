@@ -22,7 +22,9 @@ export interface AlterQuotas {
 
 /** A fault for each that was refused as a whole, null for the others. */
 export function alterQuotas(
-  image: MetadataImage, { quotas, validateOnly }: AlterQuotas): CommandResult<readonly (Fault | null)[]> {
+  image: MetadataImage,
+  { quotas, validateOnly }: AlterQuotas
+): CommandResult<readonly (Fault | null)[]> {
   const records: MetadataRecord[] = []
   const reply = quotas.map((alteration) => {
     const wrong = alterationFault(image, alteration)
@@ -49,7 +51,9 @@ function alterationFault(image: MetadataImage, { entity, set, unset }: QuotaAlte
   const bad = set.find(({ value }) => !(value > 0) || value > Number.MAX_SAFE_INTEGER)
   if (bad !== undefined) return fault('INVALID_REQUEST', `${bad.key}=${bad.value}: more than 0 is expected`)
   return set.length > 0 && !image.quotas.has(quotaKey(entity)) && image.quotas.size >= ENTITIES_MAX
-    ? fault('POLICY_VIOLATION',
-      `there are quotas for ${ENTITIES_MAX} users, clients and addresses, the most there can be`)
+    ? fault(
+        'POLICY_VIOLATION',
+        `there are quotas for ${ENTITIES_MAX} users, clients and addresses, the most there can be`
+      )
     : undefined
 }

@@ -18,9 +18,16 @@ export interface PartitionMove {
   readonly replicas: readonly number[]
 }
 
-export interface MovePartitions { readonly kind: 'movePartitions'; readonly moves: readonly PartitionMove[] }
+export interface MovePartitions {
+  readonly kind: 'movePartitions'
+  readonly moves: readonly PartitionMove[]
+}
 
-export interface MoveResult { readonly topic: string; readonly partition: number; readonly fault: Fault | undefined }
+export interface MoveResult {
+  readonly topic: string
+  readonly partition: number
+  readonly fault: Fault | undefined
+}
 
 export function movePartitions(image: MetadataImage, command: MovePartitions): CommandResult<readonly MoveResult[]> {
   const records: PartitionChangeRecord[] = []
@@ -29,10 +36,14 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
     const topic = topicByName(image, name)
     const old = topic?.partitions[partition]
     const key = `${name}/${partition}`
-    const change = topic === undefined || old === undefined
-      ? refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${partition} of topic ${name}`)
-      : seen.has(key) ? refuse('INVALID_REQUEST', `partition ${partition} of ${name} is named twice`)
-        : replicas.length === 0 ? cancelReassignment(image, old) : beginReassignment(image, old, replicas)
+    const change =
+      topic === undefined || old === undefined
+        ? refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${partition} of topic ${name}`)
+        : seen.has(key)
+          ? refuse('INVALID_REQUEST', `partition ${partition} of ${name} is named twice`)
+          : replicas.length === 0
+            ? cancelReassignment(image, old)
+            : beginReassignment(image, old, replicas)
     seen.add(key)
     if (!change.ok) return { topic: name, partition, fault: change.fault }
     if (Object.keys(change.value).length > 0) records.push(partitionChange(topic!, partition, change.value))
@@ -43,22 +54,29 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
 
 /** The change is empty when the partition has these replicas, or is being reassigned to them, already. */
 export function beginReassignment(
-  image: MetadataImage, old: PartitionImage, target: readonly number[]): Result<Change> {
+  image: MetadataImage,
+  old: PartitionImage,
+  target: readonly number[]
+): Result<Change> {
   const reason = replicasFault(image, target)
   if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `the new place ${reason}`)
   if (target.join() === targetReplicas(old).join()) return ok({})
   const isUnfenced = unfencedIn(image)
   // This move would complete at once, and delete the only available copies in favor of brokers that may never return.
   if (target.every((id) => old.isr.includes(id) && !isUnfenced(id)) && old.isr.some(isUnfenced)) {
-    return refuse('INVALID_REPLICA_ASSIGNMENT',
+    return refuse(
+      'INVALID_REPLICA_ASSIGNMENT',
       `all of the target replicas ${target.join(', ')} are fenced: acknowledged records could be lost`,
-      'start one of these brokers')
+      'start one of these brokers'
+    )
   }
   const before = originalReplicas(old)
   const replicas = [...target, ...old.replicas.filter((id) => !target.includes(id))]
   const change: Change = {
-    replicas, adding: replicas.filter((id) => !before.includes(id)),
-    removing: replicas.filter((id) => !target.includes(id)) }
+    replicas,
+    adding: replicas.filter((id) => !before.includes(id)),
+    removing: replicas.filter((id) => !target.includes(id))
+  }
   return ok({ ...change, ...completion(image, { ...old, ...change }) })
 }
 
@@ -69,9 +87,11 @@ function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<C
   // A fenced member may never return, so no other member is given up for it.
   const isSafe = inSync.some(unfencedIn(image)) || (inSync.length > 0 && inSync.length === old.isr.length)
   if (isSafe) return ok(withReplicas(image, old, replicas))
-  return refuse('INVALID_REPLICA_ASSIGNMENT',
+  return refuse(
+    'INVALID_REPLICA_ASSIGNMENT',
     `none of the replicas ${replicas.join(', ')} from before the move is in sync: acknowledged records would be lost`,
-    'let the move end, or start one of these brokers')
+    'let the move end, or start one of these brokers'
+  )
 }
 
 /**
@@ -91,9 +111,15 @@ export function completion(image: MetadataImage, state: PartitionImage): Change 
  */
 function withReplicas(image: MetadataImage, state: PartitionImage, replicas: readonly number[]): Change {
   const change: Change = {
-    replicas, isr: replicas.filter((id) => state.isr.includes(id)), adding: [], removing: [] }
+    replicas,
+    isr: replicas.filter((id) => state.isr.includes(id)),
+    adding: [],
+    removing: []
+  }
   if (replicas.length === state.replicas.length) return change
   const stays = replicas.includes(state.leader)
   return {
-    ...change, leader: stays ? state.leader : electLeader({ replicas, isr: state.isr }, activeIn(image), false).leader }
+    ...change,
+    leader: stays ? state.leader : electLeader({ replicas, isr: state.isr }, activeIn(image), false).leader
+  }
 }

@@ -14,16 +14,24 @@ import { electedChange, partitionChange } from './leadership.ts'
  */
 export function recoveredImage(image: MetadataImage, epoch: number): MetadataImage {
   const recovered = (old: PartitionImage): PartitionImage => ({
-    ...old, leader: -1, isr: [], leaderEpoch: epoch, partitionEpoch: epoch,
+    ...old,
+    leader: -1,
+    isr: [],
+    leaderEpoch: epoch,
+    partitionEpoch: epoch,
     // A partition that had lost its last in-sync replica still needs an unclean election.
-    leaderRecovering: old.isr.length > 0 || awaitsLogEnds(old) })
+    leaderRecovering: old.isr.length > 0 || awaitsLogEnds(old)
+  })
   return {
-    ...image, offset: epoch, nextProducerId: epoch * PRODUCER_ID_BLOCK,
+    ...image,
+    offset: epoch,
+    nextProducerId: epoch * PRODUCER_ID_BLOCK,
     // The survivor may have missed topics of any name.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
     brokers: new Map([...image.brokers].map(([id, broker]) => [id, { ...broker, fenced: true }])),
-    topics: new Map([...image.topics].map(([id, topic]) => (
-      [id, { ...topic, partitions: topic.partitions.map(recovered) }])))
+    topics: new Map(
+      [...image.topics].map(([id, topic]) => [id, { ...topic, partitions: topic.partitions.map(recovered) }])
+    )
   }
 }
 
@@ -57,8 +65,8 @@ export function electNewestLogs(image: MetadataImage, command: ElectNewestLogs):
     const topic = image.topics.get(topicId)
     const old = topic?.partitions[partition]
     if (topic === undefined || old === undefined || !awaitsLogEnds(old)) continue
-    const hasReported = (id: number) => (
-      ends.get(id)?.leaderEpoch === old.leaderEpoch && ends.get(id)?.brokerEpoch === image.brokers.get(id)?.epoch)
+    const hasReported = (id: number) =>
+      ends.get(id)?.leaderEpoch === old.leaderEpoch && ends.get(id)?.brokerEpoch === image.brokers.get(id)?.epoch
     if (!old.replicas.every(hasReported)) continue
     // The sort is stable, so the preferred replica wins among equals.
     const leader = old.replicas.toSorted((a, b) => newestFirst(ends.get(a)!, ends.get(b)!))[0]!

@@ -32,9 +32,11 @@ export class ReplicaCapacity {
       const held = this.#held.get(id) ?? 0
       const limit = this.#limits.get(id) ?? Infinity
       if (held + count <= limit) continue
-      return fault('POLICY_VIOLATION',
+      return fault(
+        'POLICY_VIOLATION',
         `broker ${id} has ${held} replicas and would get ${count} more: at most max.replicas=${limit}`,
-        'raise it and start the broker again, add brokers, or ask for fewer partitions')
+        'raise it and start the broker again, add brokers, or ask for fewer partitions'
+      )
     }
     for (const [id, { replicas }] of more) this.#held.set(id, (this.#held.get(id) ?? 0) + replicas)
     return undefined

@@ -5,7 +5,10 @@ import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 
 /** `leaders`: those of the replicas that are preferred leaders. */
-export interface ReplicaCount { replicas: number; leaders: number }
+export interface ReplicaCount {
+  replicas: number
+  leaders: number
+}
 
 /** By broker id. Brokers without replicas are missing. */
 export type ReplicaCounts = ReadonlyMap<number, Readonly<ReplicaCount>>

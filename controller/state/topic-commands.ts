@@ -72,8 +72,14 @@ function beginBatch(image: MetadataImage, command: CreateTopics | AddPartitions)
   let clusterPartitions = 0
   for (const topic of image.topics.values()) clusterPartitions += topic.partitions.length
   return {
-    image, placement: new Placement(image, seed, limits.full), capacity: new ReplicaCapacity(image, limits),
-    active: activeIn(image), takenNames: new Set(), clusterMax, clusterPartitions, commandPartitions: 0,
+    image,
+    placement: new Placement(image, seed, limits.full),
+    capacity: new ReplicaCapacity(image, limits),
+    active: activeIn(image),
+    takenNames: new Set(),
+    clusterMax,
+    clusterPartitions,
+    commandPartitions: 0,
     collisions: new TopicCollisions(image.topicIdByName.keys())
   }
 }
@@ -90,8 +96,11 @@ export function createTopics(image: MetadataImage, command: CreateTopics): Comma
     const { assignment } = creation.value
     records.push(...creation.value.records)
     return {
-      name: topic.name, fault: undefined, topicId: command.validateOnly ? '' : topic.topicId,
-      partitions: assignment.length, replicationFactor: assignment[0]!.length
+      name: topic.name,
+      fault: undefined,
+      topicId: command.validateOnly ? '' : topic.topicId,
+      partitions: assignment.length,
+      replicationFactor: assignment[0]!.length
     }
   })
   return accept(reply, command.validateOnly ? [] : records)
@@ -100,16 +109,18 @@ export function createTopics(image: MetadataImage, command: CreateTopics): Comma
 /** Replicas of each partition, preferred leader first. */
 type Assignment = readonly (readonly number[])[]
 
-interface Creation { readonly records: readonly MetadataRecord[]; readonly assignment: Assignment }
+interface Creation {
+  readonly records: readonly MetadataRecord[]
+  readonly assignment: Assignment
+}
 
 function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<Creation> {
   const configs = newTopicConfigs(topic.name, topic.configs)
   const replaced = replacedTopic(batch.image, topic.name)
-  const bad = checkName(batch, topic.name, replaced) ?? checkTopicConfigs(configs)
-    ?? compactionFault(topic.name, configs)
+  const bad =
+    checkName(batch, topic.name, replaced) ?? checkTopicConfigs(configs) ?? compactionFault(topic.name, configs)
   if (bad !== undefined) return refuseWith(bad)
-  const chosen = topic.assignment.length > 0
-    ? checkAssignment(batch, topic) : assign(batch, topic, defaults)
+  const chosen = topic.assignment.length > 0 ? checkAssignment(batch, topic) : assign(batch, topic, defaults)
   if (!chosen.ok) return chosen
   const assignment = chosen.value
   const full = batch.capacity.reserve(assignment)
@@ -120,11 +131,12 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
   return ok({
     assignment,
     records: [
-      ...replaced === undefined ? [] : [{ kind: 'removeTopic', topicId: replaced.id } as const],
+      ...(replaced === undefined ? [] : [{ kind: 'removeTopic', topicId: replaced.id } as const]),
       { kind: 'topic', topicId: topic.topicId, name: topic.name },
       ...assignment.map((replicas, partition) => newPartition(batch, start, partition, replicas)),
-      ...[...configs].map(([key, value]) => (
-        { kind: 'config', scope: 'topic', name: topic.topicId, key, value } as const))
+      ...[...configs].map(
+        ([key, value]) => ({ kind: 'config', scope: 'topic', name: topic.topicId, key, value }) as const
+      )
     ]
   })
 }
@@ -139,19 +151,34 @@ function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicIm
 }
 
 function newPartition(
-  batch: CreationBatch, { topicId, leaderEpoch }: Pick<PartitionRecord, 'topicId' | 'leaderEpoch'>, partition: number,
-  replicas: readonly number[]): PartitionRecord {
+  batch: CreationBatch,
+  { topicId, leaderEpoch }: Pick<PartitionRecord, 'topicId' | 'leaderEpoch'>,
+  partition: number,
+  replicas: readonly number[]
+): PartitionRecord {
   const isr = replicas.filter(batch.active)
   return {
-    kind: 'partition', topicId, partition, replicas, isr, leader: isr[0] ?? -1, leaderEpoch,
-    partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false
+    kind: 'partition',
+    topicId,
+    partition,
+    replicas,
+    isr,
+    leader: isr[0] ?? -1,
+    leaderEpoch,
+    partitionEpoch: 0,
+    adding: [],
+    removing: [],
+    leaderRecovering: false
   }
 }
 
 // ---- checks ---------------------------------------------------------------------------------------------
 
 function checkName(
-  { collisions, image, takenNames }: CreationBatch, name: string, replaced: TopicImage | undefined): Fault | undefined {
+  { collisions, image, takenNames }: CreationBatch,
+  name: string,
+  replaced: TopicImage | undefined
+): Fault | undefined {
   const bad = topicNameFault(name)
   if (bad !== undefined) return bad
   const exists = image.topicIdByName.has(name) && replaced === undefined
@@ -173,8 +200,10 @@ function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['d
     return refuse('INVALID_REPLICATION_FACTOR', 'no broker is active', 'start brokers; `weir node list` shows them')
   }
   if (factor < 1 || factor > placement.brokers) {
-    return refuse('INVALID_REPLICATION_FACTOR',
-      `replication factor ${factor}: from 1 to ${placement.brokers}, the number of brokers`)
+    return refuse(
+      'INVALID_REPLICATION_FACTOR',
+      `replication factor ${factor}: from 1 to ${placement.brokers}, the number of brokers`
+    )
   }
   const full = reservePartitions(batch, partitions)
   if (full !== undefined) return refuseWith(full)
@@ -186,12 +215,18 @@ function checkAssignment(batch: CreationBatch, topic: NewTopic): Result<Assignme
   const { assignment } = topic
   const factor = assignment[0]!.length
   if (topic.partitions !== 0 && topic.partitions !== assignment.length) {
-    return refuse('INVALID_REQUEST',
-      `${topic.partitions} partitions, but an assignment of ${assignment.length}`, 'give one of them')
+    return refuse(
+      'INVALID_REQUEST',
+      `${topic.partitions} partitions, but an assignment of ${assignment.length}`,
+      'give one of them'
+    )
   }
   if (topic.replicationFactor !== 0 && topic.replicationFactor !== factor) {
-    return refuse('INVALID_REQUEST',
-      `replication factor ${topic.replicationFactor}, but an assignment of ${factor}`, 'give one of them')
+    return refuse(
+      'INVALID_REQUEST',
+      `replication factor ${topic.replicationFactor}, but an assignment of ${factor}`,
+      'give one of them'
+    )
   }
   for (const [partition, replicas] of assignment.entries()) {
     const reason = assignmentFault(batch, replicas, factor)
@@ -205,7 +240,10 @@ function checkAssignment(batch: CreationBatch, topic: NewTopic): Result<Assignme
 }
 
 function assignmentFault(
-  { image, active }: CreationBatch, replicas: readonly number[], factor: number): string | undefined {
+  { image, active }: CreationBatch,
+  replicas: readonly number[],
+  factor: number
+): string | undefined {
   const wrong = replicasFault(image, replicas)
   if (wrong !== undefined) return wrong
   if (replicas.length !== factor) return `has ${replicas.length} replicas, partition 0 has ${factor}`
@@ -217,8 +255,11 @@ function reservePartitions(batch: CreationBatch, partitions: number): Fault | un
     return fault('INVALID_PARTITIONS', `more than ${PARTITIONS_MAX} new partitions in one request`, 'send several')
   }
   if (batch.clusterPartitions + partitions > batch.clusterMax) {
-    return fault('POLICY_VIOLATION', `${batch.clusterPartitions} partitions and ${partitions} more are above `
-      + `max.partitions=${batch.clusterMax}`, 'delete topics, or raise max.partitions on the controllers')
+    return fault(
+      'POLICY_VIOLATION',
+      `${batch.clusterPartitions} partitions and ${partitions} more are above ` + `max.partitions=${batch.clusterMax}`,
+      'delete topics, or raise max.partitions on the controllers'
+    )
   }
   batch.commandPartitions += partitions
   batch.clusterPartitions += partitions
@@ -227,9 +268,15 @@ function reservePartitions(batch: CreationBatch, partitions: number): Fault | un
 
 // ---- delete, add partitions -----------------------------------------------------------------------------
 
-export interface TopicResult { readonly name: string; readonly fault: Fault | undefined }
+export interface TopicResult {
+  readonly name: string
+  readonly fault: Fault | undefined
+}
 
-export interface DeleteTopics { readonly kind: 'deleteTopics'; readonly names: readonly string[] }
+export interface DeleteTopics {
+  readonly kind: 'deleteTopics'
+  readonly names: readonly string[]
+}
 
 export function deleteTopics(image: MetadataImage, command: DeleteTopics): CommandResult<readonly TopicResult[]> {
   const records: MetadataRecord[] = []
@@ -268,15 +315,19 @@ export function addPartitions(image: MetadataImage, command: AddPartitions): Com
   const records: MetadataRecord[] = []
   const reply = command.topics.map(({ name, total, assignment = [] }): TopicResult => {
     const topic = topicByName(image, name)
-    const bad = topic === undefined ? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`)
-      : checkIncrease(batch, topic, total) ?? checkNewReplicas(batch, topic, total, assignment)
+    const bad =
+      topic === undefined
+        ? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`)
+        : (checkIncrease(batch, topic, total) ?? checkNewReplicas(batch, topic, total, assignment))
     if (topic === undefined || bad !== undefined) return { name, fault: bad }
     batch.takenNames.add(name)
     batch.placement.beginTopic(topic.partitions.map(targetReplicas))
     const factor = Math.min(targetReplicas(topic.partitions[0]!).length, batch.placement.brokers)
     const first = topic.partitions.length
-    const added = Array.from({ length: total - first }, (_unset, index) => (
-      assignment[index] ?? batch.placement.next(factor)))
+    const added = Array.from(
+      { length: total - first },
+      (_unset, index) => assignment[index] ?? batch.placement.next(factor)
+    )
     const full = batch.capacity.reserve(added)
     if (full !== undefined) return { name, fault: full }
     const start = { topicId: topic.id, leaderEpoch: firstLeaderEpoch(image, name) }
@@ -287,26 +338,37 @@ export function addPartitions(image: MetadataImage, command: AddPartitions): Com
 }
 
 function checkNewReplicas(
-  batch: CreationBatch, { partitions }: TopicImage, total: number, assignment: Assignment
+  batch: CreationBatch,
+  { partitions }: TopicImage,
+  total: number,
+  assignment: Assignment
 ): Fault | undefined {
   if (assignment.length === 0) return undefined
   const count = total - partitions.length
-  const wrong = assignment.length !== count ? `it has ${assignment.length} partitions, ${count} are new`
-    : assignment.map((replicas) => assignmentFault(batch, replicas, targetReplicas(partitions[0]!).length))
-      .find((reason) => reason !== undefined)
+  const wrong =
+    assignment.length !== count
+      ? `it has ${assignment.length} partitions, ${count} are new`
+      : assignment
+          .map((replicas) => assignmentFault(batch, replicas, targetReplicas(partitions[0]!).length))
+          .find((reason) => reason !== undefined)
   return wrong === undefined ? undefined : fault('INVALID_REPLICA_ASSIGNMENT', `the assignment: ${wrong}`)
 }
 
 function checkIncrease(batch: CreationBatch, topic: TopicImage, total: number): Fault | undefined {
   if (batch.takenNames.has(topic.name)) return fault('INVALID_REQUEST', `topic ${topic.name} is named twice`)
   if (coordinatorTopic(batch.image, topic.name) !== undefined) {
-    return fault('INVALID_TOPIC_EXCEPTION',
-      `${topic.name} is internal: with more partitions its coordinators would not find their state`)
+    return fault(
+      'INVALID_TOPIC_EXCEPTION',
+      `${topic.name} is internal: with more partitions its coordinators would not find their state`
+    )
   }
   const now = topic.partitions.length
   if (total <= now || total > PARTITIONS_MAX) {
-    return fault('INVALID_PARTITIONS', `topic ${topic.name} has ${now} partitions, asked for ${total}: more than it `
-      + `has, up to ${PARTITIONS_MAX}`, 'partitions cannot be taken away')
+    return fault(
+      'INVALID_PARTITIONS',
+      `topic ${topic.name} has ${now} partitions, asked for ${total}: more than it ` + `has, up to ${PARTITIONS_MAX}`,
+      'partitions cannot be taken away'
+    )
   }
   if (batch.placement.activeBrokers === 0) {
     return fault('INVALID_REPLICATION_FACTOR', 'no broker is active', 'start brokers')

@@ -19,9 +19,15 @@ export interface UserAlteration {
   readonly remove: readonly string[]
 }
 
-export interface AlterUsers { readonly kind: 'alterUsers'; readonly users: readonly UserAlteration[] }
+export interface AlterUsers {
+  readonly kind: 'alterUsers'
+  readonly users: readonly UserAlteration[]
+}
 
-export interface AlterUserResult { readonly user: string; readonly fault: Fault | undefined }
+export interface AlterUserResult {
+  readonly user: string
+  readonly fault: Fault | undefined
+}
 
 /** Of one user all changes are made, or none. */
 export function alterUsers(image: MetadataImage, { users }: AlterUsers): CommandResult<readonly AlterUserResult[]> {
@@ -31,8 +37,10 @@ export function alterUsers(image: MetadataImage, { users }: AlterUsers): Command
   const reply = users.map((alteration): AlterUserResult => {
     const { remove, set, user } = alteration
     const isNew = !image.users.has(user) && set.length > 0
-    const wrong = seen.has(user) ? fault('DUPLICATE_RESOURCE', `user ${user} is named twice`)
-      : isNew && left <= 0 ? fault('POLICY_VIOLATION', `there are ${USERS_MAX} users, the most there can be`)
+    const wrong = seen.has(user)
+      ? fault('DUPLICATE_RESOURCE', `user ${user} is named twice`)
+      : isNew && left <= 0
+        ? fault('POLICY_VIOLATION', `there are ${USERS_MAX} users, the most there can be`)
         : alterationFault(image, alteration)
     seen.add(user)
     if (wrong !== undefined) return { user, fault: wrong }
@@ -42,7 +50,14 @@ export function alterUsers(image: MetadataImage, { users }: AlterUsers): Command
     }
     for (const { iterations, mechanism, salt, serverKey, storedKey } of set) {
       records.push({
-        kind: 'credential', user, mechanism: mechanism as ScramMechanism, iterations, salt, storedKey, serverKey })
+        kind: 'credential',
+        user,
+        mechanism: mechanism as ScramMechanism,
+        iterations,
+        salt,
+        storedKey,
+        serverKey
+      })
     }
     return { user, fault: undefined }
   })
@@ -67,16 +82,24 @@ function alterationFault(image: MetadataImage, { remove, set, user }: UserAltera
     }
     const iterations = set[index - remove.length]?.iterations
     if (iterations !== undefined && (iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX)) {
-      return fault('UNACCEPTABLE_CREDENTIAL',
-        `${iterations} iterations: ${ITERATIONS_MIN} to ${ITERATIONS_MAX} are accepted`)
+      return fault(
+        'UNACCEPTABLE_CREDENTIAL',
+        `${iterations} iterations: ${ITERATIONS_MIN} to ${ITERATIONS_MAX} are accepted`
+      )
     }
   }
-  const longest = Math.max(...set.flatMap(({ salt, serverKey, storedKey }) => [salt, serverKey, storedKey])
-    .map((text) => Buffer.byteLength(text, 'base64')))
+  const longest = Math.max(
+    ...set
+      .flatMap(({ salt, serverKey, storedKey }) => [salt, serverKey, storedKey])
+      .map((text) => Buffer.byteLength(text, 'base64'))
+  )
   if (longest > SECRET_BYTES_MAX) {
-    return fault('UNACCEPTABLE_CREDENTIAL',
-      `a salt or key of user ${user} has ${longest} bytes, the limit is ${SECRET_BYTES_MAX}`)
+    return fault(
+      'UNACCEPTABLE_CREDENTIAL',
+      `a salt or key of user ${user} has ${longest} bytes, the limit is ${SECRET_BYTES_MAX}`
+    )
   }
   return set.some(({ salt, serverKey, storedKey }) => salt === '' || serverKey === '' || storedKey === '')
-    ? fault('UNACCEPTABLE_CREDENTIAL', `the credential of user ${user} is not whole`) : undefined
+    ? fault('UNACCEPTABLE_CREDENTIAL', `the credential of user ${user} is not whole`)
+    : undefined
 }

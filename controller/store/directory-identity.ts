@@ -30,8 +30,11 @@ export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> 
     return await disk.lock(path)
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== 'EBUSY') throw error
-    throw weirError('KAFKA_STORAGE_ERROR', `data.dir ${dir} is in use: another process holds ${path}`,
-      'stop that process, or give this controller a data.dir of its own')
+    throw weirError(
+      'KAFKA_STORAGE_ERROR',
+      `data.dir ${dir} is in use: another process holds ${path}`,
+      'stop that process, or give this controller a data.dir of its own'
+    )
   }
 }
 
@@ -47,15 +50,22 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
   const directoryId = found.get('directory.id')
   const recoveryEpoch = Number(found.get('recovery.epoch') ?? 0)
   // The other lines are compared with the settings below. Files of older releases have no directory.check.
-  const whole = text.endsWith('\n') && directoryId !== undefined
-    && (found.get('directory.check') ?? checksumOf(directoryId, 0)) === checksumOf(directoryId, recoveryEpoch)
+  const whole =
+    text.endsWith('\n') &&
+    directoryId !== undefined &&
+    (found.get('directory.check') ?? checksumOf(directoryId, 0)) === checksumOf(directoryId, recoveryEpoch)
   if (found.get('version') !== VERSION || !whole) {
-    throw weirError('KAFKA_STORAGE_ERROR', `${path} is not an identity file of version ${VERSION}`,
-      'restore the file from a backup; without one, treat the directory as lost: start with an empty data.dir while '
-      + 'all other controllers run')
+    throw weirError(
+      'KAFKA_STORAGE_ERROR',
+      `${path} is not an identity file of version ${VERSION}`,
+      'restore the file from a backup; without one, treat the directory as lost: start with an empty data.dir while ' +
+        'all other controllers run'
+    )
   }
   const expected = [
-    ['cluster.id', wanted.clusterId], ['node.id', String(wanted.nodeId)], ['role', ROLE],
+    ['cluster.id', wanted.clusterId],
+    ['node.id', String(wanted.nodeId)],
+    ['role', ROLE],
     ['voters.hash', wanted.votersHash]
   ] as const
   for (const [name, value] of expected) {
@@ -66,11 +76,20 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
 
 /** Resolves when the file is durable. */
 export function writeIdentity(disk: Disk, dir: string, identity: Identity): Promise<void> {
-  return writeSmallFile(disk, identityPathIn(dir), encodeProperties({
-    'version': VERSION, 'cluster.id': identity.clusterId, 'node.id': identity.nodeId, 'role': ROLE,
-    'voters.hash': identity.votersHash, 'directory.id': identity.directoryId,
-    ...identity.recoveryEpoch === 0 ? {} : { 'recovery.epoch': identity.recoveryEpoch },
-    'directory.check': checksumOf(identity.directoryId, identity.recoveryEpoch) }))
+  return writeSmallFile(
+    disk,
+    identityPathIn(dir),
+    encodeProperties({
+      version: VERSION,
+      'cluster.id': identity.clusterId,
+      'node.id': identity.nodeId,
+      role: ROLE,
+      'voters.hash': identity.votersHash,
+      'directory.id': identity.directoryId,
+      ...(identity.recoveryEpoch === 0 ? {} : { 'recovery.epoch': identity.recoveryEpoch }),
+      'directory.check': checksumOf(identity.directoryId, identity.recoveryEpoch)
+    })
+  )
 }
 
 function checksumOf(directoryId: string, recoveryEpoch: number): string {
@@ -78,9 +97,13 @@ function checksumOf(directoryId: string, recoveryEpoch: number): string {
   return crc32c(new TextEncoder().encode(text)).toString(16)
 }
 
-export function lockPathIn(dir: string): string { return `${dir}/lock` }
+export function lockPathIn(dir: string): string {
+  return `${dir}/lock`
+}
 
-export function identityPathIn(dir: string): string { return `${dir}/${IDENTITY_FILE}` }
+export function identityPathIn(dir: string): string {
+  return `${dir}/${IDENTITY_FILE}`
+}
 
 function mismatch(path: string, name: string, found: string | undefined, wanted: string): WeirError {
   const what = `${path} says ${name}=${found ?? '(nothing)'}, this controller is configured for ${name}=${wanted}`
@@ -88,8 +111,11 @@ function mismatch(path: string, name: string, found: string | undefined, wanted:
     case 'cluster.id':
       return weirError('INCONSISTENT_CLUSTER_ID', what, 'correct cluster.id or data.dir')
     case 'voters.hash':
-      return weirError('KAFKA_STORAGE_ERROR', what,
-        'the set of controllers cannot change after the first start: restore the setting controllers as it was')
+      return weirError(
+        'KAFKA_STORAGE_ERROR',
+        what,
+        'the set of controllers cannot change after the first start: restore the setting controllers as it was'
+      )
     default:
       return weirError('KAFKA_STORAGE_ERROR', what, `correct ${name === 'role' ? 'data.dir' : `${name} or data.dir`}`)
   }

@@ -89,7 +89,9 @@ export class FullVolume {
     this.#waiting.clear()
   }
 
-  get #path(): string { return `${this.#needs.dir}/reserve` }
+  get #path(): string {
+    return `${this.#needs.dir}/reserve`
+  }
 
   /** Deletes the reserve if there is one, so that the caller can try again at once. Otherwise waits for a while. */
   async #makeSpace(error: DiskError): Promise<void> {
@@ -97,7 +99,10 @@ export class FullVolume {
     if (!this.#isFull) {
       this.#isFull = true
       logger.error('the volume of data.dir is full: this controller takes no changes until it has space', {
-        code: error.code, path: error.path, reason: error.message })
+        code: error.code,
+        path: error.path,
+        reason: error.message
+      })
     }
     this.#isReserved = false
     this.#measured = 0

@@ -14,14 +14,17 @@ const KIND_BYTES = 1
 const CRC_BYTES = 4
 const PLAIN = 0
 
-interface Block { readonly bytes: Uint8Array; readonly kind: number }
+interface Block {
+  readonly bytes: Uint8Array
+  readonly kind: number
+}
 
 /**
  * Renames damaged tables in `dir` to *.damaged. LevelDB then refuses to open if it needs one of them. It does not need
  * a table that a crash left half-written. Rejects with DiskError.
  */
 export async function setDamagedTablesAside(disk: Disk, dir: string): Promise<void> {
-  if (!await disk.exists(dir)) return
+  if (!(await disk.exists(dir))) return
   for (const name of await disk.list(dir)) {
     if (!name.endsWith('.ldb')) continue
     const path = `${dir}/${name}`
@@ -43,8 +46,9 @@ function isSound(table: Uint8Array): boolean {
   const end = table.length - MAGIC.length
   if (table.length < FOOTER_BYTES || MAGIC.some((byte, at) => table[end + at] !== byte)) return false
   const footer = new ByteReader(table, table.length - FOOTER_BYTES, end)
-  return [nextBlock(table, footer), nextBlock(table, footer)].every((index) => (
-    index !== undefined && (index.kind !== PLAIN || allSound(table, index.bytes))))
+  return [nextBlock(table, footer), nextBlock(table, footer)].every(
+    (index) => index !== undefined && (index.kind !== PLAIN || allSound(table, index.bytes))
+  )
 }
 
 /** Reads offset and length of a block, then the block; undefined when it is damaged. */
@@ -54,18 +58,21 @@ function nextBlock(table: Uint8Array, place: ByteReader): Block | undefined {
   const covered = reader.bytes(reader.remaining - CRC_BYTES)
   const [a, b, c, d] = reader.bytes(CRC_BYTES)
   if (place.fault !== undefined || reader.fault !== undefined) return undefined
-  const stored = (a! | b! << 8 | c! << 16 | d! << 24) >>> 0
-  return stored === masked(crc32c(covered)) ? { bytes: covered.subarray(0, -KIND_BYTES), kind: covered.at(-1)! }
+  const stored = (a! | (b! << 8) | (c! << 16) | (d! << 24)) >>> 0
+  return stored === masked(crc32c(covered))
+    ? { bytes: covered.subarray(0, -KIND_BYTES), kind: covered.at(-1)! }
     : undefined
 }
 
 /** LevelDB stores checksums rotated and with a constant added. */
-function masked(crc: number): number { return ((crc >>> 15 | crc << 17) + 0xa282ead8) >>> 0 }
+function masked(crc: number): number {
+  return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
+}
 
 /** Whether every block named by the entries of `index` is intact. */
 function allSound(table: Uint8Array, index: Uint8Array): boolean {
   const [a, b, c, d] = index.subarray(-4)
-  const restarts = (a! | b! << 8 | c! << 16 | d! << 24) >>> 0
+  const restarts = (a! | (b! << 8) | (c! << 16) | (d! << 24)) >>> 0
   const entries = new ByteReader(index, 0, index.length - 4 * (restarts + 1))
   while (entries.remaining > 0) {
     entries.uvarint()

@@ -4,9 +4,7 @@
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import type { KeyValueStore, Logger } from '../../src/ports.ts'
 import type { Entry, HardState, Snapshot, VoterState } from '../raft/types.ts'
-import {
-  END_KEY, STATE_KEY, decodeEntry, decodeState, entryKey, indexOfKey, type StoreState
-} from './log-codec.ts'
+import { END_KEY, STATE_KEY, decodeEntry, decodeState, entryKey, indexOfKey, type StoreState } from './log-codec.ts'
 import type { SnapshotFiles } from './snapshot-files.ts'
 import type { GuardRecord } from './rollback-guard.ts'
 
@@ -22,13 +20,23 @@ export interface Loaded {
 const PAGE_ENTRIES = 64
 
 export const EMPTY_STATE: StoreState = {
-  sequence: 0, hardState: { term: 0, vote: 0, commit: 0 }, firstIndex: 1, lastIndex: 0, lastTerm: 0,
-  snapshot: { index: 0, term: 0 }, voterState: { canVote: false, initialVoters: [] }
+  sequence: 0,
+  hardState: { term: 0, vote: 0, commit: 0 },
+  firstIndex: 1,
+  lastIndex: 0,
+  lastTerm: 0,
+  snapshot: { index: 0, term: 0 },
+  voterState: { canVote: false, initialVoters: [] }
 }
 
 /** What the rollback guard records for this state. */
 export function guardRecordOf(state: StoreState): GuardRecord {
-  const { sequence, hardState: { term, vote }, lastIndex, lastTerm } = state
+  const {
+    sequence,
+    hardState: { term, vote },
+    lastIndex,
+    lastTerm
+  } = state
   return { sequence, term, vote, lastIndex, lastTerm }
 }
 
@@ -50,15 +58,20 @@ function guardFault(found: GuardRecord, guard: GuardRecord): string | undefined 
   const both = `LevelDB has ${show(found)}, the file witness recorded ${show(guard)}`
   if (found.sequence < guard.sequence) return `it lost writes that this controller had promised: ${both}`
   if (found.term < guard.term) return `its term fell: ${both}`
-  const differs = found.vote !== guard.vote || found.term !== guard.term
-    || found.lastIndex !== guard.lastIndex || found.lastTerm !== guard.lastTerm
+  const differs =
+    found.vote !== guard.vote ||
+    found.term !== guard.term ||
+    found.lastIndex !== guard.lastIndex ||
+    found.lastTerm !== guard.lastTerm
   if (found.sequence === guard.sequence && differs) return `the file witness belongs to another LevelDB: ${both}`
   return undefined
 }
 
 function show(record: GuardRecord): string {
-  return `write ${record.sequence} (term ${record.term}, vote ${record.vote}, `
-    + `last entry ${record.lastIndex} of term ${record.lastTerm})`
+  return (
+    `write ${record.sequence} (term ${record.term}, vote ${record.vote}, ` +
+    `last entry ${record.lastIndex} of term ${record.lastTerm})`
+  )
 }
 
 /**
@@ -103,7 +116,10 @@ export async function loadEntries(kv: KeyValueStore, state: StoreState): Promise
  * back to it. A fault when neither can be used.
  */
 export async function loadSnapshot(
-  files: SnapshotFiles, state: StoreState, entries: readonly Entry[], logger: Logger,
+  files: SnapshotFiles,
+  state: StoreState,
+  entries: readonly Entry[],
+  logger: Logger
 ): Promise<Result<Snapshot | undefined>> {
   const wanted = state.snapshot
   if (wanted.index === 0) return state.firstIndex === 1 ? ok(undefined) : damaged('the log has no beginning')
@@ -114,16 +130,22 @@ export async function loadSnapshot(
   const newest = await files.read(wanted)
   if (newest.ok) return newest
   for (const older of await files.list()) {
-    const usable = older.index < wanted.index && state.firstIndex <= older.index + 1
-      && (termAt(older.index) ?? older.term) === older.term
+    const usable =
+      older.index < wanted.index &&
+      state.firstIndex <= older.index + 1 &&
+      (termAt(older.index) ?? older.term) === older.term
     if (!usable) continue
     const read = await files.read(older)
     if (!read.ok) continue
-    logger.warn('snapshot damaged, an older one and the log make up for it',
-      { damage: newest.fault.message, used: files.pathOf(older) })
+    logger.warn('snapshot damaged, an older one and the log make up for it', {
+      damage: newest.fault.message,
+      used: files.pathOf(older)
+    })
     return read
   }
   return newest
 }
 
-function damaged(what: string) { return refuse('KAFKA_STORAGE_ERROR', what) }
+function damaged(what: string) {
+  return refuse('KAFKA_STORAGE_ERROR', what)
+}

@@ -39,7 +39,9 @@ export const STATE_KEY = key(STATE_KIND, 0)
 export const END_KEY = key(0xff, 0)
 
 /** Keys sort as their indexes do. */
-export function entryKey(index: number): Uint8Array { return key(ENTRY_KIND, index) }
+export function entryKey(index: number): Uint8Array {
+  return key(ENTRY_KIND, index)
+}
 
 function key(kind: number, index: number): Uint8Array {
   const bytes = new Uint8Array(KEY_BYTES)
@@ -88,11 +90,22 @@ export function encodeState(state: StoreState): Uint8Array {
   const { hardState, snapshot, voterState } = state
   const value = new Uint8Array(STATE_BYTES + voterState.initialVoters.length * 16)
   const fields = [
-    state.sequence, hardState.term, hardState.vote, hardState.commit, state.firstIndex, state.lastIndex,
-    state.lastTerm, snapshot.index, snapshot.term, Number(voterState.canVote),
-    voterState.initialVoters.length, ...voterState.initialVoters.flatMap(({ id, storeId }) => [id, storeId])
+    state.sequence,
+    hardState.term,
+    hardState.vote,
+    hardState.commit,
+    state.firstIndex,
+    state.lastIndex,
+    state.lastTerm,
+    snapshot.index,
+    snapshot.term,
+    Number(voterState.canVote),
+    voterState.initialVoters.length,
+    ...voterState.initialVoters.flatMap(({ id, storeId }) => [id, storeId])
   ]
-  fields.forEach((field, at) => { writeInt64(value, field, HEADER_BYTES + at * 8) })
+  fields.forEach((field, at) => {
+    writeInt64(value, field, HEADER_BYTES + at * 8)
+  })
   return withChecksum(value)
 }
 
@@ -100,14 +113,20 @@ export function decodeState(value: Uint8Array): Result<StoreState> {
   const wrong = valueFault(value, STATE_BYTES)
   if (wrong !== undefined) return refuse('KAFKA_STORAGE_ERROR', `the hard state ${wrong}`)
   const field = (at: number): number => readInt64(value, HEADER_BYTES + at * 8)
-  const initialVoters = Array.from({ length: (value.length - STATE_BYTES) / 16 }, (_unset, at): InitialVoter => (
-    { id: field(STATE_FIELDS + at * 2), storeId: field(STATE_FIELDS + at * 2 + 1) }))
+  const initialVoters = Array.from(
+    { length: (value.length - STATE_BYTES) / 16 },
+    (_unset, at): InitialVoter => ({ id: field(STATE_FIELDS + at * 2), storeId: field(STATE_FIELDS + at * 2 + 1) })
+  )
   if (initialVoters.length !== field(10)) {
     return refuse('KAFKA_STORAGE_ERROR', `the hard state has ${initialVoters.length} of ${field(10)} initial voters`)
   }
   return ok({
-    sequence: field(0), hardState: { term: field(1), vote: field(2), commit: field(3) },
-    firstIndex: field(4), lastIndex: field(5), lastTerm: field(6), snapshot: { index: field(7), term: field(8) },
+    sequence: field(0),
+    hardState: { term: field(1), vote: field(2), commit: field(3) },
+    firstIndex: field(4),
+    lastIndex: field(5),
+    lastTerm: field(6),
+    snapshot: { index: field(7), term: field(8) },
     voterState: { canVote: field(9) === 1, initialVoters }
   })
 }

@@ -13,14 +13,22 @@ export class LogSummary {
     this.#firstIndex = firstIndex
   }
 
-  get firstIndex(): number { return this.#firstIndex }
+  get firstIndex(): number {
+    return this.#firstIndex
+  }
   /** firstIndex − 1 when the log is empty. */
-  get lastIndex(): number { return this.#firstIndex + this.#terms.length - 1 }
+  get lastIndex(): number {
+    return this.#firstIndex + this.#terms.length - 1
+  }
   /** Data bytes of all entries. */
-  get bytes(): number { return this.#bytes }
+  get bytes(): number {
+    return this.#bytes
+  }
 
   /** Undefined outside [firstIndex, lastIndex]. */
-  termAt(index: number): number | undefined { return this.#terms[index - this.#firstIndex] }
+  termAt(index: number): number | undefined {
+    return this.#terms[index - this.#firstIndex]
+  }
 
   append(entry: { readonly index: number; readonly term: number; readonly data: Uint8Array }): void {
     assert(entry.index === this.lastIndex + 1, () => `entry ${entry.index} after ${this.lastIndex}`)

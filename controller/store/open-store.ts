@@ -4,7 +4,14 @@ import { dirname } from 'node:path'
 
 import { weirError, type Result } from '../../src/base/error-code.ts'
 import {
-  DiskError, type Disk, type DiskLock, type KeyValueStore, type KvOp, type Logger, type OpenKeyValueStore, type Random,
+  DiskError,
+  type Disk,
+  type DiskLock,
+  type KeyValueStore,
+  type KvOp,
+  type Logger,
+  type OpenKeyValueStore,
+  type Random,
   type Timers
 } from '../../src/ports.ts'
 import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
@@ -77,17 +84,24 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     undo.push(() => guard.close())
     const volume = new FullVolume(options)
     const kv = await ReopeningStore.open({
-      volume, open: () => openLevel(options, identity === undefined && guard.current.sequence === 0),
-      check: async (again) => { orDamaged(dir, await loadState(again, guard.current)) } })
+      volume,
+      open: () => openLevel(options, identity === undefined && guard.current.sequence === 0),
+      check: async (again) => {
+        orDamaged(dir, await loadState(again, guard.current))
+      }
+    })
     undo.push(() => kv.close())
     const snapshots = await SnapshotFiles.open(disk, `${dir}/snapshots`)
     const { state, loaded } = await checkStore(options, { kv, guard, snapshots })
     const recoveryEpoch = identity?.recoveryEpoch ?? 0
     if (state.lastIndex > 0 && state.lastTerm < recoveryEpoch && options.forRecovery !== true) {
-      throw weirError('KAFKA_STORAGE_ERROR', `the recovery of the quorum in ${dir} was interrupted`,
-        'run `weir quorum recover` again')
+      throw weirError(
+        'KAFKA_STORAGE_ERROR',
+        `the recovery of the quorum in ${dir} was interrupted`,
+        'run `weir quorum recover` again'
+      )
     }
-    const directoryId = identity?.directoryId ?? await claimDirectory(options, state)
+    const directoryId = identity?.directoryId ?? (await claimDirectory(options, state))
     // Also in an old directory: the process that made it may have been killed before its names were durable.
     await disk.syncDir(dir)
     const voterState = { storeId: storeIdOf(directoryId), ...state.voterState }
@@ -146,7 +160,8 @@ async function openLevel({ disk, dir, openKeyValueStore }: RaftStoreOptions, isN
 }
 
 async function checkStore(
-  { dir, logger }: RaftStoreOptions, { kv, guard, snapshots }: Pick<StoreParts, 'kv' | 'guard' | 'snapshots'>,
+  { dir, logger }: RaftStoreOptions,
+  { kv, guard, snapshots }: Pick<StoreParts, 'kv' | 'guard' | 'snapshots'>
 ): Promise<Checked> {
   const state = orDamaged(dir, await loadState(kv, guard.current))
   const entries = orDamaged(dir, await loadEntries(kv, state))
@@ -177,7 +192,10 @@ async function deleteCompacted(kv: KeyValueStore, firstIndex: number): Promise<v
   for (;;) {
     const page = await kv.range(entryKey(0), entryKey(firstIndex), DELETE_BATCH)
     if (page.length === 0) return
-    await kv.write(page.map(({ key }): KvOp => ({ kind: 'delete', key })), 'lazy')
+    await kv.write(
+      page.map(({ key }): KvOp => ({ kind: 'delete', key })),
+      'lazy'
+    )
   }
 }
 

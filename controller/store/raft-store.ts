@@ -67,10 +67,14 @@ export class RaftStore {
   }
 
   /** Data bytes of all entries on disk, also of those that the snapshot covers. */
-  get logBytes(): number { return this.#log.bytes }
+  get logBytes(): number {
+    return this.#log.bytes
+  }
 
   /** The hard state that is on disk now. */
-  get saved(): HardState { return this.#state.hardState }
+  get saved(): HardState {
+    return this.#state.hardState
+  }
 
   /**
    * Resolves when `change` is durable in LevelDB and recorded by the rollback guard. Calls run in order. The bytes of
@@ -82,7 +86,9 @@ export class RaftStore {
   }
 
   /** See controller/quorum-recovery.ts. */
-  get recoveryEpoch(): number { return this.#identity.recoveryEpoch }
+  get recoveryEpoch(): number {
+    return this.#identity.recoveryEpoch
+  }
 
   /** Sets `recoveryEpoch` at once. It is durable before any later `save` is. Rejects as `save`. */
   joinRecovery(recoveryEpoch: number): Promise<void> {
@@ -98,7 +104,10 @@ export class RaftStore {
     await this.joinRecovery(epoch)
     this.#state = { ...this.#state, voterState: { canVote: false, initialVoters: [] } }
     await this.save({
-      hardState: { term: epoch, vote: 0, commit: epoch }, entries: [], snapshot: { index: epoch, term: epoch, data } })
+      hardState: { term: epoch, vote: 0, commit: epoch },
+      entries: [],
+      snapshot: { index: epoch, term: epoch, data }
+    })
   }
 
   /**
@@ -109,7 +118,7 @@ export class RaftStore {
   compactTo(snapshot: Snapshot, keepFrom: number): Promise<boolean> {
     return this.#compactions.run(async () => {
       if (snapshot.index <= this.#state.snapshot.index) return true
-      if (!await this.#guarded(() => this.#hasSpaceFor(snapshot))) return false
+      if (!(await this.#guarded(() => this.#hasSpaceFor(snapshot)))) return false
       const from = this.#log.firstIndex
       await this.#writes.run(() => this.#guarded(() => this.#compact(snapshot, keepFrom)))
       await this.#deleteCompacted(from, this.#log.firstIndex, (task) => this.#writes.run(() => this.#guarded(task)))
@@ -129,17 +138,21 @@ export class RaftStore {
       if (found === undefined || found !== identity) return path
     }
     const { snapshot } = this.#state
-    for (const path of [identityPathIn(this.#dir), ...snapshot.index > 0 ? [snapshots.pathOf(snapshot)] : []]) {
-      if (!await this.#disk.exists(path)) return path
+    for (const path of [identityPathIn(this.#dir), ...(snapshot.index > 0 ? [snapshots.pathOf(snapshot)] : [])]) {
+      if (!(await this.#disk.exists(path))) return path
     }
     return kv.lostFile()
   }
 
   /** Must be called every second or so with the free space of the volume. Rejects with DiskError. */
-  measured(space: DiskSpace): Promise<void> { return this.#parts.volume.measured(space) }
+  measured(space: DiskSpace): Promise<void> {
+    return this.#parts.volume.measured(space)
+  }
 
   /** Rejects the calls that wait for space on a full volume. */
-  stopWaiting(): void { this.#parts.volume.close() }
+  stopWaiting(): void {
+    this.#parts.volume.close()
+  }
 
   /** Resolves when running calls have ended and everything is released. Later calls reject. */
   async close(): Promise<void> {
@@ -163,9 +176,14 @@ export class RaftStore {
   async #guarded<T>(task: () => Promise<T>): Promise<T> {
     if (this.#closed) throw weirError('KAFKA_STORAGE_ERROR', `the Raft store in ${this.#dir} is closed`)
     if (this.#failure !== undefined) {
-      throw new WeirError(fault('KAFKA_STORAGE_ERROR',
-        `the Raft store in ${this.#dir} failed before, so what it holds is unknown`,
-        'see the first failure; restart this controller once its disk is well'), this.#failure)
+      throw new WeirError(
+        fault(
+          'KAFKA_STORAGE_ERROR',
+          `the Raft store in ${this.#dir} failed before, so what it holds is unknown`,
+          'see the first failure; restart this controller once its disk is well'
+        ),
+        this.#failure
+      )
     }
     try {
       return await task()
@@ -202,8 +220,10 @@ export class RaftStore {
 
   async #compact(snapshot: Snapshot, keepFrom: number): Promise<void> {
     if (snapshot.index <= this.#state.snapshot.index) return
-    assert(this.#log.termAt(snapshot.index) === snapshot.term,
-      () => `snapshot ${snapshot.index}-${snapshot.term} is of an entry of the log`)
+    assert(
+      this.#log.termAt(snapshot.index) === snapshot.term,
+      () => `snapshot ${snapshot.index}-${snapshot.term} is of an entry of the log`
+    )
     assert(keepFrom <= snapshot.index + 1, () => `entries from ${keepFrom} on do not continue ${snapshot.index}`)
     this.#log.dropBefore(keepFrom)
     await this.#write([], this.#state.hardState, this.#state.voterState, snapshot)
@@ -229,8 +249,10 @@ export class RaftStore {
    * match it.
    */
   async #install(snapshot: Snapshot): Promise<KvOp[]> {
-    assert(snapshot.index > this.#state.snapshot.index,
-      () => `snapshot ${snapshot.index} after ${this.#state.snapshot.index}`)
+    assert(
+      snapshot.index > this.#state.snapshot.index,
+      () => `snapshot ${snapshot.index} after ${this.#state.snapshot.index}`
+    )
     await this.#parts.volume.retry(() => this.#parts.snapshots.write(snapshot))
     if (this.#log.termAt(snapshot.index) === snapshot.term) {
       this.#log.dropBefore(snapshot.index + 1)
@@ -258,8 +280,10 @@ export class RaftStore {
 
   /** Writes one synced batch: `ops`, and the state record that describes the log after them. */
   async #write(
-    ops: readonly KvOp[], hardState: HardState, { canVote, initialVoters }: StoreState['voterState'],
-    { index, term }: SnapshotMeta,
+    ops: readonly KvOp[],
+    hardState: HardState,
+    { canVote, initialVoters }: StoreState['voterState'],
+    { index, term }: SnapshotMeta
   ): Promise<void> {
     const { firstIndex, lastIndex } = this.#log
     const state: StoreState = {
@@ -267,8 +291,11 @@ export class RaftStore {
       // Between two groups of one save the log may end before the commit index. A snapshot covers only committed
       // entries.
       hardState: { ...hardState, commit: Math.max(index, Math.min(hardState.commit, lastIndex)) },
-      firstIndex, lastIndex, lastTerm: this.#log.termAt(lastIndex) ?? term,
-      snapshot: { index, term }, voterState: { canVote, initialVoters }
+      firstIndex,
+      lastIndex,
+      lastTerm: this.#log.termAt(lastIndex) ?? term,
+      snapshot: { index, term },
+      voterState: { canVote, initialVoters }
     }
     await this.#parts.kv.write([...ops, { kind: 'put', key: STATE_KEY, value: encodeState(state) }], 'sync')
     this.#state = state
@@ -279,30 +306,41 @@ export class RaftStore {
   #checkHardState(next: HardState): void {
     const { term, vote } = this.#state.hardState
     assert(next.term >= term, () => `term ${next.term} after ${term}`)
-    assert(next.term > term || vote === 0 || next.vote === vote,
-      () => `vote for ${next.vote} after one for ${vote} in term ${term}`)
+    assert(
+      next.term > term || vote === 0 || next.vote === vote,
+      () => `vote for ${next.vote} after one for ${vote} in term ${term}`
+    )
   }
 
   #checkVoterState(next: StoreState['voterState']): void {
     const { canVote, initialVoters } = this.#state.voterState
     assert(next.canVote || !canVote, 'a voter never becomes non-voting again')
-    assert(next.canVote || initialVoters.length === 0 || next.initialVoters === initialVoters,
-      'the voter set is fixed once')
+    assert(
+      next.canVote || initialVoters.length === 0 || next.initialVoters === initialVoters,
+      'the voter set is fixed once'
+    )
   }
 
   #checkEntries(entries: readonly Entry[], { term }: HardState, snapshot: SnapshotMeta): void {
     const from = entries[0]!.index
     const { commit } = this.#state.hardState
-    assert(from > Math.max(commit, snapshot.index) && from <= this.#log.lastIndex + 1,
-      () => `entry ${from} continues a log that is committed up to ${commit}, has snapshot ${snapshot.index} `
-        + `and ends with ${this.#log.lastIndex}`)
+    assert(
+      from > Math.max(commit, snapshot.index) && from <= this.#log.lastIndex + 1,
+      () =>
+        `entry ${from} continues a log that is committed up to ${commit}, has snapshot ${snapshot.index} ` +
+        `and ends with ${this.#log.lastIndex}`
+    )
     let previous = this.#log.termAt(from - 1) ?? snapshot.term
     for (const [at, entry] of entries.entries()) {
       assert(entry.index === from + at, () => `entry ${entry.index} follows ${from + at - 1}`)
-      assert(entry.term >= previous && entry.term <= term,
-        () => `entry ${entry.index} of term ${entry.term} in [${previous}, ${term}]`)
-      assert(entry.data.length <= ENTRY_BYTES_MAX,
-        () => `entry ${entry.index} of ${entry.data.length} bytes within ${ENTRY_BYTES_MAX}`)
+      assert(
+        entry.term >= previous && entry.term <= term,
+        () => `entry ${entry.index} of term ${entry.term} in [${previous}, ${term}]`
+      )
+      assert(
+        entry.data.length <= ENTRY_BYTES_MAX,
+        () => `entry ${entry.index} of ${entry.data.length} bytes within ${ENTRY_BYTES_MAX}`
+      )
       previous = entry.term
     }
   }

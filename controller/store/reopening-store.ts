@@ -28,7 +28,9 @@ export class ReopeningStore implements KeyValueStore {
     return new ReopeningStore(needs, await needs.volume.retry(() => needs.open()))
   }
 
-  get(key: Uint8Array): Promise<Uint8Array | undefined> { return this.#kv.get(key) }
+  get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    return this.#kv.get(key)
+  }
 
   range(from: Uint8Array, to: Uint8Array, limit: number): Promise<readonly KvEntry[]> {
     return this.#kv.range(from, to, limit)
@@ -36,11 +38,18 @@ export class ReopeningStore implements KeyValueStore {
 
   /** A batch may be written twice, which does no harm, as it only says which keys to put and delete. */
   write(batch: readonly KvOp[], durability: 'sync' | 'lazy'): Promise<void> {
-    return this.#needs.volume.retry(() => this.#kv.write(batch, durability), () => this.#reopen())
+    return this.#needs.volume.retry(
+      () => this.#kv.write(batch, durability),
+      () => this.#reopen()
+    )
   }
 
-  lostFile(): Promise<string | undefined> { return this.#kv.lostFile() }
-  close(): Promise<void> { return this.#kv.close() }
+  lostFile(): Promise<string | undefined> {
+    return this.#kv.lostFile()
+  }
+  close(): Promise<void> {
+    return this.#kv.close()
+  }
 
   async #reopen(): Promise<void> {
     try {

@@ -61,8 +61,10 @@ export class RollbackGuard {
       const at = (slots[1]?.sequence ?? -1) > (slots[0]?.sequence ?? -1) ? 1 : 0
       const current = slots[at]
       if (current === undefined) {
-        throw damagedState(dir,
-          `both slots of ${guardPathIn(dir)} are garbage, so what this controller promised is unknown`)
+        throw damagedState(
+          dir,
+          `both slots of ${guardPathIn(dir)} are garbage, so what this controller promised is unknown`
+        )
       }
       const guard = new RollbackGuard(file, current, at)
       // Written again, since the slot just read may be in the page cache only. If the sync fails, the next record goes
@@ -85,15 +87,19 @@ export class RollbackGuard {
     return opened
   }
 
-  get current(): GuardRecord { return this.#current }
+  get current(): GuardRecord {
+    return this.#current
+  }
 
   /**
    * Resolves when `next`, with a higher sequence number, is durable. After a rejection (DiskError) this object is
    * unusable.
    */
   async write(next: GuardRecord): Promise<void> {
-    assert(next.sequence > this.#current.sequence,
-      () => `witness sequence ${next.sequence} after ${this.#current.sequence}`)
+    assert(
+      next.sequence > this.#current.sequence,
+      () => `witness sequence ${next.sequence} after ${this.#current.sequence}`
+    )
     const at = this.#at === 0 ? 1 : 0
     await this.#put(next, at)
     this.#current = next
@@ -106,10 +112,14 @@ export class RollbackGuard {
     await this.#file.sync()
   }
 
-  close(): Promise<void> { return this.#file.close() }
+  close(): Promise<void> {
+    return this.#file.close()
+  }
 }
 
-export function guardPathIn(dir: string): string { return `${dir}/witness` }
+export function guardPathIn(dir: string): string {
+  return `${dir}/witness`
+}
 
 function encodeSlot(into: Uint8Array, record: GuardRecord): void {
   into.fill(0)
@@ -126,11 +136,17 @@ function encodeSlot(into: Uint8Array, record: GuardRecord): void {
 async function readSlot(file: DiskFile, at: 0 | 1): Promise<GuardRecord | undefined> {
   const slot = new Uint8Array(SLOT_BYTES)
   const read = await file.read(slot, at * SLOT_STRIDE)
-  const whole = read === SLOT_BYTES && readUint32(slot, 0) === MAGIC && readInt32(slot, 4) === VERSION
-    && readUint32(slot, CRC_AT) === crc32c(slot.subarray(0, CRC_AT))
+  const whole =
+    read === SLOT_BYTES &&
+    readUint32(slot, 0) === MAGIC &&
+    readInt32(slot, 4) === VERSION &&
+    readUint32(slot, CRC_AT) === crc32c(slot.subarray(0, CRC_AT))
   if (!whole) return undefined
   return {
-    sequence: readInt64(slot, 8), term: readInt64(slot, 16), vote: readInt64(slot, 24),
-    lastIndex: readInt64(slot, 32), lastTerm: readInt64(slot, 40)
+    sequence: readInt64(slot, 8),
+    term: readInt64(slot, 16),
+    vote: readInt64(slot, 24),
+    lastIndex: readInt64(slot, 32),
+    lastTerm: readInt64(slot, 40)
   }
 }

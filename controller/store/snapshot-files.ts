@@ -28,7 +28,9 @@ export class SnapshotFiles {
     return new SnapshotFiles(disk, dir)
   }
 
-  pathOf(meta: SnapshotMeta): string { return `${this.#dir}/${meta.index}-${meta.term}.snapshot` }
+  pathOf(meta: SnapshotMeta): string {
+    return `${this.#dir}/${meta.index}-${meta.term}.snapshot`
+  }
 
   /** Resolves when the file is durable under its name. Rejects with DiskError; it may be tried again. */
   async write(snapshot: Snapshot): Promise<void> {
@@ -48,8 +50,8 @@ export class SnapshotFiles {
     const bytes = await readSmallBytes(this.#disk, path, FILE_BYTES_MAX)
     if (bytes === undefined) return refuse('KAFKA_STORAGE_ERROR', `snapshot ${path} is missing`)
     const { index, term, data, problem } = decodeSnapshot(bytes)
-    const wrong = problem
-      ?? (index === meta.index && term === meta.term ? undefined : `holds snapshot ${index}-${term}`)
+    const wrong =
+      problem ?? (index === meta.index && term === meta.term ? undefined : `holds snapshot ${index}-${term}`)
     return wrong === undefined ? ok({ index, term, data }) : refuse('KAFKA_STORAGE_ERROR', `snapshot ${path} ${wrong}`)
   }
 
@@ -62,5 +64,7 @@ export class SnapshotFiles {
     return metas.sort((left, right) => right.index - left.index || right.term - left.term)
   }
 
-  async remove(meta: SnapshotMeta): Promise<void> { await this.#disk.remove(this.pathOf(meta)) }
+  async remove(meta: SnapshotMeta): Promise<void> {
+    await this.#disk.remove(this.pathOf(meta))
+  }
 }

@@ -11,17 +11,38 @@ export interface AccessConfig {
 
 /** Undefined when nobody is refused anything, because there are no super users. */
 export function authorizerBy(
-  config: AccessConfig, image: () => Pick<MetadataImage, 'acls' | 'offset'>, audit: Audit
+  config: AccessConfig,
+  image: () => Pick<MetadataImage, 'acls' | 'offset'>,
+  audit: Audit
 ): Authorizer | undefined {
-  const superUsers = new Set(config['super.users'].split(';').map((name) => name.trim()).filter((name) => name !== ''))
-  return superUsers.size === 0 ? undefined : new Authorizer({
-    superUsers, acls: () => image().acls, hasMetadata: () => image().offset >= 0,
-    allowsUnnamed: config['allow.everyone.if.no.acl.found'],
-    onChange: (who, change) => { audit.record(who, change) },
-    onRefused: (who, operation, resource) => { audit.refused(who, operation, resource) } })
+  const superUsers = new Set(
+    config['super.users']
+      .split(';')
+      .map((name) => name.trim())
+      .filter((name) => name !== '')
+  )
+  return superUsers.size === 0
+    ? undefined
+    : new Authorizer({
+        superUsers,
+        acls: () => image().acls,
+        hasMetadata: () => image().offset >= 0,
+        allowsUnnamed: config['allow.everyone.if.no.acl.found'],
+        onChange: (who, change) => {
+          audit.record(who, change)
+        },
+        onRefused: (who, operation, resource) => {
+          audit.refused(who, operation, resource)
+        }
+      })
 }
 
 /** For a node without super users: nobody is refused anything, but changes are still logged. */
 export function openAccess(audit: Audit): Access {
-  return { ...OPEN_ACCESS, audit: (who, change) => { audit.record(who, change) } }
+  return {
+    ...OPEN_ACCESS,
+    audit: (who, change) => {
+      audit.record(who, change)
+    }
+  }
 }

@@ -27,14 +27,17 @@ export class AclIndex {
   /** Those for this name, for all names, and for what the name begins with. */
   about(type: ResourceType, name: string): readonly Acl[] {
     const found = [
-      ...this.#literal.get(keyOf(type, name)) ?? NONE,
-      ...name === WILDCARD ? NONE : this.#literal.get(keyOf(type, WILDCARD)) ?? NONE]
+      ...(this.#literal.get(keyOf(type, name)) ?? NONE),
+      ...(name === WILDCARD ? NONE : (this.#literal.get(keyOf(type, WILDCARD)) ?? NONE))
+    ]
     for (const length of this.#lengths) {
       if (length > name.length) break
-      found.push(...this.#prefixed.get(keyOf(type, name.slice(0, length))) ?? NONE)
+      found.push(...(this.#prefixed.get(keyOf(type, name.slice(0, length))) ?? NONE))
     }
     return found
   }
 }
 
-function keyOf(type: ResourceType, name: string): string { return `${type} ${name}` }
+function keyOf(type: ResourceType, name: string): string {
+  return `${type} ${name}`
+}

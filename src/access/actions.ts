@@ -15,15 +15,26 @@ export interface Action {
   readonly requests: readonly string[]
 }
 
-const on = (resource: Guarded, operation: Operation, ...requests: readonly string[]): Action => (
-  { resource, operation, requests })
+const on = (resource: Guarded, operation: Operation, ...requests: readonly string[]): Action => ({
+  resource,
+  operation,
+  requests
+})
 
 export const ACTIONS = {
   produce: on('TOPIC', 'WRITE', 'Produce', 'Data/Produce', 'Data/ProduceStream'),
   fetch: on('TOPIC', 'READ', 'Fetch', 'Data/Fetch', 'Data/FetchStream'),
   findOffsets: on('TOPIC', 'DESCRIBE', 'ListOffsets', 'OffsetForLeaderEpoch', 'Data/ListOffsets', 'Data/DescribeLag'),
-  describeTopic: on('TOPIC', 'DESCRIBE', 'Metadata', 'DescribeTopicPartitions', 'Data/GetMetadata',
-    'Admin/DescribeTopics', 'Admin/ListTopics', 'Admin/ListPartitions'),
+  describeTopic: on(
+    'TOPIC',
+    'DESCRIBE',
+    'Metadata',
+    'DescribeTopicPartitions',
+    'Data/GetMetadata',
+    'Admin/DescribeTopics',
+    'Admin/ListTopics',
+    'Admin/ListPartitions'
+  ),
   createTopic: on('TOPIC', 'CREATE', 'CreateTopics', 'Admin/CreateTopics'),
   deleteTopic: on('TOPIC', 'DELETE', 'DeleteTopics', 'Admin/DeleteTopics'),
   addPartitions: on('TOPIC', 'ALTER', 'CreatePartitions', 'Admin/AddPartitions'),
@@ -31,51 +42,140 @@ export const ACTIONS = {
   describeProducers: on('TOPIC', 'READ', 'DescribeProducers', 'Data/DescribeProducers'),
   describeTopicConfigs: on('TOPIC', 'DESCRIBE_CONFIGS', 'DescribeConfigs', 'Admin/DescribeConfigs'),
   alterTopicConfigs: on('TOPIC', 'ALTER_CONFIGS', 'AlterConfigs', 'IncrementalAlterConfigs', 'Admin/AlterConfigs'),
-  joinGroup: on('GROUP', 'READ', 'JoinGroup', 'SyncGroup', 'Heartbeat', 'LeaveGroup', 'ConsumerGroupHeartbeat',
-    'Groups/Join'),
-  commitOffsets: { also: ['fetch'], ...on(
-    'GROUP', 'READ', 'OffsetCommit', 'Groups/CommitOffsets', 'Groups/ResetOffsets') },
+  joinGroup: on(
+    'GROUP',
+    'READ',
+    'JoinGroup',
+    'SyncGroup',
+    'Heartbeat',
+    'LeaveGroup',
+    'ConsumerGroupHeartbeat',
+    'Groups/Join'
+  ),
+  commitOffsets: {
+    also: ['fetch'],
+    ...on('GROUP', 'READ', 'OffsetCommit', 'Groups/CommitOffsets', 'Groups/ResetOffsets')
+  },
   fetchOffsets: { also: ['describeTopic'], ...on('GROUP', 'DESCRIBE', 'OffsetFetch', 'Groups/FetchOffsets') },
-  describeGroup: on('GROUP', 'DESCRIBE', 'FindCoordinator', 'ListGroups', 'DescribeGroups', 'ConsumerGroupDescribe',
-    'Groups/ListGroups', 'Groups/DescribeGroups'),
+  describeGroup: on(
+    'GROUP',
+    'DESCRIBE',
+    'FindCoordinator',
+    'ListGroups',
+    'DescribeGroups',
+    'ConsumerGroupDescribe',
+    'Groups/ListGroups',
+    'Groups/DescribeGroups'
+  ),
   deleteGroup: on('GROUP', 'DELETE', 'DeleteGroups', 'Groups/DeleteGroups'),
-  useTransaction: on('TRANSACTIONAL_ID', 'WRITE', 'InitProducerId', 'EndTxn', 'Transactions/InitProducerId',
-    'Transactions/EndTransaction', 'Transactions/AbortTransaction'),
-  addPartitionsToTransaction: { also: ['produce'], ...on(
-    'TRANSACTIONAL_ID', 'WRITE', 'AddPartitionsToTxn', 'Produce', 'Data/Produce', 'Data/ProduceStream') },
+  useTransaction: on(
+    'TRANSACTIONAL_ID',
+    'WRITE',
+    'InitProducerId',
+    'EndTxn',
+    'Transactions/InitProducerId',
+    'Transactions/EndTransaction',
+    'Transactions/AbortTransaction'
+  ),
+  addPartitionsToTransaction: {
+    also: ['produce'],
+    ...on('TRANSACTIONAL_ID', 'WRITE', 'AddPartitionsToTxn', 'Produce', 'Data/Produce', 'Data/ProduceStream')
+  },
   addOffsetsToTransaction: { also: ['joinGroup'], ...on('TRANSACTIONAL_ID', 'WRITE', 'AddOffsetsToTxn') },
-  commitInTransaction: { also: ['joinGroup', 'fetch'], ...on(
-    'TRANSACTIONAL_ID', 'WRITE', 'TxnOffsetCommit', 'Groups/CommitOffsets') },
-  describeTransaction: on('TRANSACTIONAL_ID', 'DESCRIBE', 'FindCoordinator', 'DescribeTransactions',
-    'ListTransactions', 'Transactions/ListTransactions', 'Transactions/DescribeTransactions'),
+  commitInTransaction: {
+    also: ['joinGroup', 'fetch'],
+    ...on('TRANSACTIONAL_ID', 'WRITE', 'TxnOffsetCommit', 'Groups/CommitOffsets')
+  },
+  describeTransaction: on(
+    'TRANSACTIONAL_ID',
+    'DESCRIBE',
+    'FindCoordinator',
+    'DescribeTransactions',
+    'ListTransactions',
+    'Transactions/ListTransactions',
+    'Transactions/DescribeTransactions'
+  ),
   deleteOffsets: { also: ['fetch'], ...on('GROUP', 'DELETE', 'OffsetDelete') },
   /** Whoever may write to any topic may do it as well. */
   initProducerId: on('CLUSTER', 'IDEMPOTENT_WRITE', 'InitProducerId', 'Transactions/InitProducerId'),
-  describeCluster: on('CLUSTER', 'DESCRIBE', 'DescribeQuorum', 'DescribeLogDirs', 'ListPartitionReassignments',
-    'DescribeAcls', 'DescribeUserScramCredentials', 'Data/DescribeLogDir', 'Admin/DescribeCluster',
-    'Admin/DescribeQuorum', 'Admin/ListMoves', 'Admin/DescribeAcls', 'Admin/ExplainAccess', 'Admin/ListUsers',
-    'Node/DescribeNode'),
-  alterCluster: on('CLUSTER', 'ALTER', 'ElectLeaders', 'AlterPartitionReassignments', 'CreateAcls', 'DeleteAcls',
-    'AlterUserScramCredentials', 'Admin/ElectLeaders', 'Admin/MovePartitions', 'Admin/DrainBroker',
-    'Admin/ResumeBroker', 'Admin/DecommissionBroker', 'Admin/TransferLeadership', 'Admin/CreateAcls',
-    'Admin/DeleteAcls', 'Admin/AlterUsers'),
+  describeCluster: on(
+    'CLUSTER',
+    'DESCRIBE',
+    'DescribeQuorum',
+    'DescribeLogDirs',
+    'ListPartitionReassignments',
+    'DescribeAcls',
+    'DescribeUserScramCredentials',
+    'Data/DescribeLogDir',
+    'Admin/DescribeCluster',
+    'Admin/DescribeQuorum',
+    'Admin/ListMoves',
+    'Admin/DescribeAcls',
+    'Admin/ExplainAccess',
+    'Admin/ListUsers',
+    'Node/DescribeNode'
+  ),
+  alterCluster: on(
+    'CLUSTER',
+    'ALTER',
+    'ElectLeaders',
+    'AlterPartitionReassignments',
+    'CreateAcls',
+    'DeleteAcls',
+    'AlterUserScramCredentials',
+    'Admin/ElectLeaders',
+    'Admin/MovePartitions',
+    'Admin/DrainBroker',
+    'Admin/ResumeBroker',
+    'Admin/DecommissionBroker',
+    'Admin/TransferLeadership',
+    'Admin/CreateAcls',
+    'Admin/DeleteAcls',
+    'Admin/AlterUsers'
+  ),
   writeMarkers: on('CLUSTER', 'ALTER', 'WriteTxnMarkers', 'Transactions/AbortHangingTransaction'),
-  describeClusterConfigs: on('CLUSTER', 'DESCRIBE_CONFIGS', 'DescribeConfigs', 'DescribeClientQuotas',
-    'Data/DescribeStaticConfig', 'Admin/DescribeConfigs', 'Admin/DescribeQuotas'),
-  alterClusterConfigs: on('CLUSTER', 'ALTER_CONFIGS', 'AlterConfigs', 'IncrementalAlterConfigs', 'AlterClientQuotas',
-    'Admin/AlterConfigs', 'Admin/AlterQuotas'),
+  describeClusterConfigs: on(
+    'CLUSTER',
+    'DESCRIBE_CONFIGS',
+    'DescribeConfigs',
+    'DescribeClientQuotas',
+    'Data/DescribeStaticConfig',
+    'Admin/DescribeConfigs',
+    'Admin/DescribeQuotas'
+  ),
+  alterClusterConfigs: on(
+    'CLUSTER',
+    'ALTER_CONFIGS',
+    'AlterConfigs',
+    'IncrementalAlterConfigs',
+    'AlterClientQuotas',
+    'Admin/AlterConfigs',
+    'Admin/AlterQuotas'
+  ),
   /** The certificate of a node, whatever the ACLs say. */
-  actAsNode: on('CLUSTER', 'CLUSTER_ACTION', 'BrokerLink/Register', 'BrokerLink/Watch', 'BrokerLink/AlterPartitions',
-    'BrokerLink/AllocateProducerIds', 'BrokerLink/FailReplicas', 'Replica/FetchStream', 'Replica/KnownEpoch',
-    'Replica/ReadCopy', 'Replica/WriteMarkers', 'Replica/JoinTransaction', 'Raft/Exchange', 'BrokerLink/ReportLogEnds',
-    'Replica/Ping')
+  actAsNode: on(
+    'CLUSTER',
+    'CLUSTER_ACTION',
+    'BrokerLink/Register',
+    'BrokerLink/Watch',
+    'BrokerLink/AlterPartitions',
+    'BrokerLink/AllocateProducerIds',
+    'BrokerLink/FailReplicas',
+    'Replica/FetchStream',
+    'Replica/KnownEpoch',
+    'Replica/ReadCopy',
+    'Replica/WriteMarkers',
+    'Replica/JoinTransaction',
+    'Raft/Exchange',
+    'BrokerLink/ReportLogEnds',
+    'Replica/Ping'
+  )
 } satisfies Readonly<Record<string, Action>>
 
 export type ActionName = keyof typeof ACTIONS
 
 /** Kafka APIs for everybody who may connect. */
-export const FREE_REQUESTS: readonly string[] = [
-  'ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster']
+export const FREE_REQUESTS: readonly string[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster']
 
 const ALL = Object.entries(ACTIONS) as readonly (readonly [ActionName, Action])[]
 

@@ -14,13 +14,23 @@ const USER_CHARS_MAX = 250
 
 /** The authorizer has logged these as refusals. */
 const REFUSALS: ReadonlySet<number> = new Set([
-  ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.GROUP_AUTHORIZATION_FAILED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED])
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+])
 /** After these errors a change that was started may still take effect. */
 const UNCERTAIN: ReadonlySet<number> = new Set([
-  ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_CONTROLLER, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.FENCED_LEADER_EPOCH,
-  ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND, ErrorCode.KAFKA_STORAGE_ERROR])
+  ErrorCode.REQUEST_TIMED_OUT,
+  ErrorCode.NOT_CONTROLLER,
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.LEADER_NOT_AVAILABLE,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+  ErrorCode.KAFKA_STORAGE_ERROR
+])
 
 /** An attempt to change one resource, on the node that is responsible for it. */
 export interface Change {
@@ -51,7 +61,9 @@ export class Audit {
     this.#logRefusal(who, { operation, resource: truncated(resource) })
   }
 
-  loginRefused(who: Principal, why: string): void { this.#logRefusal(who, { operation: 'LOGIN', why: truncated(why) }) }
+  loginRefused(who: Principal, why: string): void {
+    this.#logRefusal(who, { operation: 'LOGIN', why: truncated(why) })
+  }
 
   /** A change that was or may have been made is always logged. What nodes do on their own behalf is left out. */
   record(who: Principal, { fault, isRepeat = false, method, request = {}, resource }: Change): void {
@@ -60,9 +72,13 @@ export class Audit {
     const counted = outcome === 'failed' ? this.#failures.take() : {}
     if (counted === undefined) return
     this.#log(outcome === 'changed' ? 'info' : 'warn', outcome, who, {
-      method, resource: truncated(resource), request: truncated(JSON.stringify(loggable(request) ?? {})),
-      ...fault === undefined ? {} : { error: errorName(fault.code), why: truncated(fault.message) },
-      ...isRepeat ? { repeated: true } : {}, ...counted })
+      method,
+      resource: truncated(resource),
+      request: truncated(JSON.stringify(loggable(request) ?? {})),
+      ...(fault === undefined ? {} : { error: errorName(fault.code), why: truncated(fault.message) }),
+      ...(isRepeat ? { repeated: true } : {}),
+      ...counted
+    })
   }
 
   #logRefusal(who: Principal, fields: LogFields): void {
@@ -72,7 +88,11 @@ export class Audit {
 
   #log(level: 'info' | 'warn', audit: string, who: Principal, fields: LogFields): void {
     this.#logger[level]('audit', {
-      audit, user: principalText(who).slice(0, USER_CHARS_MAX), from: who.host ?? '', ...fields })
+      audit,
+      user: principalText(who).slice(0, USER_CHARS_MAX),
+      from: who.host ?? '',
+      ...fields
+    })
   }
 }
 
@@ -82,7 +102,9 @@ class LineBudget {
   #lines = 0
   #unlogged = 0
 
-  constructor(clock: Clock) { this.#clock = clock }
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
 
   /** Undefined when the line must be dropped. Otherwise a field with the number of dropped lines, if there were any. */
   take(): LogFields | undefined {

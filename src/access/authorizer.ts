@@ -14,16 +14,23 @@ const REMEMBERED_MAX = 1_000
 
 /** An operation that is allowed allows these as well. */
 const IMPLIED_BY: Readonly<Partial<Record<Operation, readonly Operation[]>>> = {
-  DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'], DESCRIBE_CONFIGS: ['ALTER_CONFIGS']
+  DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
+  DESCRIBE_CONFIGS: ['ALTER_CONFIGS']
 }
 
 const ERRORS = {
-  TOPIC: 'TOPIC_AUTHORIZATION_FAILED', GROUP: 'GROUP_AUTHORIZATION_FAILED', CLUSTER: 'CLUSTER_AUTHORIZATION_FAILED',
+  TOPIC: 'TOPIC_AUTHORIZATION_FAILED',
+  GROUP: 'GROUP_AUTHORIZATION_FAILED',
+  CLUSTER: 'CLUSTER_AUTHORIZATION_FAILED',
   TRANSACTIONAL_ID: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
 } as const satisfies Readonly<Record<Guarded, ErrorName>>
 
 const NOUNS: Readonly<Record<Guarded, string>> = {
-  TOPIC: 'topic', GROUP: 'group', CLUSTER: 'the cluster', TRANSACTIONAL_ID: 'transactional id' }
+  TOPIC: 'topic',
+  GROUP: 'group',
+  CLUSTER: 'the cluster',
+  TRANSACTIONAL_ID: 'transactional id'
+}
 
 /** As Kafka tells them to clients that ask what they may do. */
 const TOLD: Readonly<Record<Guarded, readonly Operation[]>> = {
@@ -99,7 +106,9 @@ export class Authorizer implements Access {
 
   watch(changed: () => void): () => void {
     this.#watchers.add(changed)
-    return () => { this.#watchers.delete(changed) }
+    return () => {
+      this.#watchers.delete(changed)
+    }
   }
 
   fault(who: Principal, action: ActionName, name = ''): Fault | undefined {
@@ -111,14 +120,18 @@ export class Authorizer implements Access {
     return found
   }
 
-  may(who: Principal, action: ActionName, name = ''): boolean { return this.#remember(who, action, name) === undefined }
+  may(who: Principal, action: ActionName, name = ''): boolean {
+    return this.#remember(who, action, name) === undefined
+  }
 
-  audit(who: Principal, change: Change): void { this.#needs.onChange(who, change) }
+  audit(who: Principal, change: Change): void {
+    this.#needs.onChange(who, change)
+  }
 
   #remember(who: Principal, action: ActionName, name: string): Fault | undefined {
     this.refresh()
     let remembered = this.#remembered.get(who)
-    if (remembered === undefined) this.#remembered.set(who, remembered = new StringMap<Fault | undefined>())
+    if (remembered === undefined) this.#remembered.set(who, (remembered = new StringMap<Fault | undefined>()))
     const key = `${action} ${name}`
     let found = remembered.get(key)
     if (found === undefined && !remembered.has(key)) {
@@ -135,9 +148,11 @@ export class Authorizer implements Access {
     if (action === 'createTopic' && this.decide(who, operation, 'CLUSTER').isAllowed) return undefined
     if (action === 'initProducerId' && this.#mayWriteAnywhere(who)) return undefined
     const shown = resource === 'CLUSTER' ? '' : ` ${JSON.stringify(name.slice(0, 249))}`
-    return fault(ERRORS[resource],
+    return fault(
+      ERRORS[resource],
       `${who.type.toLowerCase()} ${JSON.stringify(who.name)} may not ${operation} ${NOUNS[resource]}${shown}`,
-      'an administrator finds out why with `weir acl explain`, and allows it with `weir acl add`')
+      'an administrator finds out why with `weir acl explain`, and allows it with `weir acl add`'
+    )
   }
 
   /** Why somebody may do something, or may not. `name` is left out for the cluster. */
@@ -148,10 +163,10 @@ export class Authorizer implements Access {
     const own = acls.filter((acl) => isAbout(acl, who, principal))
     const denied = own.find((acl) => acl.permission === 'DENY' && covers(acl, operation, []))
     if (denied !== undefined) return { isAllowed: false, by: denied }
-    const allowed = own.find((acl) => (
-      acl.permission === 'ALLOW' && covers(acl, operation, IMPLIED_BY[operation] ?? [])))
+    const allowed = own.find((acl) => acl.permission === 'ALLOW' && covers(acl, operation, IMPLIED_BY[operation] ?? []))
     if (allowed !== undefined) return { isAllowed: true, by: allowed }
-    return acls.length === 0 ? { isAllowed: this.#needs.allowsUnnamed, by: 'no ACL names the resource' }
+    return acls.length === 0
+      ? { isAllowed: this.#needs.allowsUnnamed, by: 'no ACL names the resource' }
       : { isAllowed: false, by: 'no ACL allows it' }
   }
 
@@ -160,8 +175,14 @@ export class Authorizer implements Access {
     if (this.#needs.allowsUnnamed) return true
     const principal = principalText(who)
     for (const acl of this.#acls.values()) {
-      if (acl.resourceType === 'TOPIC' && acl.permission === 'ALLOW' && isAbout(acl, who, principal)
-        && covers(acl, 'WRITE', []) && this.decide(who, 'WRITE', 'TOPIC', acl.resourceName).isAllowed) return true
+      if (
+        acl.resourceType === 'TOPIC' &&
+        acl.permission === 'ALLOW' &&
+        isAbout(acl, who, principal) &&
+        covers(acl, 'WRITE', []) &&
+        this.decide(who, 'WRITE', 'TOPIC', acl.resourceName).isAllowed
+      )
+        return true
     }
     return false
   }
@@ -178,15 +199,23 @@ export const OPEN_ACCESS: Access = {
   fault: () => undefined,
   may: () => true,
   operations: (_who, resource) => bits(TOLD[resource]),
-  watch: () => () => { /* nothing changes */ },
-  audit: () => { /* see `openAccess` */ }
+  watch: () => () => {
+    /* nothing changes */
+  },
+  audit: () => {
+    /* see `openAccess` */
+  }
 }
 
-function nameOf(type: ResourceType, name: string): string { return type === 'CLUSTER' ? CLUSTER_NAME : name }
+function nameOf(type: ResourceType, name: string): string {
+  return type === 'CLUSTER' ? CLUSTER_NAME : name
+}
 
 function isAbout(acl: Acl, { host, type }: Principal, principal: string): boolean {
-  return (acl.principal === principal || acl.principal === `${type}:${WILDCARD}`)
-    && (acl.host === WILDCARD || canonicalHost(acl.host) === host)
+  return (
+    (acl.principal === principal || acl.principal === `${type}:${WILDCARD}`) &&
+    (acl.host === WILDCARD || canonicalHost(acl.host) === host)
+  )
 }
 
 function covers({ operation }: Acl, wanted: Operation, impliedBy: readonly Operation[]): boolean {

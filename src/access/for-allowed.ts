@@ -12,21 +12,30 @@ export interface Allowing<Item, Out> {
 
 /** One answer for each item, in order. */
 export async function forAllowed<Item, Out>(
-  items: readonly Item[], { faultOf, refused, run }: Allowing<Item, Out>): Promise<readonly Out[]> {
+  items: readonly Item[],
+  { faultOf, refused, run }: Allowing<Item, Out>
+): Promise<readonly Out[]> {
   const faults = items.map(faultOf)
   const allowed = items.filter((_item, index) => faults[index] === undefined)
   const answers = allowed.length === 0 && items.length > 0 ? [] : await run(allowed)
   // A repeated request gets its first reply, which may be about other items.
   if (answers.length !== allowed.length) {
-    throw weirError('INVALID_REQUEST', 'the permissions of this user have changed since the request was first sent',
-      'send it again with another request id')
+    throw weirError(
+      'INVALID_REQUEST',
+      'the permissions of this user have changed since the request was first sent',
+      'send it again with another request id'
+    )
   }
   return answersFor(items, faults, answers, refused)
 }
 
 /** Puts a refusal for each item that has a fault between the answers for the others. */
-export function answersFor<Item, Out>(items: readonly Item[], faults: readonly (Fault | undefined)[],
-  answers: readonly Out[], refused: (item: Item, why: Fault) => Out): readonly Out[] {
+export function answersFor<Item, Out>(
+  items: readonly Item[],
+  faults: readonly (Fault | undefined)[],
+  answers: readonly Out[],
+  refused: (item: Item, why: Fault) => Out
+): readonly Out[] {
   let next = 0
   return items.map((item, index) => {
     const why = faults[index]

@@ -30,7 +30,11 @@ export interface Usage {
 }
 
 /** What may be used at once, and falls below 0 when more is used. It fills up within a second. */
-interface Meter { left: number; atMs: number; perSecond: number }
+interface Meter {
+  left: number
+  atMs: number
+  perSecond: number
+}
 
 export class Quotas {
   readonly #clock: Clock
@@ -48,7 +52,9 @@ export class Quotas {
   }
 
   /** True when there are no quotas, so that nothing needs to be measured. */
-  get isEmpty(): boolean { return this.#quotas().size === 0 }
+  get isEmpty(): boolean {
+    return this.#quotas().size === 0
+  }
 
   /** Call it after the fact: what was used is never refused, but delays what comes next. */
   use(who: Usage, name: QuotaName, amount: number): void {
@@ -57,7 +63,9 @@ export class Quotas {
   }
 
   /** Infinity without a quota. */
-  perSecond(who: Usage, name: QuotaName): number { return this.#find(who, name)?.perSecond ?? Infinity }
+  perSecond(who: Usage, name: QuotaName): number {
+    return this.#find(who, name)?.perSecond ?? Infinity
+  }
 
   /**
    * How long `who` has to wait before the next request that counts for this quota, ms; 0 = not at all. `sinceMs` is the
@@ -68,7 +76,7 @@ export class Quotas {
     if (meter === undefined || this.#fill(meter) >= 0) return 0
     const waitedMs = sinceMs === undefined ? 0 : meter.atMs - sinceMs
     const headStartMs = Math.min(waitedMs * HEAD_START_RATIO, HEAD_START_MS_MAX)
-    return Math.max(Math.ceil(-meter.left * 1000 / meter.perSecond - headStartMs), 0)
+    return Math.max(Math.ceil((-meter.left * 1000) / meter.perSecond - headStartMs), 0)
   }
 
   /** How long to hold a request back before asking again, ms; 0 = it may start now. */
@@ -79,7 +87,7 @@ export class Quotas {
   /** Returns what is left. */
   #fill(meter: Meter): number {
     const nowMs = this.#clock.monotonicMs()
-    meter.left = Math.min(meter.left + (nowMs - meter.atMs) * meter.perSecond / 1000, meter.perSecond)
+    meter.left = Math.min(meter.left + ((nowMs - meter.atMs) * meter.perSecond) / 1000, meter.perSecond)
     meter.atMs = nowMs
     return meter.left
   }
@@ -92,7 +100,10 @@ export class Quotas {
       this.#known = quotas
       this.#limits.clear()
     }
-    const { clientId = '', principal: { host = '', name: user } } = who
+    const {
+      clientId = '',
+      principal: { host = '', name: user }
+    } = who
     const key = name === IP_QUOTA_KEY ? `${name} ${host}` : `${name} ${user.length} ${user}${clientId}`
     let meter = this.#limits.get(key)
     if (meter === undefined && !this.#limits.has(key)) {
@@ -120,7 +131,7 @@ export class Quotas {
     let meter = this.#meters.get(key)
     if (meter === undefined) {
       if (this.#meters.size >= KEPT_MAX) this.#evictMeters()
-      this.#meters.set(key, meter = { left: perSecond, atMs: this.#clock.monotonicMs(), perSecond })
+      this.#meters.set(key, (meter = { left: perSecond, atMs: this.#clock.monotonicMs(), perSecond }))
     }
     meter.perSecond = perSecond
     return meter
@@ -128,7 +139,8 @@ export class Quotas {
 
   /** Forgets the half of the meters that is least used, so that many client ids cannot erase what somebody owes. */
   #evictMeters(): void {
-    const byUse = [...this.#meters].map(([key, meter]) => ({ key, secondsLeft: this.#fill(meter) / meter.perSecond }))
+    const byUse = [...this.#meters]
+      .map(([key, meter]) => ({ key, secondsLeft: this.#fill(meter) / meter.perSecond }))
       .sort((a, b) => a.secondsLeft - b.secondsLeft)
     for (const { key } of byUse.slice(KEPT_MAX / 2)) this.#meters.delete(key)
     this.#limits.clear()
@@ -141,9 +153,15 @@ type Candidate = readonly [quota: QuotaEntity, usedBy: QuotaEntity]
 function entities({ clientId = '', principal: { name: user } }: Usage): readonly Candidate[] {
   const [one, all, client] = [{ user, clientId }, { user }, { clientId }]
   return [
-    [{ user, clientId }, one], [{ user, clientId: null }, one], [{ user }, all],
-    [{ user: null, clientId }, one], [{ user: null, clientId: null }, one], [{ user: null }, all],
-    [{ clientId }, client], [{ clientId: null }, client]]
+    [{ user, clientId }, one],
+    [{ user, clientId: null }, one],
+    [{ user }, all],
+    [{ user: null, clientId }, one],
+    [{ user: null, clientId: null }, one],
+    [{ user: null }, all],
+    [{ clientId }, client],
+    [{ clientId: null }, client]
+  ]
 }
 
 /** Null stands for the default. Addresses are stored as they were given; of two spellings the lower limit counts. */

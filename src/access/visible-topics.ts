@@ -26,6 +26,9 @@ export function findTopic(access: Access, who: Principal, image: MetadataImage, 
   const topic = topicByName(image, name)
   if (topic !== undefined) return { ok: true, value: topic }
   const shown = JSON.stringify(name.length > SHOWN_MAX ? `${name.slice(0, SHOWN_MAX)}…` : name)
-  return refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${shown}`,
-    '`weir topic list` shows all; `weir topic create` makes one')
+  return refuse(
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    `there is no topic ${shown}`,
+    '`weir topic list` shows all; `weir topic create` makes one'
+  )
 }

@@ -19,15 +19,34 @@ export interface LoginConfig {
 
 /** Undefined when nobody logs in, since all have certificates or need not say who they are. */
 export function loginsBy(
-  config: LoginConfig, { clock, logger, random, timers }: Pick<Ports, 'clock' | 'logger' | 'random' | 'timers'>,
-  image: () => MetadataImage, audit: Audit): Logins | undefined {
+  config: LoginConfig,
+  { clock, logger, random, timers }: Pick<Ports, 'clock' | 'logger' | 'random' | 'timers'>,
+  image: () => MetadataImage,
+  audit: Audit
+): Logins | undefined {
   const mechanisms = config['sasl.enabled.mechanisms']
-  return mechanisms === '' ? undefined : new Logins({
-    image, clock, random, timers, lifetimeMs: config['connections.max.reauth.ms'],
-    acceptsPasswords: mechanismsOf(mechanisms).some((mechanism) => mechanism !== 'OAUTHBEARER'),
-    onRefused: (user, peer, why) => { audit.loginRefused(userPrincipal(user, peer), why) },
-    checkToken: !mechanisms.includes('OAUTHBEARER') ? undefined : tokenCheck({
-      keys: config['sasl.oauthbearer.jwks.endpoint.url'], issuer: config['sasl.oauthbearer.expected.issuer'],
-      audience: config['sasl.oauthbearer.expected.audience'], nameClaim: config['sasl.oauthbearer.sub.claim.name']
-    }, { clock, logger }) })
+  return mechanisms === ''
+    ? undefined
+    : new Logins({
+        image,
+        clock,
+        random,
+        timers,
+        lifetimeMs: config['connections.max.reauth.ms'],
+        acceptsPasswords: mechanismsOf(mechanisms).some((mechanism) => mechanism !== 'OAUTHBEARER'),
+        onRefused: (user, peer, why) => {
+          audit.loginRefused(userPrincipal(user, peer), why)
+        },
+        checkToken: !mechanisms.includes('OAUTHBEARER')
+          ? undefined
+          : tokenCheck(
+              {
+                keys: config['sasl.oauthbearer.jwks.endpoint.url'],
+                issuer: config['sasl.oauthbearer.expected.issuer'],
+                audience: config['sasl.oauthbearer.expected.audience'],
+                nameClaim: config['sasl.oauthbearer.sub.claim.name']
+              },
+              { clock, logger }
+            )
+      })
 }

@@ -76,8 +76,11 @@ export class Logins {
   #decoy(user: string, mechanism: ScramMechanism): ScramCredential {
     const { iterations, salt, serverKey, storedKey } = decoyCredential(mechanism, JSON.stringify([this.#secret, user]))
     return {
-      iterations, salt: salt.toString('base64'), storedKey: storedKey.toString('base64'),
-      serverKey: serverKey.toString('base64') }
+      iterations,
+      salt: salt.toString('base64'),
+      storedKey: storedKey.toString('base64'),
+      serverKey: serverKey.toString('base64')
+    }
   }
 
   /** To be called once the password behind `check` was shown. */
@@ -95,9 +98,11 @@ export class Logins {
     const { iterations, salt, storedKey } = check.credential
     if (this.#deriving >= DERIVATIONS_MAX) throw unavailable(`${DERIVATIONS_MAX} other passwords wait to be checked`)
     this.#deriving++
-    const salted = await this.#derivations.run(
-      () => saltedPassword(mechanism, password, Buffer.from(salt, 'base64'), iterations))
-      .finally(() => { this.#deriving-- })
+    const salted = await this.#derivations
+      .run(() => saltedPassword(mechanism, password, Buffer.from(salt, 'base64'), iterations))
+      .finally(() => {
+        this.#deriving--
+      })
     const isRight = isSameKey(keysOf(mechanism, salted).storedKey, Buffer.from(storedKey, 'base64'))
     if (!isKnown || !isRight) return undefined
     this.#known.set(key, check)
@@ -114,7 +119,7 @@ export class Logins {
 
   /** Rejects with a retriable WeirError when the signing keys are unavailable. */
   async withToken(token: string): Promise<Result<Login>> {
-    const checked = await this.#needs.checkToken?.(token) ?? { refused: 'OAUTHBEARER is not enabled here' }
+    const checked = (await this.#needs.checkToken?.(token)) ?? { refused: 'OAUTHBEARER is not enabled here' }
     if ('unavailable' in checked) throw unavailable(checked.unavailable)
     if ('refused' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `the token is refused: ${checked.refused}`)
     return { ok: true, value: { user: checked.user, expiresMs: this.#endMs(checked.expiresMs) } }
@@ -123,7 +128,9 @@ export class Logins {
   // ---- both -------------------------------------------------------------------------------------------------
 
   /** To be told about refused logins by SASL. */
-  refuse(user: string, peer: string, why: string): void { this.#needs.onRefused(user, peer, why) }
+  refuse(user: string, peer: string, why: string): void {
+    this.#needs.onRefused(user, peer, why)
+  }
 
   /** `authorization`: as in the header of that name. Rejects with SASL_AUTHENTICATION_FAILED, or a retriable error. */
   async withHeader(authorization: string, peer: string): Promise<Login> {
@@ -142,7 +149,8 @@ export class Logins {
     if (acceptsPasswords && this.#needs.image().offset < 0) throw new WeirError(NO_METADATA)
     const login = acceptsPasswords ? await this.withPassword(user, text.slice(colon + 1)) : undefined
     if (login !== undefined) return login
-    const why = acceptsPasswords ? 'there is no such user with this password'
+    const why = acceptsPasswords
+      ? 'there is no such user with this password'
       : 'passwords are not accepted: sasl.enabled.mechanisms has neither PLAIN nor SCRAM'
     this.refuse(user, peer, why)
     throw weirError('SASL_AUTHENTICATION_FAILED', why)
@@ -159,17 +167,26 @@ export class Logins {
   }
 
   /** False once the time is over, the user is removed, or has another password. */
-  isValid(login: Login): boolean { return login.expiresMs > this.#needs.clock.wallMs() && !this.isRevoked(login) }
+  isValid(login: Login): boolean {
+    return login.expiresMs > this.#needs.clock.wallMs() && !this.isRevoked(login)
+  }
 
   /** Whether the user was removed, or the password was set again. A new salt hides whether it is the same password. */
-  isRevoked({ password }: Login): boolean { return password !== undefined && !this.#isCurrent(password) }
+  isRevoked({ password }: Login): boolean {
+    return password !== undefined && !this.#isCurrent(password)
+  }
 
   /** Calls `end` once `login` is no longer valid, unless the function returned was called before. */
   whileValid(login: Login, end: () => void): () => void {
     const { timers } = this.#needs
     this.#open.set(end, login)
     const leftMs = this.leftMs(login)
-    const timer = leftMs === 0 || leftMs > TIMER_MS_MAX ? undefined : timers.after(leftMs, () => { this.endInvalid() })
+    const timer =
+      leftMs === 0 || leftMs > TIMER_MS_MAX
+        ? undefined
+        : timers.after(leftMs, () => {
+            this.endInvalid()
+          })
     return () => {
       this.#open.delete(end)
       if (timer !== undefined) timers.cancel(timer)
@@ -192,6 +209,9 @@ function unavailable(why: string): WeirError {
 }
 
 export function noLogin(): Error {
-  return weirError('SASL_AUTHENTICATION_FAILED', 'this cluster wants a certificate, or a user and a password',
-    'give `user` and `password`, or the header `authorization: Basic …`')
+  return weirError(
+    'SASL_AUTHENTICATION_FAILED',
+    'this cluster wants a certificate, or a user and a password',
+    'give `user` and `password`, or the header `authorization: Basic …`'
+  )
 }

@@ -12,7 +12,10 @@ import { noLogin, type Login, type Logins } from './authenticator.ts'
  * need not prove who they are (their `node` is undefined) they stay anonymous.
  */
 export function forKnownCallers(
-  needs: BoundaryNeeds, logins: Logins | undefined, handlers: readonly Handler[]): readonly Handler[] {
+  needs: BoundaryNeeds,
+  logins: Logins | undefined,
+  handlers: readonly Handler[]
+): readonly Handler[] {
   const attempts = new WeakMap<Caller, Promise<Login>>()
   /** Checks the credentials of a call once, although both the listener and the handler ask. */
   const loginOf = (caller: Caller): Promise<Login> => {
@@ -23,26 +26,49 @@ export function forKnownCallers(
   const authenticate = async (caller: Caller) => KnownCaller.of(caller) ?? loginOf(caller)
   return handlers.map((handler): Handler => {
     if (handler.kind === 'stream') {
-      return { ...handler, authenticate, run: (stream: MessageStream<never, never>, caller: Caller) => {
-        const known = KnownCaller.of(caller)
-        if (known !== undefined) return handler.run(stream, known)
-        const closed = new AbortController()
-        caller.signal.addEventListener('abort', () => { closed.abort(caller.signal.reason) }, { once: true })
-        const user = new KnownCaller(caller, caller.principal, closed.signal)
-        handler.run(ofUser(logins, loginOf(caller).then((login) => {
-          user.principal = userPrincipal(login.user, caller.peer)
-          return login
-        }), stream, closed, streamBoundary(needs, handler.method.path, stream)), user)
-      } }
+      return {
+        ...handler,
+        authenticate,
+        run: (stream: MessageStream<never, never>, caller: Caller) => {
+          const known = KnownCaller.of(caller)
+          if (known !== undefined) return handler.run(stream, known)
+          const closed = new AbortController()
+          caller.signal.addEventListener(
+            'abort',
+            () => {
+              closed.abort(caller.signal.reason)
+            },
+            { once: true }
+          )
+          const user = new KnownCaller(caller, caller.principal, closed.signal)
+          handler.run(
+            ofUser(
+              logins,
+              loginOf(caller).then((login) => {
+                user.principal = userPrincipal(login.user, caller.peer)
+                return login
+              }),
+              stream,
+              closed,
+              streamBoundary(needs, handler.method.path, stream)
+            ),
+            user
+          )
+        }
+      }
     }
-    return { ...handler, authenticate, run: async (request: never, caller: Caller) => {
-      const known = KnownCaller.of(caller)
-      if (known !== undefined) return handler.run(request, known)
-      let login = await loginOf(caller)
-      // It may have expired or been revoked while the request arrived.
-      if (logins?.isValid(login) === false) login = await admit(logins, caller)
-      return handler.run(request, new KnownCaller(caller, userPrincipal(login.user, caller.peer)))
-    } }
+    return {
+      ...handler,
+      authenticate,
+      run: async (request: never, caller: Caller) => {
+        const known = KnownCaller.of(caller)
+        if (known !== undefined) return handler.run(request, known)
+        let login = await loginOf(caller)
+        // It may have expired or been revoked while the request arrived.
+        if (logins?.isValid(login) === false) login = await admit(logins, caller)
+        return handler.run(request, new KnownCaller(caller, userPrincipal(login.user, caller.peer)))
+      }
+    }
   })
 }
 
@@ -67,13 +93,27 @@ class KnownCaller implements Caller {
     return new KnownCaller(caller, userPrincipal(certificate, peer))
   }
 
-  get forwarded(): ForwardedCaller | undefined { return this.#caller.forwarded }
-  get node(): string | undefined { return this.#caller.node }
-  get certificate(): string | undefined { return this.#caller.certificate }
-  get peer(): string { return this.#caller.peer }
-  get dialled(): string { return this.#caller.dialled }
-  get timeoutMs(): number { return this.#caller.timeoutMs }
-  get signal(): AbortSignal { return this.#signal ?? this.#caller.signal }
+  get forwarded(): ForwardedCaller | undefined {
+    return this.#caller.forwarded
+  }
+  get node(): string | undefined {
+    return this.#caller.node
+  }
+  get certificate(): string | undefined {
+    return this.#caller.certificate
+  }
+  get peer(): string {
+    return this.#caller.peer
+  }
+  get dialled(): string {
+    return this.#caller.dialled
+  }
+  get timeoutMs(): number {
+    return this.#caller.timeoutMs
+  }
+  get signal(): AbortSignal {
+    return this.#signal ?? this.#caller.signal
+  }
 }
 
 /** Controllers pass on what brokers have forwarded to them. */
@@ -91,7 +131,10 @@ function admit(logins: Logins | undefined, { authorization = '', peer }: Caller)
  * `closed` is aborted with that reason and the stream is destroyed.
  */
 function ofUser<Out, In>(
-  logins: Logins | undefined, admitted: Promise<Login>, stream: MessageStream<Out, In>, closed: AbortController,
+  logins: Logins | undefined,
+  admitted: Promise<Login>,
+  stream: MessageStream<Out, In>,
+  closed: AbortController,
   boundary: ErrorBoundary
 ): MessageStream<Out, In> {
   let isHeld = true
@@ -100,17 +143,24 @@ function ofUser<Out, In>(
   let forget = noop
   const release = (login: Login) => {
     if (isClosed) return
-    forget = logins?.whileValid(login, () => {
-      closed.abort(AUTHENTICATION_ENDED)
-      stream.destroy(`the login of user ${login.user} is over: the user was changed or removed, or its time has passed`)
-    }) ?? noop
+    forget =
+      logins?.whileValid(login, () => {
+        closed.abort(AUTHENTICATION_ENDED)
+        stream.destroy(
+          `the login of user ${login.user} is over: the user was changed or removed, or its time has passed`
+        )
+      }) ?? noop
     isHeld = false
     if (!isPaused) stream.resume()
   }
   return {
     send: (message) => stream.send(message),
-    end: () => { stream.end() },
-    destroy: (reason) => { stream.destroy(reason) },
+    end: () => {
+      stream.end()
+    },
+    destroy: (reason) => {
+      stream.destroy(reason)
+    },
     pause: () => {
       isPaused = true
       stream.pause()
@@ -121,15 +171,20 @@ function ofUser<Out, In>(
     },
     handle: (handlers: StreamHandlers<In>) => {
       stream.pause()
-      stream.handle({ ...handlers, close: (error) => {
-        isClosed = true
-        forget()
-        handlers.close(error)
-      } })
-      boundary.spawn(admitted.then(release, (error: unknown) => {
-        if (!(error instanceof WeirError)) throw error
-        stream.destroy(error.message)
-      }))
+      stream.handle({
+        ...handlers,
+        close: (error) => {
+          isClosed = true
+          forget()
+          handlers.close(error)
+        }
+      })
+      boundary.spawn(
+        admitted.then(release, (error: unknown) => {
+          if (!(error instanceof WeirError)) throw error
+          stream.destroy(error.message)
+        })
+      )
     }
   }
 }

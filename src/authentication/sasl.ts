@@ -14,14 +14,17 @@ export function mechanismsOf(names: string): readonly Mechanism[] {
 }
 
 /** The answer to one message of the client, or why the exchange is over. */
-export type SaslStep = { readonly answer: string; readonly login?: Login }
-  | { readonly refused: string; /** Who the client says it is. */ readonly user: string }
+export type SaslStep =
+  | { readonly answer: string; readonly login?: Login }
+  | { readonly refused: string /** Who the client says it is. */; readonly user: string }
 
 /** Says nothing of the reason: nobody shall learn which users there are. */
 const refusal = (user = ''): SaslStep => ({ refused: 'there is no such user with this password', user })
 
 /** `next` rejects with a retriable WeirError when the credentials cannot be checked now. */
-export interface SaslExchange { next(message: string): Promise<SaslStep> }
+export interface SaslExchange {
+  next(message: string): Promise<SaslStep>
+}
 
 export function saslExchange(mechanism: Mechanism, logins: Logins, random: Random): SaslExchange {
   if (mechanism === 'PLAIN') return plain(logins)
@@ -56,7 +59,8 @@ function bearer(logins: Logins): SaslExchange {
       const login = await logins.withToken(token)
       if (!login.ok) return { refused: login.fault.message, user: '' }
       const { user } = login.value
-      return actsFor === '' || unescaped(actsFor) === user ? { answer: '', login: login.value }
+      return actsFor === '' || unescaped(actsFor) === user
+        ? { answer: '', login: login.value }
         : { refused: 'the authorization id differs from the user of the token', user }
     }
   }
@@ -70,8 +74,14 @@ class ScramExchange implements SaslExchange {
   readonly #mechanism: ScramMechanism
   readonly #logins: Logins
   readonly #nonce: string
-  #begun: { readonly login: ReturnType<Logins['find']>; readonly header: string; readonly nonce: string
-    readonly messages: string } | undefined
+  #begun:
+    | {
+        readonly login: ReturnType<Logins['find']>
+        readonly header: string
+        readonly nonce: string
+        readonly messages: string
+      }
+    | undefined
 
   constructor(mechanism: ScramMechanism, logins: Logins, nonce: string) {
     this.#mechanism = mechanism
@@ -114,4 +124,6 @@ class ScramExchange implements SaslExchange {
   }
 }
 
-function unescaped(name: string): string { return name.replaceAll('=2C', ',').replaceAll('=3D', '=') }
+function unescaped(name: string): string {
+  return name.replaceAll('=2C', ',').replaceAll('=3D', '=')
+}

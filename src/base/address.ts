@@ -1,6 +1,9 @@
 // Parses `host:port`, where the host is a name, an IPv4 address, or an IPv6 address in brackets.
 
-export interface HostPort { readonly host: string; readonly port: number }
+export interface HostPort {
+  readonly host: string
+  readonly port: number
+}
 
 /** Undefined when `address` is malformed. `host` keeps its brackets. */
 export function parseAddress(address: string): HostPort | undefined {

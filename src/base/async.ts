@@ -34,7 +34,9 @@ export class SerialQueue {
   }
 
   /** Resolves when everything queued before the call has settled. */
-  async idle(): Promise<void> { await this.#last }
+  async idle(): Promise<void> {
+    await this.#last
+  }
 }
 
 /** Runs a limited number of tasks at a time. The others wait in order; whoever gives them bounds their number. */
@@ -49,7 +51,10 @@ export class Semaphore {
   /** Begins `task` in this turn when it may. */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free--
-    else await new Promise<void>((resolve) => { this.#waiting.push(resolve) })
+    else
+      await new Promise<void>((resolve) => {
+        this.#waiting.push(resolve)
+      })
     try {
       return await task()
     } finally {
@@ -64,8 +69,12 @@ export class Semaphore {
  * Calls `act` for all items in order, `concurrency` at a time. Lets timers and I/O in between, even when `act` never
  * waits for anything.
  */
-export async function forEachYielding<T>(timers: { soon(run: () => void): void }, items: readonly T[],
-  concurrency: number, act: (item: T) => Promise<void> | void): Promise<void> {
+export async function forEachYielding<T>(
+  timers: { soon(run: () => void): void },
+  items: readonly T[],
+  concurrency: number,
+  act: (item: T) => Promise<void> | void
+): Promise<void> {
   let next = 0
   let turn: Promise<void> | undefined
   const work = async () => {
@@ -79,14 +88,19 @@ export async function forEachYielding<T>(timers: { soon(run: () => void): void }
   await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, work))
 }
 
-export function noop(): void { /* on purpose: nothing to do */ }
+export function noop(): void {
+  /* on purpose: nothing to do */
+}
 
 /**
  * Exponential backoff with jitter over the upper half: uniform in [base/2, base), where base is
  * min(first·2^attempt, max). `unit` is uniform in [0, 1).
  */
 export function backoffMs(options: {
-  readonly attempt: number; readonly firstMs: number; readonly maxMs: number; readonly unit: number
+  readonly attempt: number
+  readonly firstMs: number
+  readonly maxMs: number
+  readonly unit: number
 }): number {
   const base = Math.min(options.firstMs * 2 ** Math.min(options.attempt, 30), options.maxMs)
   return base / 2 + (base / 2) * options.unit
@@ -99,21 +113,38 @@ interface After<T> {
 }
 
 export function sleep<T>(timers: After<T>, delayMs: number): Promise<void> {
-  return new Promise((resolve) => { timers.after(delayMs, resolve) })
+  return new Promise((resolve) => {
+    timers.after(delayMs, resolve)
+  })
 }
 
 /** Resolves in a later turn of the event loop, after pending I/O. */
 export function nextTurn(timers: { soon(run: () => void): void }): Promise<void> {
-  return new Promise((resolve) => { timers.soon(resolve) })
+  return new Promise((resolve) => {
+    timers.soon(resolve)
+  })
 }
 
 /** Settles as `promise` does, or rejects with `late()` after `timeoutMs`. `promise` is not cancelled. */
 export function withTimeout<V, T>(
-  timers: After<T>, promise: Promise<V>, timeoutMs: number, late: () => Error): Promise<V> {
+  timers: After<T>,
+  promise: Promise<V>,
+  timeoutMs: number,
+  late: () => Error
+): Promise<V> {
   return new Promise((resolve, reject) => {
-    const timer = timers.after(timeoutMs, () => { reject(late()) })
+    const timer = timers.after(timeoutMs, () => {
+      reject(late())
+    })
     promise.then(
-      (value) => { timers.cancel(timer); resolve(value) },
-      (error: unknown) => { timers.cancel(timer); reject(error) })
+      (value) => {
+        timers.cancel(timer)
+        resolve(value)
+      },
+      (error: unknown) => {
+        timers.cancel(timer)
+        reject(error)
+      }
+    )
   })
 }

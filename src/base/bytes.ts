@@ -28,9 +28,15 @@ export class ByteReader {
   }
 
   /** Undefined while all reads succeeded; check once after the last read. */
-  get fault(): string | undefined { return this.#fault }
-  get position(): number { return this.#at }
-  get remaining(): number { return this.#end - this.#at }
+  get fault(): string | undefined {
+    return this.#fault
+  }
+  get position(): number {
+    return this.#at
+  }
+  get remaining(): number {
+    return this.#end - this.#at
+  }
 
   fail(reason: string): void {
     this.#fault ??= `${reason} at byte ${this.#at}`
@@ -47,11 +53,26 @@ export class ByteReader {
     return at
   }
 
-  int8(): number { const at = this.#take(1); return at < 0 ? 0 : (this.#bytes[at]! << 24) >> 24 }
-  uint8(): number { const at = this.#take(1); return at < 0 ? 0 : this.#bytes[at]! }
-  int16(): number { const at = this.#take(2); return at < 0 ? 0 : readInt16(this.#bytes, at) }
-  int32(): number { const at = this.#take(4); return at < 0 ? 0 : readInt32(this.#bytes, at) }
-  uint32(): number { const at = this.#take(4); return at < 0 ? 0 : readInt32(this.#bytes, at) >>> 0 }
+  int8(): number {
+    const at = this.#take(1)
+    return at < 0 ? 0 : (this.#bytes[at]! << 24) >> 24
+  }
+  uint8(): number {
+    const at = this.#take(1)
+    return at < 0 ? 0 : this.#bytes[at]!
+  }
+  int16(): number {
+    const at = this.#take(2)
+    return at < 0 ? 0 : readInt16(this.#bytes, at)
+  }
+  int32(): number {
+    const at = this.#take(4)
+    return at < 0 ? 0 : readInt32(this.#bytes, at)
+  }
+  uint32(): number {
+    const at = this.#take(4)
+    return at < 0 ? 0 : readInt32(this.#bytes, at) >>> 0
+  }
   int64(): number {
     const at = this.#take(8)
     if (at < 0) return 0
@@ -65,7 +86,10 @@ export class ByteReader {
   }
 
   /** As `int64`, but a value beyond ±(2^53−1) becomes the nearer of these two. */
-  clampedInt64(): number { const at = this.#take(8); return at < 0 ? 0 : readClampedInt64(this.#bytes, at) }
+  clampedInt64(): number {
+    const at = this.#take(8)
+    return at < 0 ? 0 : readClampedInt64(this.#bytes, at)
+  }
 
   /** Unsigned varint, at most 32 bits (5 bytes). */
   uvarint(): number {
@@ -115,7 +139,9 @@ export class ByteReader {
     return at < 0 ? EMPTY : this.#bytes.subarray(at, at + length)
   }
 
-  skip(length: number): void { this.#take(length) }
+  skip(length: number): void {
+    this.#take(length)
+  }
 
   /** True when `text`, which is ASCII, comes next. */
   isNext(text: string): boolean {
@@ -151,7 +177,9 @@ export class ByteReader {
   }
 
   /** int16 length, then UTF-8. */
-  string(): string { return this.utf8(this.int16()) }
+  string(): string {
+    return this.utf8(this.int16())
+  }
 
   /** As `string`, and faster when the text is ASCII and equals `likely`. */
   stringLike(likely: string): string {
@@ -184,7 +212,9 @@ export class ByteWriter {
     this.#bytes = new Uint8Array(capacity)
   }
 
-  get length(): number { return this.#at }
+  get length(): number {
+    return this.#at
+  }
 
   #advance(length: number): number {
     const at = this.#at
@@ -198,10 +228,22 @@ export class ByteWriter {
     return at
   }
 
-  int8(value: number): void { const at = this.#advance(1); this.#bytes[at] = value }
-  int16(value: number): void { const at = this.#advance(2); writeInt16(this.#bytes, value, at) }
-  int32(value: number): void { const at = this.#advance(4); writeInt32(this.#bytes, value, at) }
-  int64(value: number): void { const at = this.#advance(8); writeInt64(this.#bytes, value, at) }
+  int8(value: number): void {
+    const at = this.#advance(1)
+    this.#bytes[at] = value
+  }
+  int16(value: number): void {
+    const at = this.#advance(2)
+    writeInt16(this.#bytes, value, at)
+  }
+  int32(value: number): void {
+    const at = this.#advance(4)
+    writeInt32(this.#bytes, value, at)
+  }
+  int64(value: number): void {
+    const at = this.#advance(8)
+    writeInt64(this.#bytes, value, at)
+  }
 
   /** An integer from 0 to 2^53−1; anything else throws RangeError. (The reader takes 32 bits.) */
   uvarint(value: number): void {
@@ -240,10 +282,15 @@ export class ByteWriter {
     this.uvarint(rest)
   }
 
-  bytes(bytes: Uint8Array): void { const at = this.#advance(bytes.length); this.#bytes.set(bytes, at) }
+  bytes(bytes: Uint8Array): void {
+    const at = this.#advance(bytes.length)
+    this.#bytes.set(bytes, at)
+  }
 
   /** UTF-8 without a length. */
-  utf8(text: string): void { this.bytes(encoder.encode(text)) }
+  utf8(text: string): void {
+    this.bytes(encoder.encode(text))
+  }
 
   /** int16 length (at most 32767 bytes), then UTF-8. */
   string(text: string): void {
@@ -266,5 +313,7 @@ export class ByteWriter {
   }
 
   /** Returns a view of what was written. Do not use the writer afterwards. */
-  finish(): Uint8Array { return this.#bytes.subarray(0, this.#at) }
+  finish(): Uint8Array {
+    return this.#bytes.subarray(0, this.#at)
+  }
 }

@@ -11,11 +11,23 @@ export interface NameAttribute {
 /** The parts of a name in the order of encoding, normally the most specific one last. Most have one attribute. */
 export type DistinguishedName = readonly (readonly NameAttribute[])[]
 
-interface Element { readonly tag: number; readonly content: Buffer; readonly encoding: Buffer }
+interface Element {
+  readonly tag: number
+  readonly content: Buffer
+  readonly encoding: Buffer
+}
 
 const KEYWORDS: Readonly<Record<string, string>> = {
-  '2.5.4.3': 'CN', '2.5.4.6': 'C', '2.5.4.7': 'L', '2.5.4.8': 'ST', '2.5.4.9': 'STREET', '2.5.4.10': 'O',
-  '2.5.4.11': 'OU', '0.9.2342.19200300.100.1.1': 'UID', '0.9.2342.19200300.100.1.25': 'DC' }
+  '2.5.4.3': 'CN',
+  '2.5.4.6': 'C',
+  '2.5.4.7': 'L',
+  '2.5.4.8': 'ST',
+  '2.5.4.9': 'STREET',
+  '2.5.4.10': 'O',
+  '2.5.4.11': 'OU',
+  '0.9.2342.19200300.100.1.1': 'UID',
+  '0.9.2342.19200300.100.1.25': 'DC'
+}
 const VERSION_TAG = 0xa0
 /** Serial number, signature algorithm, issuer and validity come before the subject. */
 const SUBJECT_INDEX = 4
@@ -38,7 +50,10 @@ export function readSubject(certificate: Buffer): DistinguishedName | undefined 
 }
 
 export function formatDistinguishedName(name: DistinguishedName): string {
-  return name.map((part) => part.map(({ type, value }) => `${type}=${value}`).join('+')).toReversed().join(',')
+  return name
+    .map((part) => part.map(({ type, value }) => `${type}=${value}`).join('+'))
+    .toReversed()
+    .join(',')
 }
 
 function readAttribute({ content }: Element): NameAttribute {
@@ -56,7 +71,9 @@ function readText({ content, tag }: Element): string | undefined {
 }
 
 function escapeValue(text: string): string {
-  return text.replaceAll(/[,=+<>#;"\\]/g, '\\$&').replaceAll('\0', '\\00')
+  return text
+    .replaceAll(/[,=+<>#;"\\]/g, '\\$&')
+    .replaceAll('\0', '\\00')
     .replaceAll(/^[ \r]+|[ \r]+$/g, (blanks) => blanks.replaceAll(/[ \r]/g, '\\$&'))
 }
 
@@ -85,7 +102,7 @@ function childAt(bytes: Buffer, index: number): Element {
 /** Throws RangeError for a length that is indefinite or exceeds `bytes`. */
 function readElements(bytes: Buffer): Element[] {
   const elements: Element[] = []
-  for (let at = 0; at < bytes.length;) {
+  for (let at = 0; at < bytes.length; ) {
     const first = bytes.readUInt8(at + 1)
     const lengthBytes = first < 0x80 ? 0 : first - 0x80
     const start = at + 2 + lengthBytes

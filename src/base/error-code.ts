@@ -109,11 +109,13 @@ const TABLE = {
 export type ErrorName = keyof typeof TABLE
 
 /** Kafka's number by name: `ErrorCode.NOT_LEADER_OR_FOLLOWER === 6`. */
-export const ErrorCode = Object.freeze(Object.fromEntries(
-  Object.entries(TABLE).map(([name, [code]]) => [name, code]))) as { readonly [Name in ErrorName]: number }
+export const ErrorCode = Object.freeze(
+  Object.fromEntries(Object.entries(TABLE).map(([name, [code]]) => [name, code]))
+) as { readonly [Name in ErrorName]: number }
 
 const NAME_BY_CODE = new Map<number, ErrorName>(
-  Object.entries(TABLE).map(([name, [code]]) => [code, name as ErrorName]))
+  Object.entries(TABLE).map(([name, [code]]) => [code, name as ErrorName])
+)
 
 /** The name of `code`; UNKNOWN_SERVER_ERROR for a number this release does not know. */
 export function errorName(code: number): ErrorName {
@@ -151,7 +153,10 @@ export interface Fault {
   readonly records?: readonly RecordFault[]
 }
 
-export interface Refused { readonly ok: false; readonly fault: Fault }
+export interface Refused {
+  readonly ok: false
+  readonly fault: Fault
+}
 
 /**
  * What a function returns that gives a value or fails in an expected way. A check, which has no value to give, returns
@@ -202,7 +207,8 @@ export class WeirError extends Error {
 
   fault(): Fault {
     return {
-      code: this.code, message: this.message,
+      code: this.code,
+      message: this.message,
       ...(this.hint === undefined ? {} : { hint: this.hint }),
       ...(this.leader === undefined ? {} : { leader: this.leader })
     }

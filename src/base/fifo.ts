@@ -14,8 +14,12 @@ export class Fifo<T> {
     this.#bound = bound
   }
 
-  get length(): number { return this.#length }
-  get full(): boolean { return this.#length >= this.#bound }
+  get length(): number {
+    return this.#length
+  }
+  get full(): boolean {
+    return this.#length >= this.#bound
+  }
 
   /** False, and nothing added, when full. */
   push(item: T): boolean {
@@ -26,7 +30,9 @@ export class Fifo<T> {
     return true
   }
 
-  peek(): T | undefined { return this.#length === 0 ? undefined : this.#ring[this.#head] }
+  peek(): T | undefined {
+    return this.#length === 0 ? undefined : this.#ring[this.#head]
+  }
 
   shift(): T | undefined {
     if (this.#length === 0) return undefined

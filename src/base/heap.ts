@@ -10,7 +10,9 @@ export class Heap<T> {
     for (const item of items) this.push(item)
   }
 
-  get top(): T | undefined { return this.#items[0] }
+  get top(): T | undefined {
+    return this.#items[0]
+  }
 
   push(item: T): void {
     const items = this.#items

@@ -11,7 +11,9 @@ export function readInt64(bytes: Uint8Array, at: number): number {
 }
 
 /** As `readInt64`, but a value beyond ±(2^53−1) becomes the nearer of these two. */
-export function readClampedInt64(bytes: Uint8Array, at: number): number { return clampInt64(roundedInt64(bytes, at)) }
+export function readClampedInt64(bytes: Uint8Array, at: number): number {
+  return clampInt64(roundedInt64(bytes, at))
+}
 
 /** Limits `value` to ±(2^53−1). Rounding to a float never moves a value across that limit. */
 export function clampInt64(value: number): number {

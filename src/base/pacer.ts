@@ -19,16 +19,20 @@ export function weightOf(item: unknown): number {
 
 /** Like `Promise.all(items.map(work))`, but only the first items of a request start at once. They start in order. */
 export type MapPaced = <T, Out>(
-  items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight?: Weight<T>) => Promise<Out[]>
+  items: Iterable<T>,
+  work: (item: T) => Out | Promise<Out>,
+  weight?: Weight<T>
+) => Promise<Out[]>
 
 /** One for each request. Calls that are nested or concurrent share its turns. */
 export function pacer(timers: { soon(run: () => void): void }): MapPaced {
   let startedInTurn = 0
   let turn: Promise<void> | undefined
-  const waitForTurn = () => turn ??= nextTurn(timers).then(() => {
-    startedInTurn = 0
-    turn = undefined
-  })
+  const waitForTurn = () =>
+    (turn ??= nextTurn(timers).then(() => {
+      startedInTurn = 0
+      turn = undefined
+    }))
   const isTurnFull = () => startedInTurn >= ITEMS_PER_TURN
   return async <T, Out>(items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight: Weight<T> = weightOf) => {
     const results: (Out | Promise<Out>)[] = []
@@ -61,7 +65,7 @@ export async function sortedNames(names: readonly string[], mapPaced: MapPaced):
 }
 
 function* merged(left: readonly string[], right: readonly string[]): Iterable<string> {
-  for (let inLeft = 0, inRight = 0; inLeft < left.length || inRight < right.length;) {
+  for (let inLeft = 0, inRight = 0; inLeft < left.length || inRight < right.length; ) {
     const [one, other] = [left[inLeft], right[inRight]]
     const next = other === undefined || (one !== undefined && one < other) ? one! : other
     if (next === one) inLeft++

@@ -12,7 +12,7 @@ const IGNORE_CASE = '(?i)'
 /** Throws WeirError INVALID_CONFIG. */
 export function parsePrincipalMapping(text: string): PrincipalMapping {
   const rules: PrincipalMapping[] = []
-  for (let rest = text; rest !== '';) {
+  for (let rest = text; rest !== ''; ) {
     const match = RULE.exec(rest)
     if (match === null) throw invalidRule(rest, 'expected DEFAULT or RULE:pattern/replacement/[LU]')
     const [whole, isDefault, pattern, replacement = '', letterCase = ''] = match
@@ -52,8 +52,11 @@ function createRule(pattern: string, replacement: string, letterCase: string): P
  */
 function compile(pattern: string): RegExp {
   const ignoresCase = pattern.startsWith(IGNORE_CASE)
-  const source = pattern.slice(ignoresCase ? IGNORE_CASE.length : 0).replaceAll(/\\(.)/gu, (escape, char: string) => (
-    /[A-Za-z0-9]/.test(char) ? escape : `\\u{${char.codePointAt(0)!.toString(16)}}`))
+  const source = pattern
+    .slice(ignoresCase ? IGNORE_CASE.length : 0)
+    .replaceAll(/\\(.)/gu, (escape, char: string) =>
+      /[A-Za-z0-9]/.test(char) ? escape : `\\u{${char.codePointAt(0)!.toString(16)}}`
+    )
   try {
     return new RegExp(source, ignoresCase ? 'giu' : 'gu')
   } catch (error) {
@@ -65,7 +68,8 @@ function compile(pattern: string): RegExp {
 function expand(replacement: string, match: RegExpMatchArray): string {
   return replacement.replaceAll(/\\(.)|\$\{(\w+)\}|\$\d+/g, (text, char?: string, name?: string) => {
     if (char !== undefined) return char
-    if (name !== undefined) return match.groups !== undefined && name in match.groups ? match.groups[name] ?? '' : text
+    if (name !== undefined)
+      return match.groups !== undefined && name in match.groups ? (match.groups[name] ?? '') : text
     const digits = text.slice(1)
     for (let length = digits.length; length > 0; length--) {
       const group = Number(digits.slice(0, length))
@@ -76,6 +80,9 @@ function expand(replacement: string, match: RegExpMatchArray): string {
 }
 
 function invalidRule(rule: string, why: string): Error {
-  return weirError('INVALID_CONFIG', `invalid rule ${JSON.stringify(rule)} in ssl.principal.mapping.rules: ${why}`,
-    'an example: RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT')
+  return weirError(
+    'INVALID_CONFIG',
+    `invalid rule ${JSON.stringify(rule)} in ssl.principal.mapping.rules: ${why}`,
+    'an example: RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT'
+  )
 }

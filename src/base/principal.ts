@@ -24,7 +24,9 @@ export function userPrincipal(name: string, peer: string): Principal {
 }
 
 /** As Kafka shows it, and as ACLs name it. */
-export function principalText({ name, type }: Principal): string { return `${type}:${name}` }
+export function principalText({ name, type }: Principal): string {
+  return `${type}:${name}`
+}
 
 /** The address in `peer`, without port and brackets, in its canonical form. */
 export function hostOf(peer: string): string {
@@ -41,6 +43,9 @@ export function canonicalHost(host: string): string {
   const url = `http://[${bareHost(host).replace(/%.*/, '')}]`
   if (!URL.canParse(url)) return host
   const address = new URL(url).hostname.slice(1, -1)
-  const mapped = /^::ffff:([\da-f]+):([\da-f]+)$/.exec(address)?.slice(1).map((group) => Number.parseInt(group, 16))
+  const mapped = /^::ffff:([\da-f]+):([\da-f]+)$/
+    .exec(address)
+    ?.slice(1)
+    .map((group) => Number.parseInt(group, 16))
   return mapped?.flatMap((group) => [group >> 8, group & 0xff]).join('.') ?? address
 }

@@ -5,7 +5,9 @@
 const CONTROL = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 
 /** For a value within a line: line feeds and tabs are escaped too. */
-export function printable(text: string): string { return text.replaceAll(CONTROL, escapeOf) }
+export function printable(text: string): string {
+  return text.replaceAll(CONTROL, escapeOf)
+}
 
 /** For text that has a layout: keeps line feeds and tabs. */
 export function printableLines(text: string): string {

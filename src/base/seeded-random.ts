@@ -24,7 +24,9 @@ export function seededRandom(seed: number): SeededRandom {
 }
 
 /** A generator with a seed of 128 bits, for instance from the system's secure random source. */
-export function fromSeed(seed: Seed): SeededRandom { return new Xoshiro128(seed) }
+export function fromSeed(seed: Seed): SeededRandom {
+  return new Xoshiro128(seed)
+}
 
 class Xoshiro128 implements SeededRandom {
   readonly #seed: Seed
@@ -101,4 +103,6 @@ function mix(word: number): number {
   return mixed ^ (mixed >>> 16)
 }
 
-function rotate(word: number, bits: number): number { return (word << bits) | (word >>> (32 - bits)) }
+function rotate(word: number, bits: number): number {
+  return (word << bits) | (word >>> (32 - bits))
+}

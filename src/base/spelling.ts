@@ -3,7 +3,8 @@
 /** The most similar name, if its edit distance is at most `maxDistance`. */
 export function nearest(names: readonly string[], name: string, maxDistance = 3): string | undefined {
   if (name.length > 100) return undefined
-  const ranked = names.filter((candidate) => Math.abs(candidate.length - name.length) <= maxDistance)
+  const ranked = names
+    .filter((candidate) => Math.abs(candidate.length - name.length) <= maxDistance)
     .map((candidate) => ({ candidate, distance: editDistance(candidate, name) }))
     .sort((a, b) => a.distance - b.distance || (a.candidate < b.candidate ? -1 : 1))
   const best = ranked[0]
@@ -19,8 +20,14 @@ function editDistance(a: string, b: string): number {
     for (let column = 1; column <= b.length; column++) {
       const substitution = previous[column - 1]! + (a[row - 1] === b[column - 1] ? 0 : 1)
       const isSwap = row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1]
-      current.push(Math.min(previous[column]! + 1, current[column - 1]! + 1, substitution,
-        isSwap ? beforePrevious[column - 2]! + 1 : Infinity))
+      current.push(
+        Math.min(
+          previous[column]! + 1,
+          current[column - 1]! + 1,
+          substitution,
+          isSwap ? beforePrevious[column - 2]! + 1 : Infinity
+        )
+      )
     }
     beforePrevious = previous
     previous = current

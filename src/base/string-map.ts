@@ -4,7 +4,9 @@
 const HASHED_LENGTH_MAX = 16_383
 
 /** Stands for a long key in the underlying Map. */
-interface LongKey { readonly text: string }
+interface LongKey {
+  readonly text: string
+}
 
 export class StringMap<V> extends Map<string, V> {
   /** By the part of the key that V8 hashes, and then by the rest. */
@@ -26,8 +28,12 @@ export class StringMap<V> extends Map<string, V> {
     return this.#lastLookup.found as never
   }
 
-  override get(key: string): V | undefined { return super.get(this.#find(key)) }
-  override has(key: string): boolean { return super.has(this.#find(key)) }
+  override get(key: string): V | undefined {
+    return super.get(this.#find(key))
+  }
+  override has(key: string): boolean {
+    return super.has(this.#find(key))
+  }
 
   override set(key: string, value: V): this {
     if (key.length <= HASHED_LENGTH_MAX || this.has(key)) return super.set(this.#find(key), value)
@@ -55,8 +61,12 @@ export class StringMap<V> extends Map<string, V> {
     this.#lastLookup = undefined
   }
 
-  override *keys(): MapIterator<string> { for (const key of super.keys()) yield textOf(key) }
-  override [Symbol.iterator](): MapIterator<[string, V]> { return this.entries() }
+  override *keys(): MapIterator<string> {
+    for (const key of super.keys()) yield textOf(key)
+  }
+  override [Symbol.iterator](): MapIterator<[string, V]> {
+    return this.entries()
+  }
 
   override *entries(): MapIterator<[string, V]> {
     for (const [key, value] of super.entries()) yield [textOf(key), value]
@@ -67,6 +77,12 @@ export class StringMap<V> extends Map<string, V> {
   }
 }
 
-function headOf(text: string): string { return text.slice(0, HASHED_LENGTH_MAX) }
-function tailOf(text: string): string { return text.slice(HASHED_LENGTH_MAX) }
-function textOf(key: string | LongKey): string { return typeof key === 'string' ? key : key.text }
+function headOf(text: string): string {
+  return text.slice(0, HASHED_LENGTH_MAX)
+}
+function tailOf(text: string): string {
+  return text.slice(HASHED_LENGTH_MAX)
+}
+function textOf(key: string | LongKey): string {
+  return typeof key === 'string' ? key : key.text
+}

@@ -55,38 +55,45 @@ export const fetchBySdk: FetchPath = async (context, load, topic) => {
     await consumer.close()
   }
   const rates = meter.rates()
-  return { path: 'sdk', topic: topic.name, ...rates, ...await costIn(endCost, rates.bytes) }
+  return { path: 'sdk', topic: topic.name, ...rates, ...(await costIn(endCost, rates.bytes)) }
 }
 
 /** Measures the upper limit: reads batch headers only. Its byte counts are sizes of batches, not of values. */
 export const fetchRaw: FetchPath = async (context, load, topic) => {
   const { admin } = context.weir
   const [starts, ends, led, total] = await Promise.all([
-    admin.offsets(topic.name, 'start'), admin.offsets(topic.name, 'end'), leaderAddresses(context, topic.name),
-    recordsIn(context, load, topic)])
+    admin.offsets(topic.name, 'start'),
+    admin.offsets(topic.name, 'end'),
+    leaderAddresses(context, topic.name),
+    recordsIn(context, load, topic)
+  ])
   const startOf = new Map(starts.map(({ partition, offset }) => [partition, offset]))
   const endOf = new Map(ends.map(({ partition, offset }) => [partition, offset]))
   const endCost = await costOf(context)
   const meter = new Meter(context.clock, { records: total, durationMs: load.durationMs })
   const peers: Peer[] = []
   try {
-    await Promise.all([...led].map(async ([address, partitions]) => {
-      const peer = context.network.dial(address)
-      peers.push(peer)
-      const wanted = partitions.filter((partition) => endOf.get(partition)! > startOf.get(partition)!)
-      if (wanted.length === 0) return
-      await new RawReader({ context, load, meter, topic, peer, wanted, startOf, endOf }).done
-    }))
+    await Promise.all(
+      [...led].map(async ([address, partitions]) => {
+        const peer = context.network.dial(address)
+        peers.push(peer)
+        const wanted = partitions.filter((partition) => endOf.get(partition)! > startOf.get(partition)!)
+        if (wanted.length === 0) return
+        await new RawReader({ context, load, meter, topic, peer, wanted, startOf, endOf }).done
+      })
+    )
   } finally {
     for (const peer of peers) peer.close()
   }
   const rates = meter.rates()
-  return { path: 'raw', topic: topic.name, ...rates, ...await costIn(endCost, rates.bytes) }
+  return { path: 'raw', topic: topic.name, ...rates, ...(await costIn(endCost, rates.bytes)) }
 }
 
 async function recordsIn(context: BenchContext, load: Load, { name }: BenchTopic): Promise<number> {
   const [starts, ends] = await Promise.all([
-    context.weir.admin.offsets(name, 'start'), context.weir.admin.offsets(name, 'end')])
+    context.weir.admin.offsets(name, 'start'),
+    context.weir.admin.offsets(name, 'end')
+  ])
   const there = ends.reduce((sum, { offset }, index) => sum + offset - starts[index]!.offset, 0)
   return Math.min(there, load.topic === undefined ? Infinity : load.records)
 }
@@ -95,8 +102,13 @@ function shouldContinue(context: BenchContext, load: Load, meter: Meter): boolea
   return !context.signal.aborted && meter.elapsedMs < load.durationMs
 }
 
-async function costIn(endCost: Awaited<ReturnType<typeof costOf>>, bytes: number): Promise<{
-  readonly cpuSecondsPerGb: Cost; readonly nodes: readonly NodeFigures[] }> {
+async function costIn(
+  endCost: Awaited<ReturnType<typeof costOf>>,
+  bytes: number
+): Promise<{
+  readonly cpuSecondsPerGb: Cost
+  readonly nodes: readonly NodeFigures[]
+}> {
   const { cost, nodes } = await endCost(bytes)
   return { cpuSecondsPerGb: cost, nodes }
 }
@@ -136,18 +148,34 @@ class RawReader {
         }
       },
       close: (error) => {
-        this.#done.reject(weirError('NETWORK_EXCEPTION', `the stream from ${peer.address} ended: `
-          + (error?.message ?? 'the broker ended it')))
+        this.#done.reject(
+          weirError(
+            'NETWORK_EXCEPTION',
+            `the stream from ${peer.address} ended: ` + (error?.message ?? 'the broker ended it')
+          )
+        )
       }
     })
     stream.send({ open: { form: FORM_BATCHES, creditBytes: CREDIT_BYTES } })
     for (const partition of reading.wanted) {
-      stream.send({ subscribe: { subscription: partition + 1, partition: {
-        topic: topic.name, partition, offset: reading.startOf.get(partition)!, leaderEpoch: -1, maxBytes: 0 } } })
+      stream.send({
+        subscribe: {
+          subscription: partition + 1,
+          partition: {
+            topic: topic.name,
+            partition,
+            offset: reading.startOf.get(partition)!,
+            leaderEpoch: -1,
+            maxBytes: 0
+          }
+        }
+      })
     }
   }
 
-  get done(): Promise<void> { return this.#done.promise }
+  get done(): Promise<void> {
+    return this.#done.promise
+  }
 
   /** Returns the bytes received. */
   #take({ partitions }: FetchStreamResponse): number {

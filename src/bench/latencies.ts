@@ -16,7 +16,9 @@ export class Latencies {
   #values = new Float64Array(INITIAL_CAPACITY)
   #count = 0
 
-  get count(): number { return this.#count }
+  get count(): number {
+    return this.#count
+  }
 
   /** Milliseconds. */
   add(ms: number): void {
@@ -37,4 +39,6 @@ export class Latencies {
 }
 
 /** Rounds to two decimals. */
-export function rounded(value: number): number { return Math.round(value * 100) / 100 }
+export function rounded(value: number): number {
+  return Math.round(value * 100) / 100
+}

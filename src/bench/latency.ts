@@ -35,7 +35,11 @@ export function benchLatency(context: BenchContext, load: Load, rate: number): P
   return withTopic(context, load, async (topic) => {
     const consumer = context.weir.consumer({ topics: [topic.name], from: 'end' })
     const producer = context.weir.producer({
-      acks: load.acks, compression: load.compression, batchBytes: load.batchBytes, lingerMs: load.lingerMs })
+      acks: load.acks,
+      compression: load.compression,
+      batchBytes: load.batchBytes,
+      lingerMs: load.lingerMs
+    })
     try {
       await positioned(context, consumer, topic)
       await nodeFigures(context)
@@ -94,18 +98,27 @@ class FixedRate {
     await received
     if (this.#failure !== undefined) throw this.#failure
     return {
-      topic: this.#topic.name, rate: this.#rate, records: sent, ms, produceMs: this.#produce.percentiles(),
-      consumeMs: this.#consume.percentiles(), nodes: await nodeFigures(this.#context)
+      topic: this.#topic.name,
+      rate: this.#rate,
+      records: sent,
+      ms,
+      produceMs: this.#produce.percentiles(),
+      consumeMs: this.#consume.percentiles(),
+      nodes: await nodeFigures(this.#context)
     }
   }
 
   /** When a record is due, ms after the start. */
-  #delayMs(number: number): number { return number * 1000 / this.#rate }
-  #dueMs(number: number): number { return this.#begunMs + this.#delayMs(number) }
+  #delayMs(number: number): number {
+    return (number * 1000) / this.#rate
+  }
+  #dueMs(number: number): number {
+    return this.#begunMs + this.#delayMs(number)
+  }
 
   async #send(producer: Producer): Promise<number> {
     const { clock, timers, signal } = this.#context
-    const total = Math.min(this.#load.records, Math.ceil(this.#load.durationMs * this.#rate / 1000))
+    const total = Math.min(this.#load.records, Math.ceil((this.#load.durationMs * this.#rate) / 1000))
     let number = 0
     while (number < total && this.#failure === undefined && !signal.aborted) {
       const nowMs = clock.monotonicMs()
@@ -125,7 +138,10 @@ class FixedRate {
         this.#acknowledged++
         this.#note(this.#produce, number, clock.monotonicMs())
       },
-      (error: WeirError) => { this.#failure ??= error })
+      (error: WeirError) => {
+        this.#failure ??= error
+      }
+    )
   }
 
   #note(latencies: Latencies, number: number, nowMs: number): void {

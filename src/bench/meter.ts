@@ -34,8 +34,12 @@ export class Meter {
     this.#lastMs = this.#begunMs
   }
 
-  get records(): number { return this.#records }
-  get elapsedMs(): number { return this.#clock.monotonicMs() - this.#begunMs }
+  get records(): number {
+    return this.#records
+  }
+  get elapsedMs(): number {
+    return this.#clock.monotonicMs() - this.#begunMs
+  }
 
   count(records: number, bytes: number): void {
     this.#records += records
@@ -54,12 +58,16 @@ export class Meter {
   /** The rates up to the last `tick`. */
   rates(): Rates {
     const ms = this.#lastMs - this.#begunMs
-    const from = this.#warm !== undefined && this.#warm.atMs < this.#lastMs ? this.#warm
-      : { records: 0, bytes: 0, atMs: this.#begunMs }
+    const from =
+      this.#warm !== undefined && this.#warm.atMs < this.#lastMs
+        ? this.#warm
+        : { records: 0, bytes: 0, atMs: this.#begunMs }
     const seconds = (this.#lastMs - from.atMs) / 1000
     const perSecond = (amount: number, over: number) => (over > 0 ? amount / over : 0)
     return {
-      records: this.#records, bytes: this.#bytes, ms: Math.round(ms),
+      records: this.#records,
+      bytes: this.#bytes,
+      ms: Math.round(ms),
       wholeRecordsPerSecond: Math.round(perSecond(this.#records, ms / 1000)),
       recordsPerSecond: Math.round(perSecond(this.#records - from.records, seconds)),
       mbPerSecond: rounded(perSecond(this.#bytes - from.bytes, seconds) / MB)

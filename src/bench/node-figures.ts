@@ -23,11 +23,14 @@ export interface Cost {
 
 /** Leaves out nodes that do not answer. */
 export async function nodeFigures(context: BenchContext): Promise<readonly NodeFigures[]> {
-  const nodes = context.nodes ?? (await context.weir.admin.describeCluster()).brokers
-    .filter(({ httpAddress }) => httpAddress !== '')
-    .map(({ id, httpAddress }) => ({ name: `broker ${id}`, http: httpAddress }))
+  const nodes =
+    context.nodes ??
+    (await context.weir.admin.describeCluster()).brokers
+      .filter(({ httpAddress }) => httpAddress !== '')
+      .map(({ id, httpAddress }) => ({ name: `broker ${id}`, http: httpAddress }))
   const found = await Promise.allSettled(
-    nodes.map(async ({ name, http }) => figuresOf(name, await context.scrape(http))))
+    nodes.map(async ({ name, http }) => figuresOf(name, await context.scrape(http)))
+  )
   return found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
 }
 
@@ -36,8 +39,10 @@ export function figuresOf(node: string, metrics: string): NodeFigures {
     node,
     cpuSeconds: sample(metrics, 'weir_process_cpu_seconds_total'),
     rssBytes: sample(metrics, 'weir_process_resident_memory_bytes'),
-    loopDelayP99Ms: Math.max(0, rounded(sample(metrics, 'weir_nodejs_eventloop_lag_p99_seconds') * 1000
-      - LOOP_SAMPLING_MS))
+    loopDelayP99Ms: Math.max(
+      0,
+      rounded(sample(metrics, 'weir_nodejs_eventloop_lag_p99_seconds') * 1000 - LOOP_SAMPLING_MS)
+    )
   }
 }
 
@@ -48,8 +53,12 @@ function sample(metrics: string, name: string): number {
 }
 
 /** Starts measuring CPU time. Call the function returned to stop and get the cost. */
-export async function costOf(context: BenchContext): Promise<(bytes: number) => Promise<{
-  readonly cost: Cost; readonly nodes: readonly NodeFigures[] }>> {
+export async function costOf(context: BenchContext): Promise<
+  (bytes: number) => Promise<{
+    readonly cost: Cost
+    readonly nodes: readonly NodeFigures[]
+  }>
+> {
   const before = await nodeFigures(context)
   const ownBefore = context.ownCpuSeconds()
   return async (bytes) => {

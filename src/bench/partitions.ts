@@ -19,8 +19,14 @@ export interface PartitionsReport {
 
 /** Rejects with WeirError, after deleting the topic if it was created. */
 export async function benchPartitions(
-  context: BenchContext, partitions: number, replicationFactor: number): Promise<PartitionsReport> {
-  const { clock, weir: { admin } } = context
+  context: BenchContext,
+  partitions: number,
+  replicationFactor: number
+): Promise<PartitionsReport> {
+  const {
+    clock,
+    weir: { admin }
+  } = context
   const name = `weir-bench-${context.random.id().slice(0, NAME_DIGITS)}`
   const begunMs = clock.monotonicMs()
   await admin.createTopic({ name, partitions, replicationFactor, configs: { 'file.delete.delay.ms': '0' } })
@@ -37,7 +43,10 @@ export async function benchPartitions(
     await admin.deleteTopic(name)
   }
   return {
-    partitions, replicationFactor, createMs: rounded(createMs), ledMs: rounded(ledMs),
+    partitions,
+    replicationFactor,
+    createMs: rounded(createMs),
+    ledMs: rounded(ledMs),
     deleteMs: rounded(clock.monotonicMs() - deletingMs)
   }
 }

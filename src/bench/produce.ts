@@ -30,8 +30,12 @@ export interface ProduceReport extends Rates {
 export function benchProduce(context: BenchContext, load: Load): Promise<ProduceReport> {
   return withTopic(context, load, async (topic) => {
     const producer = context.weir.producer({
-      acks: load.acks, compression: load.compression, batchBytes: load.batchBytes, lingerMs: load.lingerMs,
-      maxBufferedBytes: BUFFER_BYTES })
+      acks: load.acks,
+      compression: load.compression,
+      batchBytes: load.batchBytes,
+      lingerMs: load.lingerMs,
+      maxBufferedBytes: BUFFER_BYTES
+    })
     try {
       const endCost = await costOf(context)
       const { rates, latencyMs } = await new LoadGenerator(context, load, topic, producer).run()
@@ -51,8 +55,12 @@ class LoadGenerator {
   readonly #meter: Meter
   readonly #latencies = new Latencies()
   readonly #openMax: number
-  readonly #acked = () => { this.#answered() }
-  readonly #refused = (error: WeirError) => { this.#fail(error) }
+  readonly #acked = () => {
+    this.#answered()
+  }
+  readonly #refused = (error: WeirError) => {
+    this.#fail(error)
+  }
   #sent = 0
   #capacity: Deferred<void> | undefined
   #failure: WeirError | undefined
@@ -110,7 +118,9 @@ class LoadGenerator {
   }
 
   #nextTurn(): Promise<void> {
-    return new Promise((resolve) => { this.#context.timers.soon(resolve) })
+    return new Promise((resolve) => {
+      this.#context.timers.soon(resolve)
+    })
   }
 
   #untilCapacity(): Promise<void> {

@@ -35,11 +35,13 @@ export async function rawFill(context: BenchContext, load: Load, topic: BenchTop
   const run = new Run(context, load)
   const peers: Peer[] = []
   try {
-    await Promise.all([...led].map(([address, partitions]) => {
-      const peer = context.network.dial(address)
-      peers.push(peer)
-      return new Sender(run, peer, topic.name, partitions).done
-    }))
+    await Promise.all(
+      [...led].map(([address, partitions]) => {
+        const peer = context.network.dial(address)
+        peers.push(peer)
+        return new Sender(run, peer, topic.name, partitions).done
+      })
+    )
   } finally {
     for (const peer of peers) peer.close()
   }
@@ -47,7 +49,13 @@ export async function rawFill(context: BenchContext, load: Load, topic: BenchTop
   const rates = run.meter.rates()
   const { cost, nodes } = await endCost(rates.bytes)
   return {
-    path: 'raw', topic: topic.name, ...rates, latencyMs: run.latencies.percentiles(), cpuSecondsPerGb: cost, nodes }
+    path: 'raw',
+    topic: topic.name,
+    ...rates,
+    latencyMs: run.latencies.percentiles(),
+    cpuSecondsPerGb: cost,
+    nodes
+  }
 }
 
 /** State shared by the senders of one run. */
@@ -63,21 +71,28 @@ class Run {
   constructor(context: BenchContext, load: Load) {
     this.context = context
     this.load = load
-    this.recordsOfBatch = Math.max(1, Math.floor(
-      (load.batchBytes - BATCH_OVERHEAD_BYTES) / (load.recordBytes + RECORD_OVERHEAD_BYTES)))
+    this.recordsOfBatch = Math.max(
+      1,
+      Math.floor((load.batchBytes - BATCH_OVERHEAD_BYTES) / (load.recordBytes + RECORD_OVERHEAD_BYTES))
+    )
     const values = randomValues(context.random, load.recordBytes)
     const timestamp = context.clock.wallMs()
     this.batch = buildBatch(
       Array.from({ length: this.recordsOfBatch }, (_, index) => ({
-        key: null, value: values[index % values.length]!, headers: [], timestamp })),
-      { codec: codecByName(load.compression) })
+        key: null,
+        value: values[index % values.length]!,
+        headers: [],
+        timestamp
+      })),
+      { codec: codecByName(load.compression) }
+    )
     this.meter = new Meter(context.clock, load)
   }
 
   /** True when another request of `batches` batches may be sent; it then counts as sent. */
   take(batches: number): boolean {
-    if (this.context.signal.aborted || this.#asked >= this.load.records
-      || this.meter.elapsedMs >= this.load.durationMs) return false
+    if (this.context.signal.aborted || this.#asked >= this.load.records || this.meter.elapsedMs >= this.load.durationMs)
+      return false
     this.#asked += batches * this.recordsOfBatch
     return true
   }
@@ -103,12 +118,18 @@ class Sender {
   constructor(run: Run, peer: Peer, topic: string, partitions: readonly number[]) {
     this.#run = run
     this.#request = {
-      acks: ACKS[run.load.acks], timeoutMs: REQUEST_TIMEOUT_MS,
-      partitions: partitions.map((partition) => ({ topic, partition, batch: run.batch, leaderEpoch: -1 })) }
+      acks: ACKS[run.load.acks],
+      timeoutMs: REQUEST_TIMEOUT_MS,
+      partitions: partitions.map((partition) => ({ topic, partition, batch: run.batch, leaderEpoch: -1 }))
+    }
     this.#stream = peer.open(methods.data.produceStream)
     this.#stream.handle({
-      message: (response) => { this.#answer(response) },
-      end: () => { this.#end() },
+      message: (response) => {
+        this.#answer(response)
+      },
+      end: () => {
+        this.#end()
+      },
       close: (error) => {
         if (error === undefined || this.#ended) this.#done.resolve()
         else this.#done.reject(weirError('NETWORK_EXCEPTION', `the stream to ${peer.address} ended: ${error.message}`))
@@ -117,7 +138,9 @@ class Sender {
     for (let count = 0; count < IN_FLIGHT; count++) this.#next()
   }
 
-  get done(): Promise<void> { return this.#done.promise }
+  get done(): Promise<void> {
+    return this.#done.promise
+  }
 
   #next(): void {
     if (this.#run.take(this.#request.partitions.length)) {

@@ -14,7 +14,10 @@ export interface BenchTopic {
 
 /** Calls `run` with a topic whose partitions all have a leader. */
 export async function withTopic<T>(
-  context: BenchContext, load: Load, run: (topic: BenchTopic) => Promise<T>): Promise<T> {
+  context: BenchContext,
+  load: Load,
+  run: (topic: BenchTopic) => Promise<T>
+): Promise<T> {
   const { admin } = context.weir
   if (load.topic !== undefined) {
     const { partitions } = await admin.describeTopic(load.topic)
@@ -23,9 +26,12 @@ export async function withTopic<T>(
   const name = `weir-bench-${context.random.id().slice(0, NAME_DIGITS)}`
   const { partitions, replicationFactor, flushMode } = load
   await admin.createTopic({
-    name, partitions, replicationFactor,
+    name,
+    partitions,
+    replicationFactor,
     configs: {
-      'min.insync.replicas': String(Math.min(2, replicationFactor)), 'flush.mode': flushMode,
+      'min.insync.replicas': String(Math.min(2, replicationFactor)),
+      'flush.mode': flushMode,
       // Nobody needs the files after the benchmark.
       'file.delete.delay.ms': '0'
     }
@@ -41,12 +47,14 @@ export async function withTopic<T>(
 /** Address of a broker -> the partitions it leads. Throws LEADER_NOT_AVAILABLE. */
 export async function leaderAddresses(context: BenchContext, topic: string): Promise<ReadonlyMap<string, number[]>> {
   const [{ partitions }, { brokers }] = await Promise.all([
-    context.weir.admin.describeTopic(topic), context.weir.admin.describeCluster()])
+    context.weir.admin.describeTopic(topic),
+    context.weir.admin.describeCluster()
+  ])
   const led = new Map<string, number[]>()
   for (const { partition, leader } of partitions) {
     const address = brokers.find(({ id }) => id === leader)?.address
     if (address === undefined) throw weirError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader now`)
-    led.set(address, [...led.get(address) ?? [], partition])
+    led.set(address, [...(led.get(address) ?? []), partition])
   }
   return led
 }

@@ -10,16 +10,23 @@ export interface SettingChanges {
   readonly dryRun?: boolean
 }
 
-export async function alterSettings(run: CommandRun, { name, scope }: ConfigResource, changes: SettingChanges):
-  Promise<void> {
+export async function alterSettings(
+  run: CommandRun,
+  { name, scope }: ConfigResource,
+  changes: SettingChanges
+): Promise<void> {
   const { set = {}, unset = [], dryRun = false } = changes
   if (Object.keys(set).length + unset.length === 0) throw new UsageError('nothing to change', 'give --set or --unset')
   const both = unset.find((key) => Object.hasOwn(set, key))
   if (both !== undefined) throw new UsageError(`${both} is both set and unset`)
   const { admin } = await run.connect()
   await admin.alterConfigs({ scope, name }, { set, unset, validateOnly: dryRun })
-  await run.print({ name, set, unset, dryRun }, () => [
-    `${dryRun ? 'would change' : 'changed'} ${name === '' ? 'all brokers' : `${scope} ${name}`}`,
-    ...Object.entries(set).map(([key, value]) => `  ${key} = ${value}`),
-    ...unset.map((key) => `  ${key} = default`), ''].join('\n'))
+  await run.print({ name, set, unset, dryRun }, () =>
+    [
+      `${dryRun ? 'would change' : 'changed'} ${name === '' ? 'all brokers' : `${scope} ${name}`}`,
+      ...Object.entries(set).map(([key, value]) => `  ${key} = ${value}`),
+      ...unset.map((key) => `  ${key} = default`),
+      ''
+    ].join('\n')
+  )
 }

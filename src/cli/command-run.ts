@@ -65,7 +65,10 @@ interface Globals {
 }
 
 /** What the user has given, and not the program by default. */
-interface Given { readonly timeout: boolean; readonly bootstrap: boolean }
+interface Given {
+  readonly timeout: boolean
+  readonly bootstrap: boolean
+}
 
 interface ConnectionOptions extends Pick<ConnectOptions, 'lazy'> {
   /** Keeps trying when nothing listens yet, as with --timeout. */
@@ -79,9 +82,17 @@ interface ConnectionOptions extends Pick<ConnectOptions, 'lazy'> {
 function withEscaping(io: ProcessIo): ProcessIo {
   return {
     ...io,
-    out: (text) => io.out(typeof text === 'string' ? printableLines(text)
-      : io.isOutTerminal ? printableLines(Buffer.from(text).toString()) : text),
-    note: (text) => { io.note(printableLines(text)) },
+    out: (text) =>
+      io.out(
+        typeof text === 'string'
+          ? printableLines(text)
+          : io.isOutTerminal
+            ? printableLines(Buffer.from(text).toString())
+            : text
+      ),
+    note: (text) => {
+      io.note(printableLines(text))
+    },
     ask: (question) => io.ask(printableLines(question))
   }
 }
@@ -99,15 +110,18 @@ export class CommandLine {
    * Makes the action of a command from `execute`, which gets the run, then the arguments and options of the command. It
    * resolves with the exit code (default: done); an error becomes an exit code, too.
    */
-  action(execute: (run: CommandRun, ...args: never[]) => Promise<ExitCode | void>):
-    (...args: unknown[]) => Promise<void> {
+  action(
+    execute: (run: CommandRun, ...args: never[]) => Promise<ExitCode | void>
+  ): (...args: unknown[]) => Promise<void> {
     return async (...args) => {
       const command = args.at(-1) as Command
       const sourceOf = (name: string) => command.getOptionValueSourceWithGlobals(name)
       const run = new CommandRun(this.io, command.optsWithGlobals<Globals>(), {
-        timeout: sourceOf('timeout') === 'cli', bootstrap: sourceOf('bootstrap') !== 'default' })
+        timeout: sourceOf('timeout') === 'cli',
+        bootstrap: sourceOf('bootstrap') !== 'default'
+      })
       try {
-        this.exitCode = await execute(run, ...args.slice(0, -1) as never[]) ?? EXIT.done
+        this.exitCode = (await execute(run, ...(args.slice(0, -1) as never[]))) ?? EXIT.done
       } catch (error) {
         this.exitCode = await run.fail(error)
       } finally {
@@ -151,7 +165,9 @@ export class CommandRun {
     return this.#given.bootstrap ? { ...file, bootstrap } : file
   }
 
-  get json(): boolean { return this.format === 'json' }
+  get json(): boolean {
+    return this.format === 'json'
+  }
 
   /**
    * Connects once per run; `close` ends the connection. Rejects with WeirError when no node answers in time, and at
@@ -167,13 +183,19 @@ export class CommandRun {
     // With --timeout it may not run yet.
     const why = this.#given.timeout || mayBeStarting ? undefined : await this.io.whyUnreachable(access.bootstrap)
     if (why !== undefined) {
-      throw weirError('NETWORK_EXCEPTION', why, '`weir up` starts a cluster on this machine, --bootstrap names '
-        + 'another; --timeout 30s waits for one that still starts')
+      throw weirError(
+        'NETWORK_EXCEPTION',
+        why,
+        '`weir up` starts a cluster on this machine, --bootstrap names ' +
+          'another; --timeout 30s waits for one that still starts'
+      )
     }
     // The timeout is for the cluster, so it starts after our own code is loaded.
     await this.io.loadSdk()
-    return this.within(this.io.connect({ ...access, timeoutMs: this.timeoutMs, ...options }),
-      () => `none of ${access.bootstrap.join(', ')} answered`)
+    return this.within(
+      this.io.connect({ ...access, timeoutMs: this.timeoutMs, ...options }),
+      () => `none of ${access.bootstrap.join(', ')} answered`
+    )
   }
 
   async close(): Promise<void> {
@@ -186,10 +208,17 @@ export class CommandRun {
   within<T>(promise: Promise<T>, what: () => string): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
-        reject(weirError('REQUEST_TIMED_OUT', `${what()} within ${this.timeoutMs} ms`,
-          'check --bootstrap, or allow more time with --timeout; a cluster with TLS needs --client'))
+        reject(
+          weirError(
+            'REQUEST_TIMED_OUT',
+            `${what()} within ${this.timeoutMs} ms`,
+            'check --bootstrap, or allow more time with --timeout; a cluster with TLS needs --client'
+          )
+        )
       }, this.timeoutMs)
-      promise.then(resolve, reject).finally(() => { clearTimeout(timer) })
+      promise.then(resolve, reject).finally(() => {
+        clearTimeout(timer)
+      })
     })
   }
 
@@ -199,7 +228,9 @@ export class CommandRun {
   }
 
   /** Reports progress or a warning as one line on stderr, in both formats. */
-  note(text: string): void { this.io.note(`${printable(text)}\n`) }
+  note(text: string): void {
+    this.io.note(`${printable(text)}\n`)
+  }
 
   /**
    * Asks before something that cannot be undone. Resolves with true to go on. Throws UsageError when there is no

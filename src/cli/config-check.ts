@@ -19,9 +19,14 @@ export async function checkConfigFile(run: CommandRun, file: string, kind?: Node
       const key = lookup(TABLES[node], name)
       return { key: name, value: formatValue(config[name]!), unit: key?.type === 'int' ? key.unit : null, line }
     })
-    await run.print({ file, node, settings }, () => (
-      `as a ${node} reads it; what is not here has its default\n\n${table(['line', 'setting', 'value'],
-        settings.map(({ key, value, unit, line }) => [line, key, valueText(value, unit)]))}`))
+    await run.print(
+      { file, node, settings },
+      () =>
+        `as a ${node} reads it; what is not here has its default\n\n${table(
+          ['line', 'setting', 'value'],
+          settings.map(({ key, value, unit, line }) => [line, key, valueText(value, unit)])
+        )}`
+    )
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     throw new UsageError(error.message, '`weir config list` shows every setting')
@@ -36,11 +41,14 @@ function valueText(value: string, unit: string | null): string {
 /** A file that fits both is a controller's when it listens on the port that `controllers` gives to its id. */
 function likelyKind(file: string): NodeKind {
   const entries = new Map(readConfigFile(file).map(({ name, text }) => [name, text]))
-  const only = (own: KeyTable, other: KeyTable) => (
-    [...entries.keys()].some((name) => lookup(own, name) !== undefined && lookup(other, name) === undefined))
+  const only = (own: KeyTable, other: KeyTable) =>
+    [...entries.keys()].some((name) => lookup(own, name) !== undefined && lookup(other, name) === undefined)
   if (only(BROKER_KEYS, CONTROLLER_KEYS)) return 'broker'
   if (only(CONTROLLER_KEYS, BROKER_KEYS)) return 'controller'
   const port = /:\d+$/.exec(entries.get('listen') ?? '')?.[0] ?? ''
-  const own = entries.get('controllers')?.split(',').find((one) => one.trim().startsWith(`${entries.get('node.id')}@`))
+  const own = entries
+    .get('controllers')
+    ?.split(',')
+    .find((one) => one.trim().startsWith(`${entries.get('node.id')}@`))
   return port !== '' && own?.trim().endsWith(port) === true ? 'controller' : 'broker'
 }

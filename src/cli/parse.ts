@@ -19,7 +19,12 @@ export function fileError(path: string, error: unknown): unknown {
   return new UsageError(`${path} cannot be used: ${error.message}`)
 }
 
-const UNIT_MS: ReadonlyMap<string, number> = new Map([['ms', 1], ['s', 1000], ['m', 60_000], ['h', 3_600_000]])
+const UNIT_MS: ReadonlyMap<string, number> = new Map([
+  ['ms', 1],
+  ['s', 1000],
+  ['m', 60_000],
+  ['h', 3_600_000]
+])
 const DAY_MS = 24 * 3_600_000
 const MAX = Number.MAX_SAFE_INTEGER
 
@@ -33,7 +38,10 @@ export function parseDuration(text: string): number {
 
 /** `host:port,…`; IPv6 hosts in brackets. */
 export function parseAddresses(text: string): readonly string[] {
-  const addresses = text.split(',').map((part) => part.trim()).filter((part) => part !== '')
+  const addresses = text
+    .split(',')
+    .map((part) => part.trim())
+    .filter((part) => part !== '')
   const wrong = addresses.find((address) => {
     const match = /^(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/.exec(address)
     return match === null || Number(match[1]) < 1 || Number(match[1]) > 65_535
@@ -103,8 +111,10 @@ export function parseTime(text: string): number {
   const [, day = '', time = '00:00', zone = 'Z'] = DAY_AND_TIME.exec(text) ?? []
   const ms = isDay(day) ? msOf(`${day}T${time}`, zone) : NaN
   if (ms >= 0) return ms
-  throw new UsageError(`${quoted(text)} is no time`,
-    'milliseconds since 1970, or like 2026-01-31T08:00:00Z, with a zone like +01:00, local or Europe/Berlin')
+  throw new UsageError(
+    `${quoted(text)} is no time`,
+    'milliseconds since 1970, or like 2026-01-31T08:00:00Z, with a zone like +01:00, local or Europe/Berlin'
+  )
 }
 
 /** `Date` takes 30 February for 2 March. */

@@ -31,15 +31,25 @@ export function processIo(): ProcessIo {
     context: currentContext,
     whyUnreachable,
     onInterrupt: (stop, withParent) => {
-      if (withParent !== undefined && PARENT_PIPE_VARIABLE in process.env) onParentGone(() => { stop('parent') })
-      return onEndSignals(stop, () => { process.exit(INTERRUPTED) })
+      if (withParent !== undefined && PARENT_PIPE_VARIABLE in process.env)
+        onParentGone(() => {
+          stop('parent')
+        })
+      return onEndSignals(stop, () => {
+        process.exit(INTERRUPTED)
+      })
     },
     nowMs: () => performance.now(),
-    sleep: (ms) => new Promise((resolve) => { setTimeout(resolve, ms) })
+    sleep: (ms) =>
+      new Promise((resolve) => {
+        setTimeout(resolve, ms)
+      })
   }
 }
 
-function loadSdk() { return import('../client/index.ts') }
+function loadSdk() {
+  return import('../client/index.ts')
+}
 
 /** Rejects with WeirError when stdout takes nothing more, as on a full disk. */
 async function out(text: string | Uint8Array): Promise<void> {

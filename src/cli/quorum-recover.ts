@@ -17,44 +17,82 @@ const MAY_BE_LOST = [
   'new topics, new partitions and moves of replicas: brokers keep their records in directories that end with -stray',
   'settings: an earlier retention or cleanup policy holds again, and deletes records',
   'users, passwords, permissions and quotas: what was revoked is allowed again',
-  'deletions of topics: these come back empty']
+  'deletions of topics: these come back empty'
+]
 
-export interface RecoverOptions { readonly config?: string; readonly yes?: boolean; readonly dryRun?: boolean }
+export interface RecoverOptions {
+  readonly config?: string
+  readonly yes?: boolean
+  readonly dryRun?: boolean
+}
 
 export async function recover(run: CommandRun, options: RecoverOptions): Promise<void> {
   const config = readConfig(options.config)
   const { 'node.id': nodeId, 'cluster.id': clusterId, 'data.dir': dir } = config
-  const { image, ...result } = await recoverQuorum({
-    dir, nodeId, clusterId, votersHash: votersHash(config.controllers.map(({ id }) => id)),
-    disk: nodeDisk(), openKeyValueStore: levelStore, timers: systemTimers(), random: systemRandom(),
-    logger: createLogger({ level: 'warn', destination: { write: run.io.note } })
-  }, Date.now(), async (plan) => {
-    if (run.json) run.io.note(planText(config, plan))
-    else await run.io.out(planText(config, plan))
-    return options.dryRun !== true && run.confirm(
-      `this makes controller ${nodeId} the seed of a new quorum, and gives up the data of all others`, options.yes)
-  })
-  await run.print({
-    clusterId, nodeId, dir, ...result, brokers: [...image.brokers.keys()],
-    topics: [...image.topicIdByName.keys()].sort(), mayBeLost: MAY_BE_LOST
-  }, () => (!result.recovered ? '' : `
+  const { image, ...result } = await recoverQuorum(
+    {
+      dir,
+      nodeId,
+      clusterId,
+      votersHash: votersHash(config.controllers.map(({ id }) => id)),
+      disk: nodeDisk(),
+      openKeyValueStore: levelStore,
+      timers: systemTimers(),
+      random: systemRandom(),
+      logger: createLogger({ level: 'warn', destination: { write: run.io.note } })
+    },
+    Date.now(),
+    async (plan) => {
+      if (run.json) run.io.note(planText(config, plan))
+      else await run.io.out(planText(config, plan))
+      return (
+        options.dryRun !== true &&
+        run.confirm(
+          `this makes controller ${nodeId} the seed of a new quorum, and gives up the data of all others`,
+          options.yes
+        )
+      )
+    }
+  )
+  await run.print(
+    {
+      clusterId,
+      nodeId,
+      dir,
+      ...result,
+      brokers: [...image.brokers.keys()],
+      topics: [...image.topicIdByName.keys()].sort(),
+      mayBeLost: MAY_BE_LOST
+    },
+    () =>
+      !result.recovered
+        ? ''
+        : `
 controller ${nodeId} is the seed of a new quorum, which begins at index ${result.recoveryEpoch}
   1. stop the brokers and all other controllers
   2. start this controller, and all others with an empty data.dir
   3. repeat the changes of settings and permissions that were lost
   4. start all brokers
-`))
+`
+  )
 }
 
 function planText(config: ControllerConfig, { image, lastIndex, lastTerm }: RecoveryPlan): string {
   const names = [...image.topicIdByName.keys()].sort()
   const more = names.length > TOPICS_SHOWN ? ` and ${names.length - TOPICS_SHOWN} more (--format json names all)` : ''
-  return facts([
-    ['cluster', image.clusterId], ['controller', config['node.id']], ['data.dir', config['data.dir']],
-    ['last index', lastIndex], ['last term', lastTerm], ['brokers', [...image.brokers.keys()].join(', ') || 'none'],
-    ['topics', names.slice(0, TOPICS_SHOWN).join(', ') + more || 'none']])
-    + `\nChanges after index ${lastIndex} are lost. There were some if /status of a broker has a higher `
-    + `metadataOffset. They may be:\n${MAY_BE_LOST.map((text) => `  - ${text}\n`).join('')}`
+  return (
+    facts([
+      ['cluster', image.clusterId],
+      ['controller', config['node.id']],
+      ['data.dir', config['data.dir']],
+      ['last index', lastIndex],
+      ['last term', lastTerm],
+      ['brokers', [...image.brokers.keys()].join(', ') || 'none'],
+      ['topics', names.slice(0, TOPICS_SHOWN).join(', ') + more || 'none']
+    ]) +
+    `\nChanges after index ${lastIndex} are lost. There were some if /status of a broker has a higher ` +
+    `metadataOffset. They may be:\n${MAY_BE_LOST.map((text) => `  - ${text}\n`).join('')}`
+  )
 }
 
 function readConfig(file: string | undefined): ControllerConfig {

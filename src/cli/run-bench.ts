@@ -33,44 +33,77 @@ export async function benchFetchCommand(run: CommandRun, load: Load, raw: boolea
 }
 
 export async function benchLatencyCommand(run: CommandRun, load: Load, rate: number): Promise<void> {
-  const total = Math.min(load.records, load.durationMs * rate / 1000)
+  const total = Math.min(load.records, (load.durationMs * rate) / 1000)
   await onCluster(run, total, async (context) => {
     const report = await benchLatency(context, load, rate)
-    await run.print({ bench: 'latency', ...loadDocument(load), ...report }, () => facts([
-      ['records', `${report.records} in ${report.ms} ms`],
-      ['due to acknowledged', percentilesText(report.produceMs)],
-      ['due to consumed', percentilesText(report.consumeMs)],
-      ...report.nodes.map(({ node, loopDelayP99Ms }) => [`${node} event loop`, `p99 ${loopDelayP99Ms} ms`] as const)]))
+    await run.print({ bench: 'latency', ...loadDocument(load), ...report }, () =>
+      facts([
+        ['records', `${report.records} in ${report.ms} ms`],
+        ['due to acknowledged', percentilesText(report.produceMs)],
+        ['due to consumed', percentilesText(report.consumeMs)],
+        ...report.nodes.map(({ node, loopDelayP99Ms }) => [`${node} event loop`, `p99 ${loopDelayP99Ms} ms`] as const)
+      ])
+    )
   })
 }
 
 export async function benchPartitionsCommand(
-  run: CommandRun, partitions: number, replicationFactor: number): Promise<void> {
+  run: CommandRun,
+  partitions: number,
+  replicationFactor: number
+): Promise<void> {
   await onCluster(run, partitions, async (context) => {
     const report = await benchPartitions(context, partitions, replicationFactor)
-    await run.print({ bench: 'partitions', ...report }, () => facts([
-      ['partitions', report.partitions], ['replicas of each', report.replicationFactor],
-      ['committed after', `${report.createMs} ms`], ['all led after', `${report.ledMs} ms`],
-      ['deleted in', `${report.deleteMs} ms`]]))
+    await run.print({ bench: 'partitions', ...report }, () =>
+      facts([
+        ['partitions', report.partitions],
+        ['replicas of each', report.replicationFactor],
+        ['committed after', `${report.createMs} ms`],
+        ['all led after', `${report.ledMs} ms`],
+        ['deleted in', `${report.deleteMs} ms`]
+      ])
+    )
   })
 }
 
 async function onCluster(
-  run: CommandRun, total: number, bench: (context: BenchContext) => Promise<void>): Promise<void> {
+  run: CommandRun,
+  total: number,
+  bench: (context: BenchContext) => Promise<void>
+): Promise<void> {
   const { io } = run
   const timeoutMs = Math.max(run.timeoutMs, TIMEOUT_MS_MIN)
   await io.loadSdk()
-  const weir = await run.within(io.connect({ ...run.access, timeoutMs }),
-    () => `none of ${run.access.bootstrap.join(', ')} answered`)
+  const weir = await run.within(
+    io.connect({ ...run.access, timeoutMs }),
+    () => `none of ${run.access.bootstrap.join(', ')} answered`
+  )
   const stop = new AbortController()
-  const forget = io.onInterrupt(() => { stop.abort() })
+  const forget = io.onInterrupt(() => {
+    stop.abort()
+  })
   const progress = await startProgress({
-    total: Number.isFinite(total) ? total : undefined, what: 'bench', show: (done) => `${done} done`,
-    terminal: io.bars, nowMs: io.nowMs, write: io.note })
+    total: Number.isFinite(total) ? total : undefined,
+    what: 'bench',
+    show: (done) => `${done} done`,
+    terminal: io.bars,
+    nowMs: io.nowMs,
+    write: io.note
+  })
   try {
     await bench({
-      weir, clock: systemClock(), timers: systemTimers(), random: systemRandom(), network: grpcNetwork(),
-      ownCpuSeconds, scrape, signal: stop.signal, onProgress: (done) => { progress.update(done) } })
+      weir,
+      clock: systemClock(),
+      timers: systemTimers(),
+      random: systemRandom(),
+      network: grpcNetwork(),
+      ownCpuSeconds,
+      scrape,
+      signal: stop.signal,
+      onProgress: (done) => {
+        progress.update(done)
+      }
+    })
   } finally {
     forget()
     progress.stop()
@@ -92,16 +125,20 @@ function loadDocument({ records: _records, durationMs, topic: _topic, ...load }:
 
 function rateText(report: FetchReport | ProduceReport): string {
   return facts([
-    ['topic', report.topic], ['records', `${report.records} in ${report.ms} ms`],
+    ['topic', report.topic],
+    ['records', `${report.records} in ${report.ms} ms`],
     ['rate', `${report.recordsPerSecond} records/s, ${report.mbPerSecond} MB/s (behind the first quarter)`],
     ['whole run', `${report.wholeRecordsPerSecond} records/s`],
     ...('latencyMs' in report ? [['latency under this load', percentilesText(report.latencyMs)] as const] : []),
-    ...costText(report.cpuSecondsPerGb)])
+    ...costText(report.cpuSecondsPerGb)
+  ])
 }
 
 function costText({ client, nodes }: Cost): readonly (readonly [string, string])[] {
-  return [['CPU of this process', `${client} s/GB`],
-    ...Object.entries(nodes ?? {}).map(([node, seconds]) => [`CPU of ${node}`, `${seconds} s/GB`] as const)]
+  return [
+    ['CPU of this process', `${client} s/GB`],
+    ...Object.entries(nodes ?? {}).map(([node, seconds]) => [`CPU of ${node}`, `${seconds} s/GB`] as const)
+  ]
 }
 
 function percentilesText({ p50, p99, p999, max }: Percentiles): string {

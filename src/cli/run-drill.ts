@@ -21,7 +21,10 @@ import { facts, table } from './output/table.ts'
 
 const MIB = 1024 * 1024
 /** What can be filled without root: memory that few others use, else the volume of temporary files. */
-const PLACES = [{ dir: '/dev/shm', marginBytes: 64 * MIB }, { dir: tmpdir(), marginBytes: 256 * MIB }]
+const PLACES = [
+  { dir: '/dev/shm', marginBytes: 64 * MIB },
+  { dir: tmpdir(), marginBytes: 256 * MIB }
+]
 
 export interface DrillCommandOptions {
   readonly trials: number
@@ -32,8 +35,12 @@ export interface DrillCommandOptions {
 export async function drill(run: CommandRun, name: string, options: DrillCommandOptions): Promise<ExitCode> {
   if (name === 'list') {
     const drills = DRILLS.map(({ name: drillName, about, limitMs }) => ({ name: drillName, about, limitMs }))
-    await run.print({ drills }, () => table(['drill', 'what happens', 'p99 limit, ms'],
-      drills.map(({ name: drillName, about, limitMs }) => [drillName, about, String(limitMs)])))
+    await run.print({ drills }, () =>
+      table(
+        ['drill', 'what happens', 'p99 limit, ms'],
+        drills.map(({ name: drillName, about, limitMs }) => [drillName, about, String(limitMs)])
+      )
+    )
     return EXIT.done
   }
   const report = await onOwnCluster(run, scriptOf(name), options)
@@ -45,9 +52,14 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
 function scriptOf(name: string): DrillScript {
   const script = DRILLS.find((one) => one.name === name)
   if (script !== undefined) return script
-  const near = nearest(DRILLS.map((one) => one.name), name)
-  throw new UsageError(`there is no drill ${name}`,
-    near === undefined ? '`weir drill list` shows them' : `did you mean ${near}?`)
+  const near = nearest(
+    DRILLS.map((one) => one.name),
+    name
+  )
+  throw new UsageError(
+    `there is no drill ${name}`,
+    near === undefined ? '`weir drill list` shows them' : `did you mean ${near}?`
+  )
 }
 
 async function onOwnCluster(run: CommandRun, script: DrillScript, options: DrillCommandOptions): Promise<DrillReport> {
@@ -55,11 +67,22 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
   const proxies = script.isolatesLeader === true ? await BrokerProxies.listen(3) : undefined
   run.note('starting 3 controllers and 3 brokers')
   const stop = new AbortController()
-  const forget = run.io.onInterrupt(() => { stop.abort() }, 'withParent')
+  const forget = run.io.onInterrupt(() => {
+    stop.abort()
+  }, 'withParent')
   const cluster = await LocalCluster.start({
-    controllers: 3, brokers: 3, port: 'free', signal: stop.signal, ...proxies && { advertised: proxies.addresses },
-    ...volume === undefined ? {} : {
-      temporaryRoot: volume.dir, brokerConfig: { 'log.min.free.bytes': String(volume.limitBytes) } } })
+    controllers: 3,
+    brokers: 3,
+    port: 'free',
+    signal: stop.signal,
+    ...(proxies && { advertised: proxies.addresses }),
+    ...(volume === undefined
+      ? {}
+      : {
+          temporaryRoot: volume.dir,
+          brokerConfig: { 'log.min.free.bytes': String(volume.limitBytes) }
+        })
+  })
   proxies?.forwardTo(cluster.brokers)
   const interrupted = new Promise<never>((_resolve, reject) => {
     stop.signal.addEventListener('abort', () => {
@@ -69,17 +92,28 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
   // `Promise.race` below reports the rejection.
   interrupted.catch(noop)
   const progress = await startProgress({
-    total: options.trials, what: script.name, show: (done) => `${done} trials`, terminal: run.io.bars,
-    nowMs: run.io.nowMs, write: run.io.note })
+    total: options.trials,
+    what: script.name,
+    show: (done) => `${done} trials`,
+    terminal: run.io.bars,
+    nowMs: run.io.nowMs,
+    write: run.io.note
+  })
   const onTrial = (trial: number, unavailableMs: number) => {
     progress.update(trial, `${script.flipsBits ? 'repaired after' : 'unavailable'} ${Math.round(unavailableMs)} ms`)
   }
   try {
     run.note(`ready in ${Math.round(cluster.readyMs)} ms; ${options.trials} trials of: ${script.about}`)
     const trials = runTrials(run, {
-      script, ...options, cluster, onTrial, disk: nodeDisk(), ...proxies && { network: proxies },
+      script,
+      ...options,
+      cluster,
+      onTrial,
+      disk: nodeDisk(),
+      ...(proxies && { network: proxies }),
       startMember: (topic, group, report) => startDrillMember(cluster.bootstrap, topic, group, report),
-      ...volume === undefined ? {} : { volume } })
+      ...(volume === undefined ? {} : { volume })
+    })
     return await Promise.race([trials, interrupted])
   } finally {
     forget()
@@ -91,7 +125,8 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
 }
 
 async function runTrials(
-  run: CommandRun, drilled: Omit<DrillOptions, 'weir' | 'clock' | 'timers'> & { readonly cluster: LocalCluster }
+  run: CommandRun,
+  drilled: Omit<DrillOptions, 'weir' | 'clock' | 'timers'> & { readonly cluster: LocalCluster }
 ): Promise<DrillReport> {
   const weir = await run.io.connect({ bootstrap: drilled.cluster.bootstrap, timeoutMs: 30_000 })
   try {
@@ -105,26 +140,42 @@ function reportText(report: DrillReport): string {
   const { unavailableMs, metadataCommitMs, restartMs } = report
   const three = ({ p50, p99, max }: Spread) => `p50 ${p50}, p99 ${p99}, max ${max} ms`
   return facts([
-    ['drill', report.drill], ['trials', String(report.trials)], ['seed', String(report.seed)],
-    ['acknowledged', String(report.acked)], ['acknowledged and lost', String(report.ackedLost)],
-    ['duplicated', String(report.duplicated)], ['reordered', String(report.reordered)],
-    ['corrupt', String(report.corrupt)], ['failed sends', String(report.failed)],
-    ...(report.group === undefined ? [] : [
-      ['read by no member', String(report.group.unread)] as const,
-      ['read again', String(report.group.readAgain)] as const,
-      ['crashed members', String(report.group.crashed)] as const,
-      ['committed offsets that went back', String(report.group.wentBack)] as const]),
-    ...(report.copy === undefined ? [] : [
-      ['not copied', String(report.copy.ackedLost)] as const, ['copied twice', String(report.copy.duplicated)] as const,
-      ['copied out of order', String(report.copy.reordered)] as const]),
-    ...(report.rot === undefined ? [] : [
-      ['bits flipped', String(report.rot.flipped)] as const,
-      ['found and repaired', String(report.rot.repaired)] as const,
-      ['served', String(report.rot.served)] as const,
-      ['with all copies damaged', report.rot.withoutGoodCopy] as const]),
+    ['drill', report.drill],
+    ['trials', String(report.trials)],
+    ['seed', String(report.seed)],
+    ['acknowledged', String(report.acked)],
+    ['acknowledged and lost', String(report.ackedLost)],
+    ['duplicated', String(report.duplicated)],
+    ['reordered', String(report.reordered)],
+    ['corrupt', String(report.corrupt)],
+    ['failed sends', String(report.failed)],
+    ...(report.group === undefined
+      ? []
+      : [
+          ['read by no member', String(report.group.unread)] as const,
+          ['read again', String(report.group.readAgain)] as const,
+          ['crashed members', String(report.group.crashed)] as const,
+          ['committed offsets that went back', String(report.group.wentBack)] as const
+        ]),
+    ...(report.copy === undefined
+      ? []
+      : [
+          ['not copied', String(report.copy.ackedLost)] as const,
+          ['copied twice', String(report.copy.duplicated)] as const,
+          ['copied out of order', String(report.copy.reordered)] as const
+        ]),
+    ...(report.rot === undefined
+      ? []
+      : [
+          ['bits flipped', String(report.rot.flipped)] as const,
+          ['found and repaired', String(report.rot.repaired)] as const,
+          ['served', String(report.rot.served)] as const,
+          ['with all copies damaged', report.rot.withoutGoodCopy] as const
+        ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
     [report.rot === undefined ? 'unavailable' : 'start to repair', three(unavailableMs)],
     ...(metadataCommitMs === undefined ? [] : [['next metadata commit', three(metadataCommitMs)] as const]),
     ...(restartMs === undefined ? [] : [['start to ready', three(restartMs)] as const]),
-    ['verdict', report.verdict]])
+    ['verdict', report.verdict]
+  ])
 }

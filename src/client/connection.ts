@@ -11,8 +11,18 @@ import { WeirProducer } from './producer/producer.ts'
 import { ClusterClient } from './cluster/cluster-client.ts'
 import { WeirTransactionalProducer } from './transaction/transactional-producer.ts'
 import type {
-  Admin, ClientPorts, ConnectOptions, Consumer, ConsumerOptions, GroupConsumer, GroupConsumerOptions, Producer,
-  ProducerOptions, TransactionalProducer, TransactionalProducerOptions, Weir
+  Admin,
+  ClientPorts,
+  ConnectOptions,
+  Consumer,
+  ConsumerOptions,
+  GroupConsumer,
+  GroupConsumerOptions,
+  Producer,
+  ProducerOptions,
+  TransactionalProducer,
+  TransactionalProducerOptions,
+  Weir
 } from './types.ts'
 
 const TIMEOUT_MS_DEFAULT = 30_000
@@ -33,8 +43,11 @@ class Connection implements Weir {
   producer(options: ProducerOptions | TransactionalProducerOptions = {}): Producer | TransactionalProducer {
     this.#cluster.lifetime.check()
     checkProducerOptions(options)
-    return this.#keep('transactionalId' in options ? new WeirTransactionalProducer(this.#cluster, options)
-      : new WeirProducer(this.#cluster, options))
+    return this.#keep(
+      'transactionalId' in options
+        ? new WeirTransactionalProducer(this.#cluster, options)
+        : new WeirProducer(this.#cluster, options)
+    )
   }
 
   consumer(options: GroupConsumerOptions): GroupConsumer
@@ -42,8 +55,11 @@ class Connection implements Weir {
   consumer(options: ConsumerOptions | GroupConsumerOptions): Consumer {
     this.#cluster.lifetime.check()
     checkConsumerOptions(options)
-    return this.#keep(options.group === undefined ? new WeirConsumer(this.#cluster, options)
-      : new WeirGroupConsumer(this.#cluster, options as GroupConsumerOptions))
+    return this.#keep(
+      options.group === undefined
+        ? new WeirConsumer(this.#cluster, options)
+        : new WeirGroupConsumer(this.#cluster, options as GroupConsumerOptions)
+    )
   }
 
   close(): Promise<void> {
@@ -51,11 +67,15 @@ class Connection implements Weir {
     return this.#closing
   }
 
-  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
 
   #keep<T extends WeirProducer | WeirTransactionalProducer | WeirConsumer | WeirGroupConsumer>(one: T): T {
     this.#open.add(one)
-    one.onEnd(() => { this.#open.delete(one) })
+    one.onEnd(() => {
+      this.#open.delete(one)
+    })
     return one
   }
 
@@ -74,13 +94,20 @@ export async function openConnection(options: ConnectOptions, ports: ClientPorts
   if (bootstrap.length === 0) {
     throw weirError('INVALID_REQUEST', 'bootstrap is empty', 'give host:port of a broker or controller')
   }
-  const timeoutMs = integerOption(options.timeoutMs,
-    { name: 'timeoutMs', ...TIMEOUT_MS, byDefault: TIMEOUT_MS_DEFAULT })
+  const timeoutMs = integerOption(options.timeoutMs, {
+    name: 'timeoutMs',
+    ...TIMEOUT_MS,
+    byDefault: TIMEOUT_MS_DEFAULT
+  })
   const cluster = new ClusterClient(ports, bootstrap, timeoutMs)
-  const abort = () => { cluster.close(signal?.reason ?? 'aborted') }
+  const abort = () => {
+    cluster.close(signal?.reason ?? 'aborted')
+  }
   if (signal?.aborted === true) abort()
   else signal?.addEventListener('abort', abort, { once: true })
-  cluster.lifetime.onEnd(() => { signal?.removeEventListener('abort', abort) })
+  cluster.lifetime.onEnd(() => {
+    signal?.removeEventListener('abort', abort)
+  })
   try {
     if (options.lazy === true) cluster.lifetime.check()
     else await cluster.start(cluster.nowMs + timeoutMs)

@@ -8,8 +8,10 @@ export function asWeirError(error: unknown): unknown {
   if (!(error instanceof NetworkError)) return error
   switch (error.code) {
     case 'TIMEOUT':
-      return new WeirError(fault('REQUEST_TIMED_OUT', error.message,
-        'retry; raise timeoutMs if the cluster is slow'), error)
+      return new WeirError(
+        fault('REQUEST_TIMED_OUT', error.message, 'retry; raise timeoutMs if the cluster is slow'),
+        error
+      )
     case 'OVERSIZE':
       return new WeirError(fault('MESSAGE_TOO_LARGE', error.message, 'send less at once'), error)
     case 'INVALID_ADDRESS':
@@ -18,8 +20,10 @@ export function asWeirError(error: unknown): unknown {
     case 'CANCELLED':
     case 'EADDRINUSE':
     case 'EACCES':
-      return new WeirError(fault('NETWORK_EXCEPTION', error.message,
-        'check that the node runs and the address is right'), error)
+      return new WeirError(
+        fault('NETWORK_EXCEPTION', error.message, 'check that the node runs and the address is right'),
+        error
+      )
     default:
       return error
   }

@@ -33,14 +33,18 @@ function systemPorts({ password, tls, token, user = '' }: ConnectOptions): Clien
   if (password !== undefined && token !== undefined) {
     throw weirError('INVALID_REQUEST', 'password and token contradict each other', 'give one of them')
   }
-  const basic = password === undefined ? undefined
-    : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
+  const basic = password === undefined ? undefined : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
   const authorization = token !== undefined ? bearerAuthorization(token) : basic === undefined ? undefined : () => basic
-  const certificates = tls === undefined ? undefined
-    : new Certificates({ ca: tls.ca ?? '', cert: tls.cert ?? '', key: tls.key ?? tls.cert ?? '', crl: '' })
+  const certificates =
+    tls === undefined
+      ? undefined
+      : new Certificates({ ca: tls.ca ?? '', cert: tls.cert ?? '', key: tls.key ?? tls.cert ?? '', crl: '' })
   return {
-    clock: systemClock(), timers: systemTimers(), random: systemRandom(),
-    network: grpcNetwork({ tls: { dial: certificates, authorization } }) }
+    clock: systemClock(),
+    timers: systemTimers(),
+    random: systemRandom(),
+    network: grpcNetwork({ tls: { dial: certificates, authorization } })
+  }
 }
 
 function bearerAuthorization(token: string | (() => string)): () => string {
@@ -53,6 +57,9 @@ function bearerAuthorization(token: string | (() => string)): () => string {
 function bearerHeader(token: unknown): string {
   const text = Buffer.isBuffer(token) ? token.toString() : token
   if (typeof text === 'string' && /^[ -~]*$/.test(text)) return `Bearer ${text}`
-  throw weirError('INVALID_REQUEST', 'the token is not a string of printable ASCII characters',
-    'remove a trailing line break, for example')
+  throw weirError(
+    'INVALID_REQUEST',
+    'the token is not a string of printable ASCII characters',
+    'remove a trailing line break, for example'
+  )
 }

@@ -16,7 +16,9 @@ export class Lifetime {
   }
 
   /** The error that says why it ended; undefined while it lasts. */
-  get over(): WeirError | undefined { return this.#over }
+  get over(): WeirError | undefined {
+    return this.#over
+  }
 
   /** Throws when it has ended. */
   check(): void {
@@ -25,7 +27,10 @@ export class Lifetime {
 
   /** Calls `fire` after `delayMs` unless the lifetime ends or the returned function is called before. */
   after(delayMs: number, fire: () => void): () => void {
-    if (this.#over !== undefined) return () => { /* nothing to cancel */ }
+    if (this.#over !== undefined)
+      return () => {
+        /* nothing to cancel */
+      }
     let timer: Timer | undefined = this.#timers.after(Math.max(delayMs, 0), () => {
       timer = undefined
       this.#ends.delete(cancel)
@@ -41,12 +46,18 @@ export class Lifetime {
   }
 
   soon(run: () => void): void {
-    this.#timers.soon(() => { if (this.#over === undefined) run() })
+    this.#timers.soon(() => {
+      if (this.#over === undefined) run()
+    })
   }
 
   /** Rejects when the lifetime ends meanwhile. */
   sleep(delayMs: number): Promise<void> {
-    return this.within(new Promise((resolve) => { this.after(delayMs, resolve) }))
+    return this.within(
+      new Promise((resolve) => {
+        this.after(delayMs, resolve)
+      })
+    )
   }
 
   /**
@@ -54,12 +65,20 @@ export class Lifetime {
    */
   within<T>(promise: Promise<T>, deadline?: { readonly atMs: number; error(): Error }): Promise<T> {
     if (this.#over !== undefined) {
-      promise.catch(() => { /* the caller gets `over` instead */ })
+      promise.catch(() => {
+        /* the caller gets `over` instead */
+      })
       return Promise.reject(this.#over)
     }
     return new Promise((resolve, reject) => {
-      const cancel = deadline === undefined ? () => { /* no timer */ }
-        : this.after(deadline.atMs - this.clock.monotonicMs(), () => { reject(deadline.error()) })
+      const cancel =
+        deadline === undefined
+          ? () => {
+              /* no timer */
+            }
+          : this.after(deadline.atMs - this.clock.monotonicMs(), () => {
+              reject(deadline.error())
+            })
       const forget = this.onEnd(reject)
       const settle = (tell: () => void) => {
         cancel()
@@ -67,8 +86,17 @@ export class Lifetime {
         tell()
       }
       promise.then(
-        (value) => { settle(() => { resolve(value) }) },
-        (error: unknown) => { settle(() => { reject(error) }) })
+        (value) => {
+          settle(() => {
+            resolve(value)
+          })
+        },
+        (error: unknown) => {
+          settle(() => {
+            reject(error)
+          })
+        }
+      )
     })
   }
 
@@ -76,10 +104,14 @@ export class Lifetime {
   onEnd(run: (error: WeirError) => void): () => void {
     if (this.#over !== undefined) {
       run(this.#over)
-      return () => { /* it ran */ }
+      return () => {
+        /* it ran */
+      }
     }
     this.#ends.add(run)
-    return () => { this.#ends.delete(run) }
+    return () => {
+      this.#ends.delete(run)
+    }
   }
 
   /** Ends the lifetime; further calls do nothing. `what` names the object in the error. */

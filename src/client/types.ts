@@ -8,7 +8,11 @@ import type { ClientTls } from '../os/client-file.ts'
 import type { Clock, Network, Random, Timers } from '../ports.ts'
 import type { AccessAdmin } from './admin/access-types.ts'
 import type {
-  Consumer, ConsumerOptions, GroupConsumer, GroupConsumerOptions, Position
+  Consumer,
+  ConsumerOptions,
+  GroupConsumer,
+  GroupConsumerOptions,
+  Position
 } from './consumer/consumer-types.ts'
 import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, ResetTarget } from './group/group-types.ts'
 import type { ClusterDescription, QuorumDescription } from './admin/cluster-types.ts'
@@ -16,7 +20,10 @@ import type { HealthReport } from './admin/health-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
 import type { TopicPartition } from './topic-partition.ts'
 import type {
-  TransactionalProducer, TransactionalProducerOptions, TransactionDescription, TransactionListing
+  TransactionalProducer,
+  TransactionalProducerOptions,
+  TransactionDescription,
+  TransactionListing
 } from './transaction/transaction-types.ts'
 
 export type * from './admin/access-types.ts'
@@ -249,8 +256,10 @@ export interface User {
 /** Every method works on brokers and controllers, retries what is retriable, and rejects with WeirError. */
 export interface Admin extends AccessAdmin {
   createTopic(topic: NewTopic & CreateTopicOptions): Promise<CreatedTopic>
-  createTopics(topics: readonly NewTopic[], options?: { readonly validateOnly?: boolean }):
-    Promise<readonly Outcome<CreatedTopic>[]>
+  createTopics(
+    topics: readonly NewTopic[],
+    options?: { readonly validateOnly?: boolean }
+  ): Promise<readonly Outcome<CreatedTopic>[]>
   deleteTopic(name: string): Promise<void>
   listTopics(): Promise<readonly TopicListing[]>
   describeTopic(name: string): Promise<TopicDescription>
@@ -264,14 +273,17 @@ export interface Admin extends AccessAdmin {
   /** Default: all topics, all partitions. Unhealthy: no leader, or an ISR smaller than the replicas. */
   listPartitions(topics?: readonly string[], onlyUnhealthy?: boolean): Promise<readonly PartitionListing[]>
   /** Preferred leaders; `unclean` allows a replica outside the ISR and may lose acknowledged records. */
-  electLeaders(partitions: readonly TopicPartition[], options?: { readonly unclean?: boolean }):
-    Promise<readonly Outcome<TopicPartition>[]>
+  electLeaders(
+    partitions: readonly TopicPartition[],
+    options?: { readonly unclean?: boolean }
+  ): Promise<readonly Outcome<TopicPartition>[]>
   /**
    * Sends partitions on their way to the brokers `replicas` (preferred leader first; empty = back to where they were):
    * `listMoves` names them until they have arrived.
    */
-  movePartitions(moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]):
-    Promise<readonly Outcome<TopicPartition>[]>
+  movePartitions(
+    moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]
+  ): Promise<readonly Outcome<TopicPartition>[]>
   /** Default: of all topics. */
   listMoves(topics?: readonly string[]): Promise<readonly PartitionMove[]>
   /** Moves leadership away from the broker. Call again until `remaining` is 0. */

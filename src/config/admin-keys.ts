@@ -4,8 +4,18 @@
 import { fault, type Fault } from '../base/error-code.ts'
 import { fixed, KAFKA_BROKER_KEYS, shapeOf } from './kafka-broker-keys.ts'
 import {
-  BROKER_KEYS, CONTROLLER_KEYS, formatValue, lookup, parseValue, TOPIC_KEYS, topicConfig, unknownKey,
-  type BrokerConfig, type ControllerConfig, type Key, type KeyTable
+  BROKER_KEYS,
+  CONTROLLER_KEYS,
+  formatValue,
+  lookup,
+  parseValue,
+  TOPIC_KEYS,
+  topicConfig,
+  unknownKey,
+  type BrokerConfig,
+  type ControllerConfig,
+  type Key,
+  type KeyTable
 } from './keys.ts'
 
 export { kafkaBrokerValues } from './kafka-broker-keys.ts'
@@ -15,11 +25,18 @@ const VALUE_CHARS_MAX = 32_767
 const NO_TIERS = 'No effect, as in Kafka without tiered storage'
 
 const THROTTLED_REPLICAS: Key = {
-  type: 'text', list: true, default: '', dynamic: true, like: 'partition:broker pairs with commas, or `*`',
+  type: 'text',
+  list: true,
+  default: '',
+  dynamic: true,
+  like: 'partition:broker pairs with commas, or `*`',
   form: /^\*$|^[\s,]*(\d+:\d+\s*(,[\s,]*|$))*$/,
-  doc: 'No effect, as in Kafka without a throttle rate. Setting a rate is rejected: replication is not throttled' }
+  doc: 'No effect, as in Kafka without a throttle rate. Setting a rate is rejected: replication is not throttled'
+}
 
-function flag(doc: string): Key { return { type: 'bool', default: false, dynamic: true, doc } }
+function flag(doc: string): Key {
+  return { type: 'bool', default: false, dynamic: true, doc }
+}
 
 function tieringLimit(unit: string, min: number, byDefault: number): Key {
   return { type: 'int', unit, min, max: Number.MAX_SAFE_INTEGER, default: byDefault, dynamic: true, doc: NO_TIERS }
@@ -27,14 +44,21 @@ function tieringLimit(unit: string, min: number, byDefault: number): Key {
 
 /** Topic settings of Kafka that are validated and stored, but do not change what a broker does. */
 const KAFKA_TOPIC_KEYS: KeyTable = {
-  'compression.lz4.level': { type: 'int', unit: '', min: 1, max: 17, default: 9, dynamic: true,
-    doc: 'No effect: the leader recompresses with the fast mode of LZ4, as Kafka does at level 9' },
+  'compression.lz4.level': {
+    type: 'int',
+    unit: '',
+    min: 1,
+    max: 17,
+    default: 9,
+    dynamic: true,
+    doc: 'No effect: the leader recompresses with the fast mode of LZ4, as Kafka does at level 9'
+  },
   'errors.deadletterqueue.group.enable': flag('No effect: there are no share groups'),
   'follower.replication.throttled.replicas': THROTTLED_REPLICAS,
   'leader.replication.throttled.replicas': THROTTLED_REPLICAS,
   'local.retention.bytes': tieringLimit('bytes', -2, -2),
   'local.retention.ms': tieringLimit('ms', -2, -2),
-  'preallocate': flag('No effect: with flush.mode=sync files always grow up to 64 KiB ahead of their records'),
+  preallocate: flag('No effect: with flush.mode=sync files always grow up to 64 KiB ahead of their records'),
   'remote.copy.lag.bytes': tieringLimit('bytes', -1, -1),
   'remote.copy.lag.ms': tieringLimit('ms', -1, 0),
   'remote.log.copy.disable': flag(NO_TIERS),
@@ -48,8 +72,10 @@ const KEYS_OF_CONTROLLERS = ['num.partitions', 'default.replication.factor', 'br
 export const ADMIN_KEYS: Readonly<Record<'topic' | 'broker', KeyTable>> = {
   topic: { ...TOPIC_KEYS, ...KAFKA_TOPIC_KEYS },
   broker: {
-    ...KAFKA_BROKER_KEYS, ...BROKER_KEYS,
-    ...Object.fromEntries(KEYS_OF_CONTROLLERS.map((name) => [name, CONTROLLER_KEYS[name]])) }
+    ...KAFKA_BROKER_KEYS,
+    ...BROKER_KEYS,
+    ...Object.fromEntries(KEYS_OF_CONTROLLERS.map((name) => [name, CONTROLLER_KEYS[name]]))
+  }
 }
 
 // ---- spellings --------------------------------------------------------------------------------------------
@@ -90,7 +116,8 @@ function plainInteger(text: string): string {
 function plainDecimal(text: string): string {
   const digits = JAVA_DOUBLE.exec(text)?.[1]
   // Adding 0 turns -0 into 0.
-  return digits === undefined ? text
+  return digits === undefined
+    ? text
     : (Number(digits) + 0).toLocaleString('en-US', { useGrouping: false, maximumFractionDigits: 20 })
 }
 
@@ -114,8 +141,12 @@ export function checkTopicConfigs(entries: ReadonlyMap<string, string>): Fault |
     return fault('INVALID_CONFIG', 'compression.gzip.level=0: expected 1 to 9, or -1 for the default')
   }
   if (config['min.compaction.lag.ms'] > config['max.compaction.lag.ms']) {
-    return fault('INVALID_CONFIG', `min.compaction.lag.ms=${config['min.compaction.lag.ms']} is above ` +
-      `max.compaction.lag.ms=${config['max.compaction.lag.ms']}`, 'lower the first or raise the second')
+    return fault(
+      'INVALID_CONFIG',
+      `min.compaction.lag.ms=${config['min.compaction.lag.ms']} is above ` +
+        `max.compaction.lag.ms=${config['max.compaction.lag.ms']}`,
+      'lower the first or raise the second'
+    )
   }
   return undefined
 }
@@ -137,23 +168,36 @@ export interface DescribedValue {
 
 /** Every key with its effective value and source: the first layer that sets it, otherwise the default. */
 export function describeValues(
-  table: KeyTable, layers: readonly (readonly [string, ReadonlyMap<string, string>])[]): DescribedValue[] {
-  return Object.entries(table).flatMap(([key, row]) => {
-    const layer = layers.find(([, entries]) => entries.has(key))
-    if (layer === undefined && row.internal === true) return []
-    const defaultValue = formatValue(row.default)
-    return {
-      key, value: layer?.[1].get(key) ?? defaultValue, source: layer?.[0] ?? 'default', type: shapeOf(row),
-      unit: 'unit' in row ? row.unit : '', doc: row.doc, defaultValue, readOnly: row.dynamic !== true }
-  }).sort((a, b) => (a.key < b.key ? -1 : 1))
+  table: KeyTable,
+  layers: readonly (readonly [string, ReadonlyMap<string, string>])[]
+): DescribedValue[] {
+  return Object.entries(table)
+    .flatMap(([key, row]) => {
+      const layer = layers.find(([, entries]) => entries.has(key))
+      if (layer === undefined && row.internal === true) return []
+      const defaultValue = formatValue(row.default)
+      return {
+        key,
+        value: layer?.[1].get(key) ?? defaultValue,
+        source: layer?.[0] ?? 'default',
+        type: shapeOf(row),
+        unit: 'unit' in row ? row.unit : '',
+        doc: row.doc,
+        defaultValue,
+        readOnly: row.dynamic !== true
+      }
+    })
+    .sort((a, b) => (a.key < b.key ? -1 : 1))
 }
 
 /** The values in a broker's configuration that differ from the defaults. */
 export function changedByFiles(config: BrokerConfig): ReadonlyMap<string, string> {
-  return new Map(Object.entries<Key>(BROKER_KEYS).flatMap(([name, key]) => {
-    const value = formatValue(config[name as keyof BrokerConfig])
-    return value === formatValue(key.default) ? [] : [[name, value]]
-  }))
+  return new Map(
+    Object.entries<Key>(BROKER_KEYS).flatMap(([name, key]) => {
+      const value = formatValue(config[name as keyof BrokerConfig])
+      return value === formatValue(key.default) ? [] : [[name, value]]
+    })
+  )
 }
 
 /** The values of a controller that Kafka's tools expect from brokers. */

@@ -68,7 +68,9 @@ function encodingOf([first, second]: Uint8Array): string {
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }
 
-function lineAt(text: string, index: number): number { return text.slice(0, index).split('\n').length }
+function lineAt(text: string, index: number): number {
+  return text.slice(0, index).split('\n').length
+}
 
 /**
  * Parses JSON that is formatted exactly as JSON.stringify would write it, so that parsing loses nothing; undefined for
@@ -88,8 +90,13 @@ function entriesOfPlainJson(text: string): readonly FileEntry[] | undefined {
   const isIndented = text.trim() === JSON.stringify(content, undefined, 2)
   if (!isIndented && text.trim() !== JSON.stringify(content)) return undefined
   if (entries.some(([, value]) => typeof value === 'object')) return undefined
-  return entries.map(([name, value], index) => (
-    { name, line: isIndented ? index + 2 : 1, text: String(value), meaning: String(value), isList: false }))
+  return entries.map(([name, value], index) => ({
+    name,
+    line: isIndented ? index + 2 : 1,
+    text: String(value),
+    meaning: String(value),
+    isList: false
+  }))
 }
 
 function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
@@ -98,8 +105,8 @@ function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
   const lines = new yaml.LineCounter()
   // Duplicate keys are reported below, by name.
   const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false })
-  const errorAt = (offset: number, message: string) => (
-    new ConfigError([`${path}:${lines.linePos(offset).line}: ${message}`]))
+  const errorAt = (offset: number, message: string) =>
+    new ConfigError([`${path}:${lines.linePos(offset).line}: ${message}`])
   const [broken] = document.errors
   if (broken !== undefined) {
     const line = text.split('\n')[lines.linePos(broken.pos[0]).line - 1]
@@ -109,7 +116,7 @@ function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
   if (!yaml.isMap(document.contents)) throw new ConfigError([`${path}: expected a map of keys to values`])
   const lineOf = new Map<string, number>()
   return document.contents.items.map(({ key, value }) => {
-    const offset = yaml.isNode(key) ? key.range?.[0] ?? 0 : 0
+    const offset = yaml.isNode(key) ? (key.range?.[0] ?? 0) : 0
     if (!yaml.isScalar(key)) throw errorAt(offset, 'a key must be a name')
     const name = textOf(key)
     const { line } = lines.linePos(offset)

@@ -2,9 +2,7 @@
 // ones. Checks everything against the key table, and reports all errors at once, one per line.
 
 import { ConfigError, readConfigFile } from './config-file.ts'
-import {
-  lookup, parseValue, unknownKey, type ConfigOf, type Key, type KeyTable, type ValueOf
-} from './keys.ts'
+import { lookup, parseValue, unknownKey, type ConfigOf, type Key, type KeyTable, type ValueOf } from './keys.ts'
 
 export { ConfigError } from './config-file.ts'
 
@@ -16,7 +14,11 @@ export interface ConfigSources {
   readonly flags?: Readonly<Record<string, string>>
 }
 
-interface Given { readonly text: string; readonly meaning: string; readonly from: string }
+interface Given {
+  readonly text: string
+  readonly meaning: string
+  readonly from: string
+}
 
 /** Returns the frozen configuration. Throws ConfigError with every unknown key, bad value and missing key. */
 export function loadConfig<T extends KeyTable>(table: T, what: string, sources: ConfigSources): ConfigOf<T> {
@@ -47,14 +49,20 @@ export function loadConfig<T extends KeyTable>(table: T, what: string, sources: 
   return finish(table, texts, faults, sources.file === undefined && sources.env !== undefined)
 }
 
-function takesList(key: Key): boolean { return key.type === 'nodes' || (key.type === 'enum' && key.list === true) }
+function takesList(key: Key): boolean {
+  return key.type === 'nodes' || (key.type === 'enum' && key.list === true)
+}
 
 function variableOf(name: string): string {
   return `WEIR_${name.replaceAll('.', '_').toUpperCase()}`
 }
 
 function finish<T extends KeyTable>(
-  table: T, texts: ReadonlyMap<string, Given>, faults: string[], isFromEnvironment: boolean): ConfigOf<T> {
+  table: T,
+  texts: ReadonlyMap<string, Given>,
+  faults: string[],
+  isFromEnvironment: boolean
+): ConfigOf<T> {
   const config: Record<string, ValueOf<Key>> = {}
   for (const [name, key] of Object.entries<Key>(table)) {
     const given = texts.get(name)

@@ -2,9 +2,7 @@
 // our configuration; the others are fixed.
 
 import { protocolByDefault } from './kafka-listeners.ts'
-import {
-  BROKER_KEYS, formatValue, TOPIC_KEYS, type FixedKey, type Key, type KeyTable
-} from './keys.ts'
+import { BROKER_KEYS, formatValue, TOPIC_KEYS, type FixedKey, type Key, type KeyTable } from './keys.ts'
 
 /** The value that means "no limit" in Kafka's tools. */
 const NO_LIMIT = formatValue(Number.MAX_SAFE_INTEGER)
@@ -59,10 +57,16 @@ const TOPIC_DEFAULTS = {
 const WITHOUT_SYNONYM: ReadonlySet<string> = new Set(['flush.ms', 'retention.ms', 'segment.ms'])
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ...Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]) => [topicKey, name] as const),
-  ...['compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'max.decompressed.message.bytes']
-    .map((name) => [name, name] as const),
-  ...['local.retention.bytes', 'local.retention.ms', 'preallocate', 'remote.copy.lag.bytes', 'remote.copy.lag.ms']
-    .map((name) => [name, `log.${name}`] as const)])
+  ...[
+    'compression.gzip.level',
+    'compression.lz4.level',
+    'compression.zstd.level',
+    'max.decompressed.message.bytes'
+  ].map((name) => [name, name] as const),
+  ...['local.retention.bytes', 'local.retention.ms', 'preallocate', 'remote.copy.lag.bytes', 'remote.copy.lag.ms'].map(
+    (name) => [name, `log.${name}`] as const
+  )
+])
 
 /** The broker's key under which Kafka's DescribeConfigs lists the default of a topic's key, if it does. */
 export function defaultSynonymOf(topicKey: string): string | undefined {
@@ -70,10 +74,12 @@ export function defaultSynonymOf(topicKey: string): string | undefined {
 }
 
 export const KAFKA_BROKER_KEYS: KeyTable = {
-  ...Object.fromEntries(Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]): [string, FixedKey] => {
-    const key: Key = TOPIC_KEYS[topicKey]
-    return [name, fixed(shapeOf(key), formatValue(key.default), `Topics that set no ${topicKey} have this`)]
-  })),
+  ...Object.fromEntries(
+    Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]): [string, FixedKey] => {
+      const key: Key = TOPIC_KEYS[topicKey]
+      return [name, fixed(shapeOf(key), formatValue(key.default), `Topics that set no ${topicKey} have this`)]
+    })
+  ),
   'advertised.listeners': derived('text', '', 'Where Kafka clients reach this broker'),
   'authorizer.class.name': fixed('text', '', 'ACLs are in force when there are super.users'),
   'auto.leader.rebalance.enable': fixed('bool', 'true', 'leader.rebalance.delay.ms of the controllers says when'),
@@ -85,7 +91,7 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   'follower.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
   'leader.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
   'listener.security.protocol.map': derived('text', 'PLAINTEXT:PLAINTEXT', 'As tls.mode and sasl.enabled.mechanisms'),
-  'listeners': derived('text', '', 'As kafka.listen'),
+  listeners: derived('text', '', 'As kafka.listen'),
   'log.cleaner.enable': fixed('bool', 'true', 'Topics with cleanup.policy=compact are compacted'),
   'log.cleaner.threads': fixed('int', '1', 'One log is compacted at a time'),
   'log.dir': derived('text', '', 'As data.dir'),
@@ -108,12 +114,15 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
  */
 export function kafkaBrokerValues(
   broker: { readonly id: number; readonly rack: string; readonly kafkaAddress: string },
-  files: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  files: ReadonlyMap<string, string>
+): ReadonlyMap<string, string> {
   const fileValue = (key: keyof typeof BROKER_KEYS) => files.get(key) ?? ''
   const protocol = protocolByDefault({
-    'tls.mode': fileValue('tls.mode'), 'tls.client.auth': fileValue('tls.client.auth') })
-  const listener = (address: string) => (
-    address === '' || address.includes('://') ? address : `${protocol}://${address}`)
+    'tls.mode': fileValue('tls.mode'),
+    'tls.client.auth': fileValue('tls.client.auth')
+  })
+  const listener = (address: string) =>
+    address === '' || address.includes('://') ? address : `${protocol}://${address}`
   const own = fileValue('kafka.security')
   const values: readonly (readonly [string, string])[] = [
     ['advertised.listeners', listener(broker.kafkaAddress)],

@@ -51,16 +51,21 @@ export function kafkaListeners(config: KafkaListenConfig): readonly ListenerConf
 }
 
 /** What the settings of the whole node say. */
-export function protocolByDefault(
-  config: Pick<KafkaListenConfig, 'tls.mode' | 'tls.client.auth'>): SecurityProtocol {
+export function protocolByDefault(config: Pick<KafkaListenConfig, 'tls.mode' | 'tls.client.auth'>): SecurityProtocol {
   if (config['tls.mode'] !== 'required') return 'PLAINTEXT'
   return config['tls.client.auth'] === 'none' ? 'SASL_SSL' : 'SSL'
 }
 
 /** `INSIDE:SSL,OUTSIDE:SASL_SSL`; the form of the setting is checked before. */
 function readProtocols(text: string): ReadonlyMap<string, SecurityProtocol> {
-  return new Map(text.split(',').filter((part) => part !== '').map((part) => (
-    part.trim().split(':') as [string, SecurityProtocol])))
+  return new Map(
+    text
+      .split(',')
+      .filter((part) => part !== '')
+      .map((part) => part.trim().split(':') as [string, SecurityProtocol])
+  )
 }
 
-function invalid(message: string, hint?: string): Error { return weirError('INVALID_CONFIG', message, hint) }
+function invalid(message: string, hint?: string): Error {
+  return weirError('INVALID_CONFIG', message, hint)
+}

@@ -60,12 +60,20 @@ export class RotDrill {
 
   /** Resolves when every replica has a sealed segment. */
   async start(): Promise<void> {
-    const { brokers, timers, topic, weir: { admin } } = this.#needs
+    const {
+      brokers,
+      timers,
+      topic,
+      weir: { admin }
+    } = this.#needs
     await admin.alterConfigs({ scope: 'topic', name: topic }, { set: SMALL_SEGMENTS })
     for (const { partition } of await admin.listPartitions([topic])) {
       for (const broker of brokers) {
-        await until(this.#needs, 'a segment is sealed',
-          async () => (await this.#segments(broker, partition)).length > 1)
+        await until(
+          this.#needs,
+          'a segment is sealed',
+          async () => (await this.#segments(broker, partition)).length > 1
+        )
       }
     }
     await admin.alterConfigs({ scope: 'topic', name: topic }, { unset: Object.keys(SMALL_SEGMENTS) })
@@ -86,8 +94,8 @@ export class RotDrill {
       startMs = clock.monotonicMs()
     })
     await this.#elect(bit)
-    if (trial % 2 === 0 && await this.#read(bit) !== records) this.#counts.served++
-    await until(this.#needs, `${bit.file} is repaired`, async () => await this.#xor(broker, bit, 0) === sound)
+    if (trial % 2 === 0 && (await this.#read(bit)) !== records) this.#counts.served++
+    await until(this.#needs, `${bit.file} is repaired`, async () => (await this.#xor(broker, bit, 0)) === sound)
     this.#counts.repaired++
     return clock.monotonicMs() - startMs
   }
@@ -103,10 +111,14 @@ export class RotDrill {
     })
     await this.#elect(bit)
     const got = await this.#read(bit)
-    const isNamed = got instanceof WeirError && got.code === ErrorCode.CORRUPT_MESSAGE
-      && got.message.includes(`${topic}-${bit.partition}: offsets`)
-    await bit.preferredLeader.restart('SIGTERM', async () => { await this.#xor(bit.preferredLeader, bit, bit.mask) })
-    await until(this.#needs, 'the records can be read again', async () => await this.#read(bit) === records)
+    const isNamed =
+      got instanceof WeirError &&
+      got.code === ErrorCode.CORRUPT_MESSAGE &&
+      got.message.includes(`${topic}-${bit.partition}: offsets`)
+    await bit.preferredLeader.restart('SIGTERM', async () => {
+      await this.#xor(bit.preferredLeader, bit, bit.mask)
+    })
+    await until(this.#needs, 'the records can be read again', async () => (await this.#read(bit)) === records)
     return { ...this.#counts, withoutGoodCopy: isNamed ? `${got.name}: ${got.message}` : '' }
   }
 

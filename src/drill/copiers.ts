@@ -21,8 +21,11 @@ export interface CopierNeeds {
 
 /** A commit is answered before its markers are written, and only they show its records to readers. */
 export function untilMarked(ports: Pick<CopierNeeds, 'clock' | 'timers'>, weir: Weir): Promise<void> {
-  return until(ports, 'all transactions that were decided have their markers', async () => (
-    !(await weir.admin.listTransactions()).some(({ state }) => state.startsWith('Prepare'))))
+  return until(
+    ports,
+    'all transactions that were decided have their markers',
+    async () => !(await weir.admin.listTransactions()).some(({ state }) => state.startsWith('Prepare'))
+  )
 }
 
 export class Copiers {

@@ -27,8 +27,7 @@ export interface Volume {
 }
 
 /** The first of `places` that has space for the filler and can be written to. Rejects with WeirError without one. */
-export async function volumeFor(
-  disk: Disk, places: readonly Pick<Volume, 'dir' | 'marginBytes'>[]): Promise<Volume> {
+export async function volumeFor(disk: Disk, places: readonly Pick<Volume, 'dir' | 'marginBytes'>[]): Promise<Volume> {
   const seen: string[] = []
   for (const { dir, marginBytes } of places) {
     try {
@@ -44,8 +43,11 @@ export async function volumeFor(
       seen.push(error.message)
     }
   }
-  throw weirError('KAFKA_STORAGE_ERROR', `there is no volume to fill: ${seen.join('; ')}`,
-    'free space there, or set TMPDIR to a directory elsewhere')
+  throw weirError(
+    'KAFKA_STORAGE_ERROR',
+    `there is no volume to fill: ${seen.join('; ')}`,
+    'free space there, or set TMPDIR to a directory elsewhere'
+  )
 }
 
 export interface DiskFullNeeds {
@@ -64,14 +66,24 @@ export interface DiskFullNeeds {
  * when an operation fails that needs no space, or when a leader changed.
  */
 export async function fillAndFree(needs: DiskFullNeeds): Promise<number> {
-  const { weir, clock, volume: { disk, dir }, ledger, partitions, topic } = needs
+  const {
+    weir,
+    clock,
+    volume: { disk, dir },
+    ledger,
+    partitions,
+    topic
+  } = needs
   await weir.admin.createTopic({ name: TOPIC, partitions: 1, replicationFactor: 3 })
   const producer = weir.producer()
-  await Promise.all(Array.from({ length: RECORDS }, (_unset, number) => (
-    producer.send({ topic: TOPIC, value: String(number) }))))
+  await Promise.all(
+    Array.from({ length: RECORDS }, (_unset, number) => producer.send({ topic: TOPIC, value: String(number) }))
+  )
   await producer.close()
-  const leaders = async () => (await weir.admin.listPartitions([topic]))
-    .map(({ partition, leader, leaderEpoch }) => `${partition}: ${leader} in ${leaderEpoch}`).join()
+  const leaders = async () =>
+    (await weir.admin.listPartitions([topic]))
+      .map(({ partition, leader, leaderEpoch }) => `${partition}: ${leader} in ${leaderEpoch}`)
+      .join()
   const before = await leaders()
   const path = `${dir}/weir-${FILLER}-${Math.floor(clock.monotonicMs())}`
   try {
@@ -83,8 +95,9 @@ export async function fillAndFree(needs: DiskFullNeeds): Promise<number> {
     await disk.remove(path)
   }
   const freedMs = clock.monotonicMs()
-  await until(needs, 'every partition takes records again', () => (
-    partitions.every((partition) => ledger.silences.lastMs(partition) >= freedMs)))
+  await until(needs, 'every partition takes records again', () =>
+    partitions.every((partition) => ledger.silences.lastMs(partition) >= freedMs)
+  )
   const resumedMs = clock.monotonicMs() - freedMs
   const after = await leaders()
   if (after !== before) {

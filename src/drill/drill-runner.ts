@@ -91,7 +91,11 @@ export interface DrillReport extends Found {
 export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const { weir, clock, timers, rate } = options
   await weir.admin.createTopic({
-    name: TOPIC, partitions: PARTITIONS, replicationFactor: 3, configs: { 'min.insync.replicas': '2' } })
+    name: TOPIC,
+    partitions: PARTITIONS,
+    replicationFactor: 3,
+    configs: { 'min.insync.replicas': '2' }
+  })
   const ledger = new Ledger(PAYLOAD_BYTES)
   const producer = weir.producer({ acks: 'all', lingerMs: 1 })
   const workload = new Workload({ topic: TOPIC, producer, ledger, rate, clock, timers })
@@ -103,19 +107,33 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   try {
     await group?.start()
     await rotting?.start()
-    const measured = await runTrials(options, ledger, rotting ?? isolating ?? (group && {
-      runTrial: (random) => group.runTrial(options.script.strikesGroup!, random) }))
+    const measured = await runTrials(
+      options,
+      ledger,
+      rotting ??
+        isolating ??
+        (group && {
+          runTrial: (random) => group.runTrial(options.script.strikesGroup!, random)
+        })
+    )
     const rot = await rotting?.judge(seededRandom(options.seed))
     await workload.stop()
     await producer.close()
     const groupVerdict = await group?.judge()
     const found = await ledger.judge(weir.consumer({ topics: [TOPIC], from: 'start', until: 'end' }))
     await copiers?.finish()
-    const copy = copiers && await ledger.judgeCopy(
-      weir.consumer({ topics: [COPY], from: 'start', until: 'end', isolation: 'read_committed' }))
+    const copy =
+      copiers &&
+      (await ledger.judgeCopy(
+        weir.consumer({ topics: [COPY], from: 'start', until: 'end', isolation: 'read_committed' })
+      ))
     const all = {
-      ...found, ...groupVerdict && { group: groupVerdict }, ...copy && { copy }, ...rot && { rot },
-      ...isolating && { isolation: isolating.verdict } }
+      ...found,
+      ...(groupVerdict && { group: groupVerdict }),
+      ...(copy && { copy }),
+      ...(rot && { rot }),
+      ...(isolating && { isolation: isolating.verdict })
+    }
     return judge(options, all, measured, workload.failure)
   } finally {
     group?.end()
@@ -125,26 +143,37 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
 
 async function startCopiers({ clock, timers, weir }: DrillOptions): Promise<Copiers> {
   await weir.admin.createTopic({
-    name: COPY, partitions: PARTITIONS, replicationFactor: 3, configs: { 'min.insync.replicas': '2' } })
+    name: COPY,
+    partitions: PARTITIONS,
+    replicationFactor: 3,
+    configs: { 'min.insync.replicas': '2' }
+  })
   return new Copiers({ weir, clock, timers, from: TOPIC, to: COPY })
 }
 
 function rotDrill(options: DrillOptions): RotDrill {
-  return new RotDrill({ ...options, topic: TOPIC, brokers: options.cluster.brokers.map((node) => ({
-    id: node.id, dir: node.dir,
-    restart: async (signal, meanwhile) => {
-      node.kill(signal)
-      await node.exited
-      await meanwhile()
-      await node.start()
-      await node.ready()
-      await waitUntilInSync(options)
-    }
-  })) })
+  return new RotDrill({
+    ...options,
+    topic: TOPIC,
+    brokers: options.cluster.brokers.map((node) => ({
+      id: node.id,
+      dir: node.dir,
+      restart: async (signal, meanwhile) => {
+        node.kill(signal)
+        await node.exited
+        await meanwhile()
+        await node.start()
+        await node.ready()
+        await waitUntilInSync(options)
+      }
+    }))
+  })
 }
 
 /** A drill with trials of its own. Each resolves with its measurement, ms. */
-interface OwnTrials { runTrial(random: Random): Promise<number> }
+interface OwnTrials {
+  runTrial(random: Random): Promise<number>
+}
 
 async function runTrials(options: DrillOptions, ledger: Ledger, own: OwnTrials | undefined): Promise<Measured> {
   const random = seededRandom(options.seed)
@@ -163,15 +192,23 @@ async function runTrials(options: DrillOptions, ledger: Ledger, own: OwnTrials |
 }
 
 /** Measurements of each trial, ms. */
-interface Measured { readonly gaps: number[]; readonly commits: number[]; readonly restarts: number[] }
+interface Measured {
+  readonly gaps: number[]
+  readonly commits: number[]
+  readonly restarts: number[]
+}
 
 function judge(
-  { script, trials, seed }: DrillOptions, found: Found, measured: Measured, failure: string | undefined,
+  { script, trials, seed }: DrillOptions,
+  found: Found,
+  measured: Measured,
+  failure: string | undefined
 ): DrillReport {
   const unavailableMs = spread(measured.gaps)
   const reasons = [
     ...(isGreen(found) ? [] : ['records are missing, twice there, out of order or altered']),
-    ...(found.copy === undefined || isUndamaged(found.copy) ? []
+    ...(found.copy === undefined || isUndamaged(found.copy)
+      ? []
       : ['the copy lacks records, or has some twice, out of order or altered']),
     ...((found.group?.unread ?? 0) === 0 ? [] : ['no member has read some of the records']),
     ...((found.group?.crashed ?? 0) === 0 ? [] : ['members of the group ended by themselves']),
@@ -183,10 +220,16 @@ function judge(
     ...(unavailableMs.p99 <= script.limitMs ? [] : [`unavailable for longer than ${script.limitMs} ms`])
   ]
   return {
-    drill: script.name, seed, trials, ...found, unavailableMs,
-    metadataCommitMs: spreadOfSome(measured.commits), restartMs: spreadOfSome(measured.restarts),
+    drill: script.name,
+    seed,
+    trials,
+    ...found,
+    unavailableMs,
+    metadataCommitMs: spreadOfSome(measured.commits),
+    restartMs: spreadOfSome(measured.restarts),
     limitMs: script.limitMs,
-    verdict: reasons.length === 0 ? 'green' : 'red', reason: reasons.length === 0 ? undefined : reasons.join('; ')
+    verdict: reasons.length === 0 ? 'green' : 'red',
+    reason: reasons.length === 0 ? undefined : reasons.join('; ')
   }
 }
 
@@ -197,10 +240,15 @@ function spreadOfSome(values: readonly number[]): Spread | undefined {
 // ---- one trial ----------------------------------------------------------------------------------------------
 
 async function runTrial(
-  options: DrillOptions, ledger: Ledger, random: Random, own: OwnTrials | undefined
+  options: DrillOptions,
+  ledger: Ledger,
+  random: Random,
+  own: OwnTrials | undefined
 ): Promise<{
-  readonly unavailableMs: number; readonly metadataCommitMs: number | undefined
-  readonly restartMs: number | undefined }> {
+  readonly unavailableMs: number
+  readonly metadataCommitMs: number | undefined
+  readonly restartMs: number | undefined
+}> {
   const { script, clock } = options
   if (own !== undefined) {
     const unavailableMs = await own.runTrial(random)
@@ -209,8 +257,12 @@ async function runTrial(
   const partitions = await options.weir.admin.listPartitions([TOPIC])
   if (options.volume !== undefined) {
     const unavailableMs = await fillAndFree({
-      ...options, volume: options.volume, ledger, topic: TOPIC,
-      partitions: partitions.map(({ partition }) => partition) })
+      ...options,
+      volume: options.volume,
+      ledger,
+      topic: TOPIC,
+      partitions: partitions.map(({ partition }) => partition)
+    })
     return { unavailableMs, metadataCommitMs: undefined, restartMs: undefined }
   }
   const roles = await drawRoles(options, partitions, random)
@@ -235,7 +287,11 @@ function groupOf(options: DrillOptions): GroupDrill | undefined {
   if (script.strikesGroup === undefined) return undefined
   if (startMember === undefined) throw new Error(`${script.name} needs startMember`)
   return new GroupDrill({
-    weir, clock, timers, topic: TOPIC, partitions: Array.from({ length: PARTITIONS }, (_, index) => index),
+    weir,
+    clock,
+    timers,
+    topic: TOPIC,
+    partitions: Array.from({ length: PARTITIONS }, (_, index) => index),
     startMember: (report) => startMember(TOPIC, DRILL_GROUP, report),
     killBroker: async (id, isOver) => {
       const fault: FaultAction = { kind: 'broker', id, signal: 'SIGKILL' }
@@ -257,21 +313,31 @@ async function startAll(options: DrillOptions, faults: readonly FaultAction[]): 
 }
 
 async function drawRoles(
-  { weir, cluster }: DrillOptions, partitions: readonly PartitionListing[], random: Random): Promise<ClusterRoles> {
+  { weir, cluster }: DrillOptions,
+  partitions: readonly PartitionListing[],
+  random: Random
+): Promise<ClusterRoles> {
   const drawn = partitions[random.below(partitions.length)]!
   const followers = drawn.replicas.filter((id) => id !== drawn.leader)
   const { leaderId } = await weir.admin.describeQuorum()
   const ids = (nodes: readonly DrillNode[]) => nodes.map(({ id }) => id)
   return {
-    leader: drawn.leader, follower: followers[random.below(followers.length)]!, controller: leaderId,
-    brokers: ids(cluster.brokers), controllers: ids(cluster.controllers) }
+    leader: drawn.leader,
+    follower: followers[random.below(followers.length)]!,
+    controller: leaderId,
+    brokers: ids(cluster.brokers),
+    controllers: ids(cluster.controllers)
+  }
 }
 
 /** The partitions with a replica on a broker with a fault; all partitions when only controllers have one. */
 function affectedPartitions(
-  partitions: readonly PartitionListing[], faults: readonly FaultAction[]): readonly number[] {
+  partitions: readonly PartitionListing[],
+  faults: readonly FaultAction[]
+): readonly number[] {
   const brokers = faults.filter(({ kind }) => kind === 'broker').map(({ id }) => id)
-  return partitions.filter(({ replicas }) => brokers.length === 0 || replicas.some((id) => brokers.includes(id)))
+  return partitions
+    .filter(({ replicas }) => brokers.length === 0 || replicas.some((id) => brokers.includes(id)))
     .map(({ partition }) => partition)
 }
 
@@ -319,8 +385,11 @@ async function waitUntilInSync({ weir, clock, timers }: DrillOptions): Promise<v
       if (!(error instanceof WeirError)) throw error
     }
     if (clock.monotonicMs() > deadlineMs) {
-      throw weirError('REQUEST_TIMED_OUT', `replicas are not all in sync after ${RECOVERY_MAX_MS} ms`,
-        '`weir partition list --unhealthy` shows which; see the log files of the nodes')
+      throw weirError(
+        'REQUEST_TIMED_OUT',
+        `replicas are not all in sync after ${RECOVERY_MAX_MS} ms`,
+        '`weir partition list --unhealthy` shows which; see the log files of the nodes'
+      )
     }
     await sleep(timers, POLL_MS)
   }

@@ -50,13 +50,25 @@ export class GroupReaders {
     this.#nowMs = nowMs
   }
 
-  add(): void { this.#members.push(this.#start((report) => { this.#take(report) })) }
+  add(): void {
+    this.#members.push(
+      this.#start((report) => {
+        this.#take(report)
+      })
+    )
+  }
 
-  killOne(random: Random): void { this.#members.splice(random.below(this.#members.length), 1)[0]?.kill() }
+  killOne(random: Random): void {
+    this.#members.splice(random.below(this.#members.length), 1)[0]?.kill()
+  }
 
-  killAll(): void { for (const member of this.#members.splice(0)) member.kill() }
+  killAll(): void {
+    for (const member of this.#members.splice(0)) member.kill()
+  }
 
-  async stop(): Promise<void> { await Promise.all(this.#members.map((member) => member.stop())) }
+  async stop(): Promise<void> {
+    await Promise.all(this.#members.map((member) => member.stop()))
+  }
 
   #take(report: MemberReport): void {
     if (report.kind === 'crashed') {

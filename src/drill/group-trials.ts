@@ -37,8 +37,9 @@ export class GroupDrill {
   /** Resolves when every partition is read and committed by a member. */
   async start(): Promise<void> {
     for (let left = MEMBERS; left > 0; left--) this.#readers.add()
-    await this.#waitFor('reads its topic', () => (
-      this.#needs.partitions.every((partition) => this.#readers.commits.lastMs(partition) > 0)))
+    await this.#waitFor('reads its topic', () =>
+      this.#needs.partitions.every((partition) => this.#readers.commits.lastMs(partition) > 0)
+    )
   }
 
   /** Resolves with the longest time in which a partition stood still, ms. */
@@ -55,20 +56,26 @@ export class GroupDrill {
       this.#readers.killOne(random)
       const silentMs = await steady(faultMs)
       this.#readers.add()
-      await this.#waitFor('has a new member', async () => (
-        (await weir.admin.describeGroup(DRILL_GROUP)).members.length === MEMBERS))
+      await this.#waitFor(
+        'has a new member',
+        async () => (await weir.admin.describeGroup(DRILL_GROUP)).members.length === MEMBERS
+      )
       return silentMs
     }
     const { coordinator } = await weir.admin.describeGroup(DRILL_GROUP)
     const faultMs = clock.monotonicMs()
     silences.watch(partitions, faultMs)
     let silentMs = 0
-    await this.#needs.killBroker(coordinator, async () => { silentMs = await steady(faultMs) })
+    await this.#needs.killBroker(coordinator, async () => {
+      silentMs = await steady(faultMs)
+    })
     return silentMs
   }
 
   /** Kills the members that are left. */
-  end(): void { this.#readers.killAll() }
+  end(): void {
+    this.#readers.killAll()
+  }
 
   /** Call it when nothing more is produced. */
   async judge(): Promise<GroupVerdict> {
@@ -83,15 +90,18 @@ export class GroupDrill {
 
   async #waitFor(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
     if (await this.#soon(holds)) return
-    throw weirError('REQUEST_TIMED_OUT', `the group does not do this within ${WAIT_MS_MAX} ms: ${what}`,
-      'see the log files of the nodes')
+    throw weirError(
+      'REQUEST_TIMED_OUT',
+      `the group does not do this within ${WAIT_MS_MAX} ms: ${what}`,
+      'see the log files of the nodes'
+    )
   }
 
   /** False when it does not hold within WAIT_MS_MAX. */
   async #soon(holds: () => boolean | Promise<boolean>): Promise<boolean> {
     const { clock, timers } = this.#needs
     const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX
-    while (!await holds()) {
+    while (!(await holds())) {
       if (clock.monotonicMs() > deadlineMs) return false
       await sleep(timers, POLL_MS)
     }

@@ -9,7 +9,7 @@ import { untilSteady } from './steady.ts'
 
 /** Which packets of the isolated broker are dropped. The trials take turns. */
 const DIRECTIONS = ['both', 'inbound', 'outbound'] as const
-export type CutDirection = typeof DIRECTIONS[number]
+export type CutDirection = (typeof DIRECTIONS)[number]
 
 /** How long the cut lasts after writes have resumed, ms: longer than the interval at which leaders check their ISRs. */
 const HOLD_MS = 3_000
@@ -44,7 +44,9 @@ export class IsolationDrill {
     this.#needs = needs
   }
 
-  get verdict(): IsolationVerdict { return { unstable: this.#unstable } }
+  get verdict(): IsolationVerdict {
+    return { unstable: this.#unstable }
+  }
 
   /** Resolves with the longest time without an acknowledgement in any partition, ms. */
   async runTrial(random: Random): Promise<number> {
@@ -59,8 +61,10 @@ export class IsolationDrill {
       await untilSteady(this.#needs, watched, (partition) => silences.lastMs(partition), faultMs)
       const recovered = await this.#partitions()
       await sleep(timers, HOLD_MS)
-      this.#unstable += (await this.#partitions()).filter(({ isr, partitionEpoch }, index) => (
-        isr.includes(isolated) || partitionEpoch !== recovered[index]?.partitionEpoch)).length
+      this.#unstable += (await this.#partitions()).filter(
+        ({ isr, partitionEpoch }, index) =>
+          isr.includes(isolated) || partitionEpoch !== recovered[index]?.partitionEpoch
+      ).length
       return silences.longestMs(clock.monotonicMs())
     } finally {
       network.heal()

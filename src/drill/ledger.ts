@@ -15,7 +15,9 @@ export interface LedgerVerdict extends Damage {
   readonly failed: number
 }
 
-interface Sent extends SentRecord { place: Place | undefined }
+interface Sent extends SentRecord {
+  place: Place | undefined
+}
 
 export class Ledger {
   readonly #payload: number
@@ -32,9 +34,15 @@ export class Ledger {
     this.#payload = payload
   }
 
-  get sent(): number { return this.#sent.length }
-  get acked(): number { return this.#acked }
-  get failed(): number { return this.#failed }
+  get sent(): number {
+    return this.#sent.length
+  }
+  get acked(): number {
+    return this.#acked
+  }
+  get failed(): number {
+    return this.#failed
+  }
 
   /** The next record to send. */
   next(): { readonly number: number; readonly key: string; readonly value: string } {
@@ -50,19 +58,23 @@ export class Ledger {
     this.silences.heard(partition, nowMs)
   }
 
-  rejected(): void { this.#failed++ }
+  rejected(): void {
+    this.#failed++
+  }
 
   // ---- reading back ---------------------------------------------------------------------------------------
 
   /** Compares all records in the topic, given in offset order per partition, with what was sent. */
   async judge(records: AsyncIterable<ConsumedRecord>): Promise<LedgerVerdict> {
-    return { acked: this.#acked, failed: this.#failed, ...await this.#compare(records, this.#sent) }
+    return { acked: this.#acked, failed: this.#failed, ...(await this.#compare(records, this.#sent)) }
   }
 
   /** Compares a copy of the topic, in which records have other offsets. */
   judgeCopy(records: AsyncIterable<ConsumedRecord>): Promise<Damage> {
-    return this.#compare(records, this.#sent.map((one) => (
-      { ...one, place: one.place === undefined ? undefined : { ...one.place, offset: -1 } })))
+    return this.#compare(
+      records,
+      this.#sent.map((one) => ({ ...one, place: one.place === undefined ? undefined : { ...one.place, offset: -1 } }))
+    )
   }
 
   async #compare(records: AsyncIterable<ConsumedRecord>, sent: readonly Sent[]): Promise<Damage> {
@@ -82,13 +94,17 @@ export class Ledger {
   }
 }
 
-export function isGreen(verdict: LedgerVerdict): boolean { return verdict.acked > 0 && isUndamaged(verdict) }
+export function isGreen(verdict: LedgerVerdict): boolean {
+  return verdict.acked > 0 && isUndamaged(verdict)
+}
 
 export function isUndamaged({ ackedLost, corrupt, duplicated, reordered }: Damage): boolean {
   return ackedLost + duplicated + reordered + corrupt === 0
 }
 
-function keyOf(number: number): string { return `key-${number % KEYS}` }
+function keyOf(number: number): string {
+  return `key-${number % KEYS}`
+}
 
 /** `number checksum filler`, always the same for the same number. */
 function valueOf(number: number, bytes: number): string {

@@ -2,7 +2,10 @@
 // Drills, the ledgers of tests and the simulator all use it.
 
 /** Position of a record. `log` names a partition. */
-export interface Place { readonly log: string; readonly offset: number }
+export interface Place {
+  readonly log: string
+  readonly offset: number
+}
 
 export interface SentRecord {
   /**
@@ -88,16 +91,21 @@ export class ReadBack<Sent extends SentRecord> {
       if (!this.#found.has(record)) continue
       const before = told.get(line) ?? -1
       if (place.offset >= 0 && place.offset <= before) {
-        this.#blame('nonmonotonic-send',
-          `${nameOf(record)} was acknowledged at ${show(place)}, an earlier one at ${before}`)
+        this.#blame(
+          'nonmonotonic-send',
+          `${nameOf(record)} was acknowledged at ${show(place)}, an earlier one at ${before}`
+        )
       }
       told.set(line, Math.max(before, place.offset))
     }
-    const count = (...promises: readonly BrokenPromise[]) => (
-      promises.reduce((sum, promise) => sum + (this.#counts.get(promise) ?? 0), 0))
+    const count = (...promises: readonly BrokenPromise[]) =>
+      promises.reduce((sum, promise) => sum + (this.#counts.get(promise) ?? 0), 0)
     return {
-      ackedLost: count('lost-write', 'unseen'), duplicated: count('duplicate'),
-      reordered: count('reordered', 'nonmonotonic-send'), corrupt: count('phantom', 'inconsistent-offsets') }
+      ackedLost: count('lost-write', 'unseen'),
+      duplicated: count('duplicate'),
+      reordered: count('reordered', 'nonmonotonic-send'),
+      corrupt: count('phantom', 'inconsistent-offsets')
+    }
   }
 
   #checkPlace(record: Sent, place: Place): void {
@@ -119,5 +127,9 @@ function isSame(one: Place | undefined, other: Place): boolean {
   return one?.log === other.log && one.offset === other.offset
 }
 
-function nameOf({ line, number }: SentRecord): string { return `${line}#${number}` }
-function show({ log, offset }: Place): string { return `${log}@${offset}` }
+function nameOf({ line, number }: SentRecord): string {
+  return `${line}#${number}`
+}
+function show({ log, offset }: Place): string {
+  return `${log}@${offset}`
+}

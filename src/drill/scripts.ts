@@ -44,54 +44,91 @@ export interface DrillScript {
 
 export const DRILLS: readonly DrillScript[] = [
   {
-    name: 'kill-leader', about: 'kill -9 of the broker that leads a partition', limitMs: 800,
+    name: 'kill-leader',
+    about: 'kill -9 of the broker that leads a partition',
+    limitMs: 800,
     faults: ({ leader }) => [{ kind: 'broker', id: leader, signal: 'SIGKILL' }]
   },
   {
-    name: 'kill-follower', about: 'kill -9 of a broker that follows a partition', limitMs: 800,
+    name: 'kill-follower',
+    about: 'kill -9 of a broker that follows a partition',
+    limitMs: 800,
     faults: ({ follower }) => [{ kind: 'broker', id: follower, signal: 'SIGKILL' }]
   },
   {
-    name: 'kill-controller', about: 'kill -9 of the active controller: produce goes on, metadata follows', limitMs: 800,
+    name: 'kill-controller',
+    about: 'kill -9 of the active controller: produce goes on, metadata follows',
+    limitMs: 800,
     faults: ({ controller }) => [{ kind: 'controller', id: controller, signal: 'SIGKILL' }]
   },
   {
-    name: 'kill-leader-and-controller', about: 'kill -9 of a partition leader and of the active controller at once',
+    name: 'kill-leader-and-controller',
+    about: 'kill -9 of a partition leader and of the active controller at once',
     limitMs: 1_000,
     faults: ({ leader, controller }) => [
-      { kind: 'controller', id: controller, signal: 'SIGKILL' }, { kind: 'broker', id: leader, signal: 'SIGKILL' }]
+      { kind: 'controller', id: controller, signal: 'SIGKILL' },
+      { kind: 'broker', id: leader, signal: 'SIGKILL' }
+    ]
   },
   {
-    name: 'pause-leader', about: 'SIGSTOP of a partition leader: its sockets stay open and say nothing', limitMs: 1_800,
+    name: 'pause-leader',
+    about: 'SIGSTOP of a partition leader: its sockets stay open and say nothing',
+    limitMs: 1_800,
     faults: ({ leader }) => [{ kind: 'broker', id: leader, signal: 'SIGSTOP' }]
   },
   {
-    name: 'isolate-leader', limitMs: 3_000, isolatesLeader: true, faults: () => [],
+    name: 'isolate-leader',
+    limitMs: 3_000,
+    isolatesLeader: true,
+    faults: () => [],
     about: 'packets between a partition leader and the other brokers are dropped: both ways, then each way alone'
   },
   {
-    name: 'kill-all', about: 'kill -9 of every controller and broker at once, and a start of all of them',
-    limitMs: 10_000, restartFirst: true,
+    name: 'kill-all',
+    about: 'kill -9 of every controller and broker at once, and a start of all of them',
+    limitMs: 10_000,
+    restartFirst: true,
     faults: ({ brokers, controllers }) => [
       ...controllers.map((id): FaultAction => ({ kind: 'controller', id, signal: 'SIGKILL' })),
-      ...brokers.map((id): FaultAction => ({ kind: 'broker', id, signal: 'SIGKILL' }))]
+      ...brokers.map((id): FaultAction => ({ kind: 'broker', id, signal: 'SIGKILL' }))
+    ]
   },
   {
-    name: 'disk-full', about: 'a full volume: records are refused, all else goes on; time until writes resume',
-    limitMs: 5_000, fillsDisk: true, faults: () => []
-  }, {
-    name: 'kill-coordinator', about: 'kill -9 of the broker that coordinates a consumer group; time without a commit',
-    limitMs: 1_000, strikesGroup: 'coordinator', faults: () => []
-  }, {
-    name: 'transactions', copies: true, limitMs: 1_000,
+    name: 'disk-full',
+    about: 'a full volume: records are refused, all else goes on; time until writes resume',
+    limitMs: 5_000,
+    fillsDisk: true,
+    faults: () => []
+  },
+  {
+    name: 'kill-coordinator',
+    about: 'kill -9 of the broker that coordinates a consumer group; time without a commit',
+    limitMs: 1_000,
+    strikesGroup: 'coordinator',
+    faults: () => []
+  },
+  {
+    name: 'transactions',
+    copies: true,
+    limitMs: 1_000,
     about: 'as kill-leader-and-controller, while a group copies all records in transactions; each must be there once',
     faults: ({ leader, controller }) => [
-      { kind: 'controller', id: controller, signal: 'SIGKILL' }, { kind: 'broker', id: leader, signal: 'SIGKILL' }]
-  }, {
-    name: 'group-churn', about: 'kill -9 of one member of a consumer group, then a new one; time without a read',
-    limitMs: 800, strikesGroup: 'member', faults: () => []
-  }, {
-    name: 'bit-rot', about: 'a flipped bit in a replica that then leads; time from its start to the repair',
-    limitMs: 30_000, flipsBits: true, faults: () => []
+      { kind: 'controller', id: controller, signal: 'SIGKILL' },
+      { kind: 'broker', id: leader, signal: 'SIGKILL' }
+    ]
+  },
+  {
+    name: 'group-churn',
+    about: 'kill -9 of one member of a consumer group, then a new one; time without a read',
+    limitMs: 800,
+    strikesGroup: 'member',
+    faults: () => []
+  },
+  {
+    name: 'bit-rot',
+    about: 'a flipped bit in a replica that then leads; time from its start to the repair',
+    limitMs: 30_000,
+    flipsBits: true,
+    faults: () => []
   }
 ]

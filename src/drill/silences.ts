@@ -15,12 +15,15 @@ export class Silences {
 
   /** Begins to measure each of `partitions`. */
   watch(partitions: readonly number[], nowMs: number): void {
-    this.#watched = new Map(partitions.map((partition) => [
-      partition, { lastMs: this.#lastMs.get(partition) ?? nowMs, longestMs: 0 }]))
+    this.#watched = new Map(
+      partitions.map((partition) => [partition, { lastMs: this.#lastMs.get(partition) ?? nowMs, longestMs: 0 }])
+    )
   }
 
   /** -Infinity before the first sign. */
-  lastMs(partition: number): number { return this.#lastMs.get(partition) ?? -Infinity }
+  lastMs(partition: number): number {
+    return this.#lastMs.get(partition) ?? -Infinity
+  }
 
   /** The longest silence of any watched partition, ms, including one that has not ended yet. */
   longestMs(nowMs: number): number {

@@ -2,7 +2,11 @@
 
 import { percentile } from '../base/percentile.ts'
 
-export interface Spread { readonly p50: number; readonly p99: number; readonly max: number }
+export interface Spread {
+  readonly p50: number
+  readonly p99: number
+  readonly max: number
+}
 
 /** In whole milliseconds; all 0 without values. */
 export function spread(values: readonly number[]): Spread {

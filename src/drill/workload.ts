@@ -34,12 +34,14 @@ export class Workload {
   }
 
   /** The error of the last rejected send. */
-  get failure(): string | undefined { return this.#failure }
+  get failure(): string | undefined {
+    return this.#failure
+  }
 
   #tick(due: number): void {
     const { clock, timers, rate } = this.#options
     this.#timer = timers.after(TICK_MS, () => {
-      const target = Math.floor((clock.monotonicMs() - this.#begunMs) * rate / 1000)
+      const target = Math.floor(((clock.monotonicMs() - this.#begunMs) * rate) / 1000)
       for (let number = due; number < target && this.#open.size < OPEN_MAX; number++) this.#send()
       this.#tick(Math.max(due, target))
     })
@@ -48,13 +50,21 @@ export class Workload {
   #send(): void {
     const { ledger, producer, topic, clock } = this.#options
     const { number, key, value } = ledger.next()
-    const sent = producer.send({ topic, key, value }).then(
-      (delivery) => { ledger.acknowledged(number, delivery, clock.monotonicMs()) },
-      (error: unknown) => {
-        if (!(error instanceof WeirError)) throw error
-        ledger.rejected()
-        this.#failure = `${error.name}: ${error.message}`
-      }).finally(() => { this.#open.delete(sent) })
+    const sent = producer
+      .send({ topic, key, value })
+      .then(
+        (delivery) => {
+          ledger.acknowledged(number, delivery, clock.monotonicMs())
+        },
+        (error: unknown) => {
+          if (!(error instanceof WeirError)) throw error
+          ledger.rejected()
+          this.#failure = `${error.name}: ${error.message}`
+        }
+      )
+      .finally(() => {
+        this.#open.delete(sent)
+      })
     this.#open.add(sent)
   }
 

@@ -28,7 +28,8 @@ export interface Api<Req extends Shape = Shape, Res extends Shape = Shape> exten
 }
 
 export function api<const Req extends Shape, const Res extends Shape>(
-  description: ApiDescription<Req, Res>): Api<Req, Res> {
+  description: ApiDescription<Req, Res>
+): Api<Req, Res> {
   const compiled = { request: new Map<number, Codec>(), response: new Map<number, Codec>() }
   return {
     ...description,
@@ -37,14 +38,19 @@ export function api<const Req extends Shape, const Res extends Shape>(
       const known = compiled[direction].get(version)
       if (known !== undefined) return known
       const made = compile(description[direction], {
-        version, flexible: version >= description.flexibleFrom, isRequest: direction === 'request' })
+        version,
+        flexible: version >= description.flexibleFrom,
+        isRequest: direction === 'request'
+      })
       compiled[direction].set(version, made)
       return made
     }
   }
 }
 
-export function serves(of: Api, version: number): boolean { return of.first <= version && version <= of.last }
+export function serves(of: Api, version: number): boolean {
+  return of.first <= version && version <= of.last
+}
 
 // ---- frames -----------------------------------------------------------------------------------------------
 
@@ -93,7 +99,11 @@ function startRequest({ flexibleFrom }: Api, version: number, reader: ByteReader
 
 /** A frame with its length prefix. Long bytes are not copied, so they must not change until it is sent. */
 export function writeResponse<Res extends Shape>(
-  of: Api<Shape, Res>, version: number, correlationId: number, response: Sent<Res>): readonly Uint8Array[] {
+  of: Api<Shape, Res>,
+  version: number,
+  correlationId: number,
+  response: Sent<Res>
+): readonly Uint8Array[] {
   const to = startResponse(of, version, correlationId)
   of.codec('response', version).write(to, response)
   return framed(to)
@@ -101,7 +111,11 @@ export function writeResponse<Res extends Shape>(
 
 /** As `writeResponse`. The response must not change until it is written. */
 export function* writeLargeResponse(
-  of: Api, version: number, correlationId: number, response: Sent<Shape>): Sliced<readonly Uint8Array[]> {
+  of: Api,
+  version: number,
+  correlationId: number,
+  response: Sent<Shape>
+): Sliced<readonly Uint8Array[]> {
   const to = startResponse(of, version, correlationId)
   yield* writeSliced(of.codec('response', version), to, response)
   return framed(to)
@@ -117,7 +131,10 @@ function startResponse(of: Api, version: number, correlationId: number): PartsWr
 
 /** The client's side: a request as a frame with its length prefix. */
 export function writeRequest<Req extends Shape>(
-  of: Api<Req>, header: Omit<RequestHeader, 'apiKey'>, request: Sent<Req>): readonly Uint8Array[] {
+  of: Api<Req>,
+  header: Omit<RequestHeader, 'apiKey'>,
+  request: Sent<Req>
+): readonly Uint8Array[] {
   const to = new PartsWriter()
   to.small.int32(0)
   to.small.int16(of.key)
@@ -131,8 +148,13 @@ export function writeRequest<Req extends Shape>(
 }
 
 /** The client's side: reads a response from a frame without its length prefix. Throws RangeError if malformed. */
-export function readResponse<Res extends Shape>(of: Api<Shape, Res>, version: number, frame: Uint8Array): {
-  readonly correlationId: number; readonly response: Received<Res>
+export function readResponse<Res extends Shape>(
+  of: Api<Shape, Res>,
+  version: number,
+  frame: Uint8Array
+): {
+  readonly correlationId: number
+  readonly response: Received<Res>
 } {
   const reader = new ByteReader(frame)
   const source = startDecoding(reader)

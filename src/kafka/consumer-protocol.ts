@@ -10,13 +10,16 @@ import { bytes, int32, list, string, type Received, type Sent, type Shape } from
 const LATEST = 3
 
 const SUBSCRIPTION = {
-  topics: list(string), userData: bytes.nullable(),
+  topics: list(string),
+  userData: bytes.nullable(),
   ownedPartitions: list({ topic: string, partitions: list(int32) }).from(1),
-  generationId: int32.from(2).or(-1), rackId: string.from(3).nullable(3)
+  generationId: int32.from(2).or(-1),
+  rackId: string.from(3).nullable(3)
 } as const satisfies Shape
 
 const ASSIGNMENT = {
-  assignedPartitions: list({ topic: string, partitions: list(int32) }), userData: bytes.nullable()
+  assignedPartitions: list({ topic: string, partitions: list(int32) }),
+  userData: bytes.nullable()
 } as const satisfies Shape
 
 export type ConsumerSubscription = Received<typeof SUBSCRIPTION>
@@ -32,7 +35,9 @@ export function readSubscribedTopics(from: Uint8Array): readonly string[] | unde
   return subscription.ok ? subscription.value.topics : undefined
 }
 
-export function readConsumerAssignment(from: Uint8Array): Result<ConsumerAssignment> { return read(ASSIGNMENT, from) }
+export function readConsumerAssignment(from: Uint8Array): Result<ConsumerAssignment> {
+  return read(ASSIGNMENT, from)
+}
 
 export function writeConsumerSubscription(value: Sent<typeof SUBSCRIPTION>, version = LATEST): Uint8Array {
   return write(SUBSCRIPTION, value, version)
@@ -47,9 +52,12 @@ function read<S extends Shape>(shape: S, from: Uint8Array, latest = LATEST): Res
   const reader = new ByteReader(from)
   const version = reader.int16()
   if (version < 0) reader.fail(`version ${version}`)
-  const value = reader.fault === undefined
-    ? codecFor(shape, { version: Math.min(version, latest), flexible: false }).read(startDecoding(reader)) : undefined
-  return reader.fault === undefined ? ok(value as Received<S>)
+  const value =
+    reader.fault === undefined
+      ? codecFor(shape, { version: Math.min(version, latest), flexible: false }).read(startDecoding(reader))
+      : undefined
+  return reader.fault === undefined
+    ? ok(value as Received<S>)
     : refuse('INVALID_REQUEST', `the bytes of the consumer protocol are malformed: ${reader.fault}`)
 }
 

@@ -60,7 +60,11 @@ export interface StructParts {
   writeTags(to: PartsWriter, value: Readonly<Record<string, unknown>>): void
 }
 
-export interface Version { readonly version: number; readonly flexible: boolean; readonly isRequest?: boolean }
+export interface Version {
+  readonly version: number
+  readonly flexible: boolean
+  readonly isRequest?: boolean
+}
 
 export function startDecoding(reader: ByteReader, isOneSlice = false): DecodeState {
   return { reader, elementsLeft: ELEMENTS_MAX, itemSurcharge: 0, stringBytes: 0, isOneSlice }
@@ -77,27 +81,39 @@ const compiled = new WeakMap<Shape, Codec[]>()
 /** The codec of `shape` for one version, made at its first use. A version is flexible always or never. */
 export function codecFor(shape: Shape, at: Version): Codec {
   let versions = compiled.get(shape)
-  if (versions === undefined) compiled.set(shape, versions = [])
-  return versions[at.version] ??= compile(shape, at)
+  if (versions === undefined) compiled.set(shape, (versions = []))
+  return (versions[at.version] ??= compile(shape, at))
 }
 
 /** Makes the codec of a struct: a whole message, or an element of a list. */
 export function compile(shape: Shape, at: Version): Codec {
-  const fields = Object.entries(shape)
-    .filter(([, { traits }]) => traits.first <= at.version && at.version <= traits.last)
+  const fields = Object.entries(shape).filter(
+    ([, { traits }]) => traits.first <= at.version && at.version <= traits.last
+  )
   const isListAfter = (index: number) => fields.slice(index + 1).some(([, { traits }]) => traits.type.kind === 'list')
-  const untagged = fields.flatMap(([name, field], index) => (
-    field.traits.tag < 0 ? memberOf(name, field, at, isListAfter(index)) : []))
-  const tagged = fields.filter(([, { traits }]) => traits.tag >= 0)
-    .map(([name, field]) => ({ ...memberOf(name, field, at), tag: field.traits.tag })).sort((a, b) => a.tag - b.tag)
+  const untagged = fields.flatMap(([name, field], index) =>
+    field.traits.tag < 0 ? memberOf(name, field, at, isListAfter(index)) : []
+  )
+  const tagged = fields
+    .filter(([, { traits }]) => traits.tag >= 0)
+    .map(([name, field]) => ({ ...memberOf(name, field, at), tag: field.traits.tag }))
+    .sort((a, b) => a.tag - b.tag)
   assert(tagged.length === 0 || at.flexible, 'tagged fields in flexible versions only')
   const blank = Object.fromEntries(Object.entries(shape).map(([name, { traits }]) => [name, traits.absent]))
   const hasList = untagged.some(({ codec }) => (codec.list ?? codec.struct) !== undefined)
   return {
-    struct: !hasList ? undefined : {
-      members: untagged, blank,
-      readTags: (from, value) => { if (at.flexible) readTagged(from, tagged, value) },
-      writeTags: (to, value) => { if (at.flexible) writeTagged(to, tagged, value) } },
+    struct: !hasList
+      ? undefined
+      : {
+          members: untagged,
+          blank,
+          readTags: (from, value) => {
+            if (at.flexible) readTagged(from, tagged, value)
+          },
+          writeTags: (to, value) => {
+            if (at.flexible) writeTagged(to, tagged, value)
+          }
+        },
     minBytes: untagged.reduce((sum, { codec }) => sum + codec.minBytes, at.flexible ? 1 : 0),
     read: (from) => {
       const value: Record<string, unknown> = { ...blank }
@@ -120,7 +136,9 @@ export interface Member {
   /** Written in place of undefined, and of null where the version has none. */
   readonly absent: unknown
 }
-interface TaggedMember extends Member { readonly tag: number }
+interface TaggedMember extends Member {
+  readonly tag: number
+}
 
 export function valueToWrite({ absent, name, nullable }: Member, struct: Readonly<Record<string, unknown>>): unknown {
   const given = struct[name]
@@ -131,8 +149,10 @@ function memberOf(name: string, { traits }: AnyField, at: Version, precedesList 
   const nullable = at.version >= traits.nullableFrom
   // In versions in which the field cannot be null, its default is the empty value.
   const absent = traits.absent === null && !nullable ? emptyOf(traits.type) : traits.absent
-  const onLong = at.isRequest === true && NAME_FIELD.test(name)
-    ? chargeName(precedesList && traits.type.kind === 'string') : undefined
+  const onLong =
+    at.isRequest === true && NAME_FIELD.test(name)
+      ? chargeName(precedesList && traits.type.kind === 'string')
+      : undefined
   return { name, codec: codecOf(traits.type, nullable, at, onLong), nullable, absent }
 }
 
@@ -183,23 +203,66 @@ function writeTagged(to: PartsWriter, tagged: readonly TaggedMember[], value: Re
 
 function codecOf(type: Type, nullable: boolean, at: Version, onLong?: OnLongString): Codec {
   switch (type.kind) {
-    case 'int8': return simple(1, ({ reader }) => reader.int8(), ({ small }, value) => { small.int8(value as number) })
+    case 'int8':
+      return simple(
+        1,
+        ({ reader }) => reader.int8(),
+        ({ small }, value) => {
+          small.int8(value as number)
+        }
+      )
     case 'int16':
-      return simple(2, ({ reader }) => reader.int16(), ({ small }, value) => { small.int16(value as number) })
+      return simple(
+        2,
+        ({ reader }) => reader.int16(),
+        ({ small }, value) => {
+          small.int16(value as number)
+        }
+      )
     case 'uint16':
-      return simple(2, ({ reader }) => reader.int16() & 0xffff, ({ small }, value) => { small.int16(value as number) })
+      return simple(
+        2,
+        ({ reader }) => reader.int16() & 0xffff,
+        ({ small }, value) => {
+          small.int16(value as number)
+        }
+      )
     case 'int32':
-      return simple(4, ({ reader }) => reader.int32(), ({ small }, value) => { small.int32(value as number) })
+      return simple(
+        4,
+        ({ reader }) => reader.int32(),
+        ({ small }, value) => {
+          small.int32(value as number)
+        }
+      )
     case 'int64':
-      return simple(8, ({ reader }) => reader.clampedInt64(), ({ small }, value) => { small.int64(value as number) })
-    case 'float64': return simple(8, readFloat64, writeFloat64)
+      return simple(
+        8,
+        ({ reader }) => reader.clampedInt64(),
+        ({ small }, value) => {
+          small.int64(value as number)
+        }
+      )
+    case 'float64':
+      return simple(8, readFloat64, writeFloat64)
     case 'bool':
-      return simple(1, ({ reader }) => reader.int8() !== 0, ({ small }, value) => { small.int8(Number(value)) })
-    case 'uuid': return simple(UUID_BYTES, uuidReader(), writeUuid)
-    case 'string': return stringCodec(lengthCodec(at.flexible, 2, nullable), onLong)
-    case 'bytes': return bytesCodec(lengthCodec(at.flexible, 4, nullable))
-    case 'list': return listCodec(codecOf(type.of, false, at, onLong), lengthCodec(at.flexible, 4, nullable))
-    case 'struct': return nullable ? nullableStruct(compile(type.shape, at)) : compile(type.shape, at)
+      return simple(
+        1,
+        ({ reader }) => reader.int8() !== 0,
+        ({ small }, value) => {
+          small.int8(Number(value))
+        }
+      )
+    case 'uuid':
+      return simple(UUID_BYTES, uuidReader(), writeUuid)
+    case 'string':
+      return stringCodec(lengthCodec(at.flexible, 2, nullable), onLong)
+    case 'bytes':
+      return bytesCodec(lengthCodec(at.flexible, 4, nullable))
+    case 'list':
+      return listCodec(codecOf(type.of, false, at, onLong), lengthCodec(at.flexible, 4, nullable))
+    case 'struct':
+      return nullable ? nullableStruct(compile(type.shape, at)) : compile(type.shape, at)
   }
 }
 
@@ -237,26 +300,34 @@ function lengthCodec(flexible: boolean, width: 2 | 4, nullable: boolean): Length
     return {
       minBytes: 1,
       read: ({ reader }) => checked(reader, reader.uvarint() - 1),
-      write: ({ small }, length) => { small.uvarint(length + 1) }
+      write: ({ small }, length) => {
+        small.uvarint(length + 1)
+      }
     }
   }
   if (width === 2) {
     return {
       minBytes: 2,
       read: ({ reader }) => checked(reader, reader.int16()),
-      write: ({ small }, length) => { small.int16(length) }
+      write: ({ small }, length) => {
+        small.int16(length)
+      }
     }
   }
   return {
     minBytes: 4,
     read: ({ reader }) => checked(reader, reader.int32()),
-    write: ({ small }, length) => { small.int32(length) }
+    write: ({ small }, length) => {
+      small.int32(length)
+    }
   }
 }
 
 type OnLongString = (from: DecodeState, length: number) => void
 
-function lengthOf(value: { readonly length: number } | null): number { return value === null ? -1 : value.length }
+function lengthOf(value: { readonly length: number } | null): number {
+  return value === null ? -1 : value.length
+}
 
 /**
  * A field often has the same text many times in a row, such as the topic of the records that a coordinator reads. Then
@@ -318,8 +389,11 @@ function bytesCodec(length: LengthCodec): Codec {
     },
     write: (to, value) => {
       if (value === null) return length.write(to, -1)
-      const parts = value instanceof Uint8Array ? [value] : value as readonly Uint8Array[]
-      length.write(to, parts.reduce((sum, part) => sum + part.length, 0))
+      const parts = value instanceof Uint8Array ? [value] : (value as readonly Uint8Array[])
+      length.write(
+        to,
+        parts.reduce((sum, part) => sum + part.length, 0)
+      )
       for (const part of parts) to.bytes(part)
     }
   }

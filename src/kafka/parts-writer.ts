@@ -11,7 +11,9 @@ export class PartsWriter {
   readonly #views: { readonly at: number; readonly bytes: Uint8Array }[] = []
   #viewBytes = 0
 
-  get length(): number { return this.small.length + this.#viewBytes }
+  get length(): number {
+    return this.small.length + this.#viewBytes
+  }
 
   /** Long bytes are not copied: they must not change until the parts are sent. */
   bytes(bytes: Uint8Array): void {

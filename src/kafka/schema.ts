@@ -18,9 +18,9 @@ export type AnyField = Field<unknown, unknown, 'needed' | 'optional'>
 export type Received<S extends Shape> = { readonly [Name in keyof S]: S[Name]['received'] }
 
 /** A message to write: fields with a default may be left out. */
-export type Sent<S extends Shape> =
-  & { readonly [Name in keyof S as S[Name]['given'] extends 'optional' ? never : Name]: S[Name]['sent'] }
-  & { readonly [Name in keyof S as S[Name]['given'] extends 'optional' ? Name : never]?: S[Name]['sent'] | undefined }
+export type Sent<S extends Shape> = {
+  readonly [Name in keyof S as S[Name]['given'] extends 'optional' ? never : Name]: S[Name]['sent']
+} & { readonly [Name in keyof S as S[Name]['given'] extends 'optional' ? Name : never]?: S[Name]['sent'] | undefined }
 
 export const VERSION_MAX = 32_767
 /** In place of a topic id: none. */
@@ -52,13 +52,19 @@ export class Field<In, Out = In, Given extends 'needed' | 'optional' = 'needed'>
   }
 
   /** First version that has the field. In earlier ones it reads as zero, as empty, or as the default given by `or`. */
-  from(first: number): Field<In, Out, 'optional'> { return new Field({ ...this.traits, first }) }
+  from(first: number): Field<In, Out, 'optional'> {
+    return new Field({ ...this.traits, first })
+  }
 
   /** Last version that has the field. */
-  to(last: number): Field<In, Out, 'optional'> { return new Field({ ...this.traits, last }) }
+  to(last: number): Field<In, Out, 'optional'> {
+    return new Field({ ...this.traits, last })
+  }
 
   /** Sets the default. */
-  or(absent: In): Field<In, Out, 'optional'> { return new Field({ ...this.traits, absent }) }
+  or(absent: In): Field<In, Out, 'optional'> {
+    return new Field({ ...this.traits, absent })
+  }
 
   /** The field may be null from version `nullableFrom` on, and null is its default. */
   nullable(nullableFrom = 0): Field<In | null, Out | null, 'optional'> {
@@ -99,5 +105,7 @@ export function list<const S extends Shape>(of: S): Field<readonly Received<S>[]
 export function list<In, Out>(of: Field<In, Out>): Field<readonly In[], readonly Out[]>
 export function list(of: Shape | Field<unknown>): Field<readonly unknown[]> {
   return field<readonly unknown[]>(
-    { kind: 'list', of: of instanceof Field ? of.traits.type : { kind: 'struct', shape: of } }, [])
+    { kind: 'list', of: of instanceof Field ? of.traits.type : { kind: 'struct', shape: of } },
+    []
+  )
 }

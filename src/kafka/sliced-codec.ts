@@ -44,7 +44,11 @@ export function* readSliced(codec: Codec, from: DecodeState, counter = new Slice
 
 /** Has the effect of `codec.write`. */
 export function* writeSliced(
-  codec: Codec, to: PartsWriter, value: unknown, counter = new SliceCounter()): Sliced<void> {
+  codec: Codec,
+  to: PartsWriter,
+  value: unknown,
+  counter = new SliceCounter()
+): Sliced<void> {
   const { list, struct } = codec
   if (struct !== undefined) {
     const fields = value as Readonly<Record<string, unknown>>
@@ -64,4 +68,6 @@ export function* writeSliced(
   }
 }
 
-function hasParts({ list, struct }: Codec): boolean { return list !== undefined || struct !== undefined }
+function hasParts({ list, struct }: Codec): boolean {
+  return list !== undefined || struct !== undefined
+}

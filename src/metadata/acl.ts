@@ -7,8 +7,20 @@ export const RESOURCE_TYPES = { TOPIC: 2, GROUP: 3, CLUSTER: 4, TRANSACTIONAL_ID
 /** PREFIXED: the name of the resource is the beginning of many. */
 export const PATTERN_TYPES = { LITERAL: 3, PREFIXED: 4 }
 export const OPERATIONS = {
-  ALL: 2, READ: 3, WRITE: 4, CREATE: 5, DELETE: 6, ALTER: 7, DESCRIBE: 8, CLUSTER_ACTION: 9, DESCRIBE_CONFIGS: 10,
-  ALTER_CONFIGS: 11, IDEMPOTENT_WRITE: 12, CREATE_TOKENS: 13, DESCRIBE_TOKENS: 14, TWO_PHASE_COMMIT: 15
+  ALL: 2,
+  READ: 3,
+  WRITE: 4,
+  CREATE: 5,
+  DELETE: 6,
+  ALTER: 7,
+  DESCRIBE: 8,
+  CLUSTER_ACTION: 9,
+  DESCRIBE_CONFIGS: 10,
+  ALTER_CONFIGS: 11,
+  IDEMPOTENT_WRITE: 12,
+  CREATE_TOKENS: 13,
+  DESCRIBE_TOKENS: 14,
+  TWO_PHASE_COMMIT: 15
 }
 export const PERMISSIONS = { DENY: 2, ALLOW: 3 }
 
@@ -52,30 +64,41 @@ const PRINCIPAL = /^[A-Za-z]+:./s
 
 export function aclOf(given: Texts): Result<Acl> {
   const { host, principal, resourceName, resourceType } = given
-  const wrong = nameFault(given, RESOURCE_TYPES, 'resourceType') ?? nameFault(given, PATTERN_TYPES, 'patternType')
-    ?? nameFault(given, OPERATIONS, 'operation') ?? nameFault(given, PERMISSIONS, 'permission')
-    ?? (resourceType !== 'CLUSTER' || resourceName === CLUSTER_NAME ? undefined
-      : `the cluster has the name ${CLUSTER_NAME}`)
-    ?? (resourceName === '' || host === '' ? 'the resource and the host need a name; * stands for all' : undefined)
-    ?? (PRINCIPAL.test(principal) ? undefined
-      : `${JSON.stringify(principal.slice(0, 100))} is no principal, like User:alice`)
-    ?? [resourceName, principal, host].map(lengthFault).find((one) => one !== undefined)
+  const wrong =
+    nameFault(given, RESOURCE_TYPES, 'resourceType') ??
+    nameFault(given, PATTERN_TYPES, 'patternType') ??
+    nameFault(given, OPERATIONS, 'operation') ??
+    nameFault(given, PERMISSIONS, 'permission') ??
+    (resourceType !== 'CLUSTER' || resourceName === CLUSTER_NAME
+      ? undefined
+      : `the cluster has the name ${CLUSTER_NAME}`) ??
+    (resourceName === '' || host === '' ? 'the resource and the host need a name; * stands for all' : undefined) ??
+    (PRINCIPAL.test(principal)
+      ? undefined
+      : `${JSON.stringify(principal.slice(0, 100))} is no principal, like User:alice`) ??
+    [resourceName, principal, host].map(lengthFault).find((one) => one !== undefined)
   return wrong === undefined ? { ok: true, value: { ...given } as Acl } : refuse('INVALID_REQUEST', wrong)
 }
 
 /** Empty fields match everything. */
 export function aclFilterOf(given: Texts): Result<AclFilter> {
   const set = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== '')) as Partial<Texts>
-  const wrong = nameFault(set, RESOURCE_TYPES, 'resourceType')
-    ?? nameFault(set, { ...PATTERN_TYPES, MATCH: 2 }, 'patternType')
-    ?? nameFault(set, OPERATIONS, 'operation') ?? nameFault(set, PERMISSIONS, 'permission')
+  const wrong =
+    nameFault(set, RESOURCE_TYPES, 'resourceType') ??
+    nameFault(set, { ...PATTERN_TYPES, MATCH: 2 }, 'patternType') ??
+    nameFault(set, OPERATIONS, 'operation') ??
+    nameFault(set, PERMISSIONS, 'permission')
   return wrong === undefined ? { ok: true, value: set as AclFilter } : refuse('INVALID_REQUEST', wrong)
 }
 
 function nameFault(
-  given: Partial<Texts>, names: Readonly<Record<string, number>>, field: keyof Acl): string | undefined {
+  given: Partial<Texts>,
+  names: Readonly<Record<string, number>>,
+  field: keyof Acl
+): string | undefined {
   const value = given[field]
-  return value === undefined || Object.hasOwn(names, value) ? undefined
+  return value === undefined || Object.hasOwn(names, value)
+    ? undefined
     : `${field} ${JSON.stringify(value.slice(0, 100))}: one of ${Object.keys(names).join(', ')}`
 }
 
@@ -86,15 +109,21 @@ function lengthFault(name: string): string | undefined {
 
 export function matchesAcl(filter: AclFilter, acl: Acl): boolean {
   const { host, operation, patternType, permission, principal, resourceName, resourceType } = filter
-  const isSame = (principal ?? acl.principal) === acl.principal && (host ?? acl.host) === acl.host
-    && (resourceType ?? acl.resourceType) === acl.resourceType && (operation ?? acl.operation) === acl.operation
-    && (permission ?? acl.permission) === acl.permission
+  const isSame =
+    (principal ?? acl.principal) === acl.principal &&
+    (host ?? acl.host) === acl.host &&
+    (resourceType ?? acl.resourceType) === acl.resourceType &&
+    (operation ?? acl.operation) === acl.operation &&
+    (permission ?? acl.permission) === acl.permission
   if (!isSame) return false
   if (patternType !== 'MATCH') {
-    return (patternType === undefined || acl.patternType === patternType)
-      && (resourceName === undefined || acl.resourceName === resourceName)
+    return (
+      (patternType === undefined || acl.patternType === patternType) &&
+      (resourceName === undefined || acl.resourceName === resourceName)
+    )
   }
   if (resourceName === undefined) return true
-  return acl.patternType === 'PREFIXED' ? resourceName.startsWith(acl.resourceName)
+  return acl.patternType === 'PREFIXED'
+    ? resourceName.startsWith(acl.resourceName)
     : acl.resourceName === resourceName || acl.resourceName === WILDCARD
 }

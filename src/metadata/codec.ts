@@ -32,15 +32,21 @@ interface Field<T> {
 
 /** Ids, partition numbers and partition epochs: 32 bits, from −1 up. */
 const int: Field<number> = {
-  write: (to, value) => { to.varint(value) },
+  write: (to, value) => {
+    to.varint(value)
+  },
   read: (from) => from.varint()
 }
 const offset: Field<number> = {
-  write: (to, value) => { to.varlong(value) },
+  write: (to, value) => {
+    to.varlong(value)
+  },
   read: (from) => from.varlong()
 }
 const flag: Field<boolean> = {
-  write: (to, value) => { to.int8(value ? 1 : 0) },
+  write: (to, value) => {
+    to.int8(value ? 1 : 0)
+  },
   read: (from) => {
     const byte = from.uint8()
     if (byte > 1) from.fail(`flag ${byte} is neither 0 nor 1`)
@@ -48,12 +54,14 @@ const flag: Field<boolean> = {
   }
 }
 const text: Field<string> = {
-  write: (to, value) => { to.string(value) },
+  write: (to, value) => {
+    to.string(value)
+  },
   read: (from) => from.string()
 }
 let lastTopicId = ''
 /** Thousands of records in a row may name the same topic. They share one string. */
-const topicId: Field<string> = { ...text, read: (from) => lastTopicId = from.stringLike(lastTopicId) }
+const topicId: Field<string> = { ...text, read: (from) => (lastTopicId = from.stringLike(lastTopicId)) }
 /** Text as long as a Raft entry may be. */
 const longText: Field<string> = {
   write: (to, value) => {
@@ -78,25 +86,31 @@ const ids: Field<readonly number[]> = {
   }
 }
 const scope: Field<ConfigScope> = {
-  write: (to, value) => { flag.write(to, value === 'broker') },
-  read: (from) => flag.read(from) ? 'broker' : 'topic'
+  write: (to, value) => {
+    flag.write(to, value === 'broker')
+  },
+  read: (from) => (flag.read(from) ? 'broker' : 'topic')
 }
 const mechanism: Field<ScramMechanism> = {
-  write: (to, value) => { flag.write(to, value === 'SCRAM-SHA-512') },
-  read: (from) => flag.read(from) ? 'SCRAM-SHA-512' : 'SCRAM-SHA-256'
+  write: (to, value) => {
+    flag.write(to, value === 'SCRAM-SHA-512')
+  },
+  read: (from) => (flag.read(from) ? 'SCRAM-SHA-512' : 'SCRAM-SHA-256')
 }
 const nullableText: Field<string | null> = {
   write: (to, value) => {
     flag.write(to, value !== null)
     if (value !== null) to.string(value)
   },
-  read: (from) => flag.read(from) ? from.string() : null
+  read: (from) => (flag.read(from) ? from.string() : null)
 }
 /** One of the names in a table, as its number. */
 function named<Name extends string>(numbers: Readonly<Record<Name, number>>): Field<Name> {
   const names = new Map(Object.entries<number>(numbers).map(([name, number]) => [number, name as Name]))
   return {
-    write: (to, value) => { to.int8(numbers[value]) },
+    write: (to, value) => {
+      to.int8(numbers[value])
+    },
     read: (from) => {
       const number = from.uint8()
       const name = names.get(number)
@@ -111,11 +125,13 @@ function optional<T>(field: Field<T>): Field<T | undefined> {
       flag.write(to, value !== undefined)
       if (value !== undefined) field.write(to, value)
     },
-    read: (from) => flag.read(from) ? field.read(from) : undefined
+    read: (from) => (flag.read(from) ? field.read(from) : undefined)
   }
 }
 
-function since<T>(version: number, field: Field<T>, absent: T): Field<T> { return { ...field, since: version, absent } }
+function since<T>(version: number, field: Field<T>, absent: T): Field<T> {
+  return { ...field, since: version, absent }
+}
 
 type Body<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'kind'>
 type Fields<K extends RecordKind> = { readonly [Name in keyof Required<Body<K>>]: Field<Body<K>[Name]> }
@@ -124,45 +140,76 @@ type Schemas = {
 }
 
 const acl: { readonly [Name in keyof Acl]: Field<Acl[Name]> } = {
-  resourceType: named(RESOURCE_TYPES), resourceName: text, patternType: named(PATTERN_TYPES), principal: text,
-  host: text, operation: named(OPERATIONS), permission: named(PERMISSIONS)
+  resourceType: named(RESOURCE_TYPES),
+  resourceName: text,
+  patternType: named(PATTERN_TYPES),
+  principal: text,
+  host: text,
+  operation: named(OPERATIONS),
+  permission: named(PERMISSIONS)
 }
 
 const SCHEMAS: Schemas = {
   clusterId: { number: 1, version: 0, fields: { clusterId: text } },
   topic: { number: 2, version: 0, fields: { topicId, name: text } },
   partition: {
-    number: 3, version: 0,
+    number: 3,
+    version: 0,
     fields: {
-      topicId, partition: int, replicas: ids, isr: ids, leader: int, leaderEpoch: int, partitionEpoch: int,
-      adding: ids, removing: ids, leaderRecovering: flag
+      topicId,
+      partition: int,
+      replicas: ids,
+      isr: ids,
+      leader: int,
+      leaderEpoch: int,
+      partitionEpoch: int,
+      adding: ids,
+      removing: ids,
+      leaderRecovering: flag
     }
   },
   partitionChange: {
-    number: 4, version: 0,
+    number: 4,
+    version: 0,
     fields: {
-      topicId, partition: int, partitionEpoch: int, isr: optional(ids), leader: optional(int),
-      leaderRecovering: optional(flag), replicas: optional(ids), adding: optional(ids), removing: optional(ids)
+      topicId,
+      partition: int,
+      partitionEpoch: int,
+      isr: optional(ids),
+      leader: optional(int),
+      leaderRecovering: optional(flag),
+      replicas: optional(ids),
+      adding: optional(ids),
+      removing: optional(ids)
     }
   },
   removeTopic: { number: 5, version: 0, fields: { topicId } },
   config: { number: 6, version: 0, fields: { scope, name: text, key: text, value: nullableText } },
   registerBroker: {
-    number: 7, version: 1,
+    number: 7,
+    version: 1,
     fields: {
-      brokerId: int, brokerEpoch: offset, incarnationId: text, address: text, httpAddress: text, rack: text,
-      directoryId: text, kafkaAddress: since(1, text, '')
+      brokerId: int,
+      brokerEpoch: offset,
+      incarnationId: text,
+      address: text,
+      httpAddress: text,
+      rack: text,
+      directoryId: text,
+      kafkaAddress: since(1, text, '')
     }
   },
   brokerChange: {
-    number: 8, version: 0,
+    number: 8,
+    version: 0,
     fields: { brokerId: int, brokerEpoch: offset, fenced: optional(flag), draining: optional(flag) }
   },
   unregisterBroker: { number: 9, version: 0, fields: { brokerId: int, brokerEpoch: offset } },
   producerIds: { number: 10, version: 0, fields: { nextProducerId: offset } },
   request: { number: 11, version: 0, fields: { requestId: text, command: text, reply: longText } },
   credential: {
-    number: 12, version: 0,
+    number: 12,
+    version: 0,
     fields: { user: text, mechanism, iterations: int, salt: text, storedKey: text, serverKey: text }
   },
   removeCredential: { number: 13, version: 0, fields: { user: text, mechanism } },
@@ -181,14 +228,23 @@ interface LooseSchema {
   readonly version: number
   readonly fields: readonly (readonly [string, Field<unknown>])[]
 }
-const SCHEMA_BY_KIND = new Map<RecordKind, LooseSchema>(RECORD_KINDS.map((kind) => [kind, {
-  kind, number: SCHEMAS[kind].number, version: SCHEMAS[kind].version,
-  fields: Object.entries(SCHEMAS[kind].fields as Record<string, Field<unknown>>)
-}]))
+const SCHEMA_BY_KIND = new Map<RecordKind, LooseSchema>(
+  RECORD_KINDS.map((kind) => [
+    kind,
+    {
+      kind,
+      number: SCHEMAS[kind].number,
+      version: SCHEMAS[kind].version,
+      fields: Object.entries(SCHEMAS[kind].fields as Record<string, Field<unknown>>)
+    }
+  ])
+)
 const SCHEMA_BY_NUMBER = new Map([...SCHEMA_BY_KIND.values()].map((schema) => [schema.number, schema]))
 
 /** Throws RangeError when a text is longer than 32767 bytes. Texts of admins and brokers are checked before. */
-export function encodeRecord(record: MetadataRecord): Uint8Array { return encodeRecords([record])[0]! }
+export function encodeRecord(record: MetadataRecord): Uint8Array {
+  return encodeRecords([record])[0]!
+}
 
 /** As `encodeRecord`, as views of one buffer: one for each would cost more than the encoding. */
 export function encodeRecords(records: Iterable<MetadataRecord>): readonly Uint8Array[] {
@@ -221,8 +277,10 @@ export function decodeRecord(bytes: Uint8Array): MetadataRecord {
     throw new MetadataCodecError('UNKNOWN_KIND', `metadata record of kind ${number}: written by a newer release?`)
   }
   if (version > schema.version) {
-    throw new MetadataCodecError('UNKNOWN_VERSION',
-      `metadata record ${schema.kind} of version ${version}, this release reads up to ${schema.version}`)
+    throw new MetadataCodecError(
+      'UNKNOWN_VERSION',
+      `metadata record ${schema.kind} of version ${version}, this release reads up to ${schema.version}`
+    )
   }
   const record: Record<string, unknown> = { kind: schema.kind }
   for (const [name, field] of schema.fields) {

@@ -43,4 +43,6 @@ export function* deletedNameRecords(names: DeletedTopicNames): Generator<Metadat
 }
 
 /** The id in the records of a deleted name, which also serves as their checksum. Real topic ids are longer. */
-export function placeholderTopicId(name: string): string { return hashOf([Buffer.from(name)]) }
+export function placeholderTopicId(name: string): string {
+  return hashOf([Buffer.from(name)])
+}

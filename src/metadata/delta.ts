@@ -5,12 +5,24 @@ import { assert, unreachable } from '../base/assert.ts'
 import { aclKey, type Acl } from './acl.ts'
 import { deletedNameRecords, withDeletedNames } from './deleted-topic-names.ts'
 import {
-  NO_CONFIGS, brokerRecords, topicRecords, withChange,
-  type BrokerImage, type ConfigEntries, type MetadataImage, type AnsweredRequest, type TopicImage,
+  NO_CONFIGS,
+  brokerRecords,
+  topicRecords,
+  withChange,
+  type BrokerImage,
+  type ConfigEntries,
+  type MetadataImage,
+  type AnsweredRequest,
+  type TopicImage,
   type UserCredentials
 } from './image.ts'
 import type {
-  ConfigRecord, MetadataRecord, PartitionChangeRecord, PartitionImage, RegisterBrokerRecord, ScramCredential,
+  ConfigRecord,
+  MetadataRecord,
+  PartitionChangeRecord,
+  PartitionImage,
+  RegisterBrokerRecord,
+  ScramCredential,
   ScramMechanism
 } from './records.ts'
 
@@ -56,19 +68,31 @@ export class MetadataDelta {
   }
 
   /** Ids of topics that are new, or have new or changed partitions. */
-  get changedTopicIds(): Iterable<string> { return this.#drafts.keys() }
+  get changedTopicIds(): Iterable<string> {
+    return this.#drafts.keys()
+  }
   /** Numbers of the new and changed partitions of a topic. */
   changedPartitions(topicId: string): ReadonlySet<number> {
     return this.#drafts.get(topicId)?.touched ?? NONE
   }
   /** Deleted topics by topic id, as they were in `base`. */
-  get deletedTopics(): ReadonlyMap<string, TopicImage> { return this.#deletedTopics }
+  get deletedTopics(): ReadonlyMap<string, TopicImage> {
+    return this.#deletedTopics
+  }
   /** Ids of brokers that were registered, changed or unregistered. */
-  get changedBrokers(): Iterable<number> { return this.#brokers.keys() }
+  get changedBrokers(): Iterable<number> {
+    return this.#brokers.keys()
+  }
   /** Ids of topics whose own configuration changed. */
-  get changedTopicConfigs(): Iterable<string> { return this.#topicConfigs.keys() }
-  get changedBrokerConfigs(): Iterable<number> { return this.#brokerConfigs.keys() }
-  get clusterConfigsChanged(): boolean { return this.#clusterConfigs !== undefined }
+  get changedTopicConfigs(): Iterable<string> {
+    return this.#topicConfigs.keys()
+  }
+  get changedBrokerConfigs(): Iterable<number> {
+    return this.#brokerConfigs.keys()
+  }
+  get clusterConfigsChanged(): boolean {
+    return this.#clusterConfigs !== undefined
+  }
 
   replay(record: MetadataRecord): void {
     switch (record.kind) {
@@ -79,22 +103,41 @@ export class MetadataDelta {
       case 'topic':
         assert(this.#topic(record.topicId) === undefined, () => `topic id ${record.topicId} is new`)
         this.#drafts.set(record.topicId, {
-          id: record.topicId, name: record.name, partitions: [], touched: new Set() })
+          id: record.topicId,
+          name: record.name,
+          partitions: [],
+          touched: new Set()
+        })
         return
       case 'partition': {
         const { adding, isr, leader, leaderEpoch, leaderRecovering, partitionEpoch, removing, replicas } = record
         this.#setPartition(record.topicId, record.partition, {
-          replicas, isr, leader, leaderEpoch, partitionEpoch, adding, removing, leaderRecovering })
+          replicas,
+          isr,
+          leader,
+          leaderEpoch,
+          partitionEpoch,
+          adding,
+          removing,
+          leaderRecovering
+        })
         return
       }
-      case 'partitionChange': return this.#changePartition(record)
-      case 'removeTopic': return this.#removeTopic(record.topicId)
-      case 'config': return this.#setConfig(record)
-      case 'registerBroker': return this.#register(record)
+      case 'partitionChange':
+        return this.#changePartition(record)
+      case 'removeTopic':
+        return this.#removeTopic(record.topicId)
+      case 'config':
+        return this.#setConfig(record)
+      case 'registerBroker':
+        return this.#register(record)
       case 'brokerChange': {
         const broker = this.#registered(record)
         this.#brokers.set(broker.id, {
-          ...broker, fenced: record.fenced ?? broker.fenced, draining: record.draining ?? broker.draining })
+          ...broker,
+          fenced: record.fenced ?? broker.fenced,
+          draining: record.draining ?? broker.draining
+        })
         return
       }
       case 'unregisterBroker':
@@ -137,7 +180,8 @@ export class MetadataDelta {
         else limits.set(key, value)
         return
       }
-      default: unreachable(record)
+      default:
+        unreachable(record)
     }
   }
 
@@ -147,11 +191,18 @@ export class MetadataDelta {
     const { topics, topicIdByName } = this.#applyTopics()
     const brokers = this.#brokers.size === 0 ? this.base.brokers : patched(this.base.brokers, this.#brokers)
     return {
-      offset, clusterId: this.#clusterId, brokers, topics, topicIdByName, configs: this.#applyConfigs(),
-      users: patched(this.base.users, emptyIsGone(this.#users)), acls: patched(this.base.acls, this.#acls),
+      offset,
+      clusterId: this.#clusterId,
+      brokers,
+      topics,
+      topicIdByName,
+      configs: this.#applyConfigs(),
+      users: patched(this.base.users, emptyIsGone(this.#users)),
+      acls: patched(this.base.acls, this.#acls),
       quotas: patched(this.base.quotas, emptyIsGone(this.#quotas)),
       deletedTopicNames: withDeletedNames(this.base.deletedTopicNames, this.#deletedNames),
-      nextProducerId: this.#nextProducerId, requests: newest(this.#requests) ?? this.base.requests
+      nextProducerId: this.#nextProducerId,
+      requests: newest(this.#requests) ?? this.base.requests
     }
   }
 
@@ -185,8 +236,10 @@ export class MetadataDelta {
 
   #setPartition(topicId: string, partition: number, image: PartitionImage): void {
     const draft = this.#draft(topicId)
-    assert(partition >= 0 && partition <= draft.partitions.length,
-      () => `partition ${partition} of ${topicId} follows the ${draft.partitions.length} before it`)
+    assert(
+      partition >= 0 && partition <= draft.partitions.length,
+      () => `partition ${partition} of ${topicId} follows the ${draft.partitions.length} before it`
+    )
     draft.partitions[partition] = image
     draft.touched.add(partition)
   }
@@ -194,9 +247,12 @@ export class MetadataDelta {
   #changePartition(record: PartitionChangeRecord): void {
     const old = this.#topic(record.topicId)?.partitions[record.partition]
     assert(old !== undefined, () => `partition ${record.topicId}-${record.partition} exists`)
-    assert(record.partitionEpoch === old.partitionEpoch + 1,
-      () => `partition epoch ${record.partitionEpoch} of ${record.topicId}-${record.partition} follows `
-        + `${old.partitionEpoch}`)
+    assert(
+      record.partitionEpoch === old.partitionEpoch + 1,
+      () =>
+        `partition epoch ${record.partitionEpoch} of ${record.topicId}-${record.partition} follows ` +
+        `${old.partitionEpoch}`
+    )
     this.#setPartition(record.topicId, record.partition, withChange(old, record))
   }
 
@@ -239,8 +295,10 @@ export class MetadataDelta {
 
   #registered(record: { readonly brokerId: number; readonly brokerEpoch: number }): BrokerImage {
     const broker = this.#broker(record.brokerId)
-    assert(broker !== undefined && broker.epoch === record.brokerEpoch,
-      () => `broker ${record.brokerId} is registered with epoch ${record.brokerEpoch}`)
+    assert(
+      broker !== undefined && broker.epoch === record.brokerEpoch,
+      () => `broker ${record.brokerId} is registered with epoch ${record.brokerEpoch}`
+    )
     return broker
   }
 
@@ -287,7 +345,10 @@ const NONE: ReadonlySet<number> = new Set()
 const NO_CREDENTIALS: UserCredentials = new Map()
 
 function draftOf<K, Name, Value>(
-  drafts: Map<K, Map<Name, Value>>, key: K, base: ReadonlyMap<Name, Value> | undefined): Map<Name, Value> {
+  drafts: Map<K, Map<Name, Value>>,
+  key: K,
+  base: ReadonlyMap<Name, Value> | undefined
+): Map<Name, Value> {
   let draft = drafts.get(key)
   if (draft === undefined) {
     draft = new Map(base ?? [])
@@ -297,7 +358,8 @@ function draftOf<K, Name, Value>(
 }
 
 function emptyIsGone<K, Entries extends ReadonlyMap<unknown, unknown>>(
-  drafts: ReadonlyMap<K, Entries>): Map<K, Entries | undefined> {
+  drafts: ReadonlyMap<K, Entries>
+): Map<K, Entries | undefined> {
   return new Map([...drafts].map(([key, entries]) => [key, entries.size === 0 ? undefined : entries]))
 }
 
@@ -379,24 +441,34 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
 }
 
 function* configDifference(
-  scope: ConfigRecord['scope'], name: string, old: ConfigEntries | undefined, next: ConfigEntries | undefined
+  scope: ConfigRecord['scope'],
+  name: string,
+  old: ConfigEntries | undefined,
+  next: ConfigEntries | undefined
 ): Generator<ConfigRecord> {
   for (const change of changedEntries(old, next)) yield { kind: 'config', scope, name, ...change }
 }
 
 function* quotaDifference(
-  entity: string, old: ConfigEntries | undefined, next: ConfigEntries | undefined): Generator<MetadataRecord> {
+  entity: string,
+  old: ConfigEntries | undefined,
+  next: ConfigEntries | undefined
+): Generator<MetadataRecord> {
   for (const change of changedEntries(old, next)) yield { kind: 'quota', entity, ...change }
 }
 
-function* changedEntries(old: ConfigEntries = NO_CONFIGS, next: ConfigEntries = NO_CONFIGS):
-  Generator<{ readonly key: string; readonly value: string | null }> {
+function* changedEntries(
+  old: ConfigEntries = NO_CONFIGS,
+  next: ConfigEntries = NO_CONFIGS
+): Generator<{ readonly key: string; readonly value: string | null }> {
   for (const key of old.keys()) if (!next.has(key)) yield { key, value: null }
   for (const [key, value] of next) if (old.get(key) !== value) yield { key, value }
 }
 
 function* userDifference(
-  user: string, old: UserCredentials = NO_CREDENTIALS, next: UserCredentials = NO_CREDENTIALS
+  user: string,
+  old: UserCredentials = NO_CREDENTIALS,
+  next: UserCredentials = NO_CREDENTIALS
 ): Generator<MetadataRecord> {
   for (const mechanism of old.keys()) if (!next.has(mechanism)) yield { kind: 'removeCredential', user, mechanism }
   for (const [mechanism, credential] of next) {

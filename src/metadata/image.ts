@@ -6,7 +6,11 @@ import { deletedNameRecords, type DeletedTopicNames } from './deleted-topic-name
 import { hashOf } from './hash.ts'
 import type { QuotaEntityKey } from './quota.ts'
 import type {
-  MetadataRecord, PartitionChangeRecord, PartitionImage, ScramCredential, ScramMechanism
+  MetadataRecord,
+  PartitionChangeRecord,
+  PartitionImage,
+  ScramCredential,
+  ScramMechanism
 } from './records.ts'
 
 export type { PartitionImage } from './records.ts'
@@ -85,9 +89,18 @@ export interface MetadataImage {
 export const NO_CONFIGS: ConfigEntries = new Map()
 
 export const EMPTY_IMAGE: MetadataImage = {
-  offset: -1, clusterId: '', brokers: new Map(), topics: new Map(), topicIdByName: new Map(),
-  configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS }, users: new Map(),
-  acls: new Map(), quotas: new Map(), nextProducerId: 0, requests: new Map(), deletedTopicNames: new Set()
+  offset: -1,
+  clusterId: '',
+  brokers: new Map(),
+  topics: new Map(),
+  topicIdByName: new Map(),
+  configs: { topics: new Map(), brokers: new Map(), cluster: NO_CONFIGS },
+  users: new Map(),
+  acls: new Map(),
+  quotas: new Map(),
+  nextProducerId: 0,
+  requests: new Map(),
+  deletedTopicNames: new Set()
 }
 
 export function topicByName(image: MetadataImage, name: string): TopicImage | undefined {
@@ -101,7 +114,9 @@ export function partitionOf(image: MetadataImage, topicId: string, partition: nu
 
 /** The partition after `change`. */
 export function withChange(
-  old: PartitionImage, change: Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition'>): PartitionImage {
+  old: PartitionImage,
+  change: Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition'>
+): PartitionImage {
   return {
     replicas: change.replicas ?? old.replicas,
     isr: change.isr ?? old.isr,
@@ -157,7 +172,12 @@ export function brokerRecords(broker: BrokerImage): MetadataRecord[] {
   const records: MetadataRecord[] = [{ kind: 'registerBroker', brokerId, brokerEpoch, ...told }]
   if (!broker.fenced || broker.draining) {
     records.push({
-      kind: 'brokerChange', brokerId, brokerEpoch, fenced: broker.fenced, draining: broker.draining })
+      kind: 'brokerChange',
+      brokerId,
+      brokerEpoch,
+      fenced: broker.fenced,
+      draining: broker.draining
+    })
   }
   return records
 }
@@ -185,5 +205,9 @@ export function imageHash(image: MetadataImage): string {
 function sorted<K, V>(map: ReadonlyMap<K, V>, order: (a: K, b: K) => number): [K, V][] {
   return [...map].sort(([a], [b]) => order(a, b))
 }
-function byNumber(a: number, b: number): number { return a - b }
-function byText(a: string, b: string): number { return a < b ? -1 : a > b ? 1 : 0 }
+function byNumber(a: number, b: number): number {
+  return a - b
+}
+function byText(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0
+}

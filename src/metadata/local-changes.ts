@@ -28,7 +28,11 @@ const ORDER: readonly LocalChangeKind[] = ['delete', 'stop', 'lead', 'follow', '
  * name.
  */
 export function localChanges(
-  brokerId: number, delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): readonly LocalChange[] {
+  brokerId: number,
+  delta: MetadataDelta,
+  previous: MetadataImage,
+  next: MetadataImage
+): readonly LocalChange[] {
   const changes: LocalChange[] = []
   for (const topic of delta.deletedTopics.values()) changes.push(...deletions(brokerId, topic))
   for (const topicId of delta.changedTopicIds) {
@@ -46,13 +50,15 @@ export function localChanges(
 
 function deletions(brokerId: number, topic: TopicImage): LocalChange[] {
   return topic.partitions
-    .map((image, partition) => (
-      { kind: 'delete' as const, topicId: topic.id, topic: topic.name, partition, image }))
+    .map((image, partition) => ({ kind: 'delete' as const, topicId: topic.id, topic: topic.name, partition, image }))
     .filter(({ image }) => image.replicas.includes(brokerId))
 }
 
 function changeOf(
-  brokerId: number, before: PartitionImage | undefined, after: PartitionImage): LocalChangeKind | undefined {
+  brokerId: number,
+  before: PartitionImage | undefined,
+  after: PartitionImage
+): LocalChangeKind | undefined {
   const hosted = before?.replicas.includes(brokerId) === true
   if (!after.replicas.includes(brokerId)) return hosted ? 'delete' : undefined
   if (hosted && before.leaderEpoch === after.leaderEpoch) return 'update'

@@ -17,28 +17,42 @@ export function quotaKey({ clientId, ip, user }: QuotaEntity): QuotaEntityKey {
 }
 
 /** The reverse of `quotaKey`. */
-export function quotaEntity(key: QuotaEntityKey): QuotaEntity { return JSON.parse(key) as QuotaEntity }
+export function quotaEntity(key: QuotaEntityKey): QuotaEntity {
+  return JSON.parse(key) as QuotaEntity
+}
 
 /** Kafka's names. Limits of addresses have no other, and others not this one. */
 export const QUOTA_KEYS = [
-  'producer_byte_rate', 'consumer_byte_rate', 'request_percentage', 'controller_mutation_rate'] as const
+  'producer_byte_rate',
+  'consumer_byte_rate',
+  'request_percentage',
+  'controller_mutation_rate'
+] as const
 export const IP_QUOTA_KEY = 'connection_creation_rate'
 
-export function quotaKeysFor(isAddress: boolean): readonly string[] { return isAddress ? [IP_QUOTA_KEY] : QUOTA_KEYS }
+export function quotaKeysFor(isAddress: boolean): readonly string[] {
+  return isAddress ? [IP_QUOTA_KEY] : QUOTA_KEYS
+}
 
 /** Kafka's name of each part. */
-const PARTS = { 'user': 'user', 'client-id': 'clientId', 'ip': 'ip' } as const
+const PARTS = { user: 'user', 'client-id': 'clientId', ip: 'ip' } as const
 const NAME_BYTES_MAX = 255
 
-export interface QuotaPart { readonly type: string; readonly name?: string | null | undefined }
+export interface QuotaPart {
+  readonly type: string
+  readonly name?: string | null | undefined
+}
 
 export function quotaEntityOf(parts: readonly QuotaPart[]): Result<QuotaEntity> {
   const entity: { -readonly [Name in keyof QuotaEntity]: QuotaEntity[Name] } = {}
   for (const { name = null, type } of parts) {
     const part = Object.hasOwn(PARTS, type) ? PARTS[type as keyof typeof PARTS] : undefined
     if (part === undefined || part in entity) {
-      return refuse('INVALID_REQUEST', `a quota is for ${Object.keys(PARTS).join(', ')}, each at most once, not for `
-        + JSON.stringify(type.slice(0, 100)))
+      return refuse(
+        'INVALID_REQUEST',
+        `a quota is for ${Object.keys(PARTS).join(', ')}, each at most once, not for ` +
+          JSON.stringify(type.slice(0, 100))
+      )
     }
     if (name !== null && (name === '' || Buffer.byteLength(name) > NAME_BYTES_MAX)) {
       return refuse('INVALID_REQUEST', `a name in a quota has 1 to ${NAME_BYTES_MAX} bytes`)

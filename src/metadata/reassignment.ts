@@ -26,8 +26,10 @@ export function replicationFactor(partition: Replicas): number {
 }
 
 /** The lowest and the highest of a topic, whose partitions may differ after reassignments. */
-export function replicationFactorRange(partitions: readonly Replicas[]):
-  { readonly replicationFactor: number; readonly maxReplicationFactor: number } {
+export function replicationFactorRange(partitions: readonly Replicas[]): {
+  readonly replicationFactor: number
+  readonly maxReplicationFactor: number
+} {
   const factors = [...new Set(partitions.map(replicationFactor))].sort((a, b) => a - b)
   return { replicationFactor: factors[0] ?? 0, maxReplicationFactor: factors.at(-1) ?? 0 }
 }

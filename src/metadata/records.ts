@@ -26,8 +26,15 @@ export interface PartitionImage {
 /** With `topic` the name is a topic id. With `broker` it is a broker id, or empty for the default of all brokers. */
 export type ConfigScope = 'topic' | 'broker'
 
-export interface ClusterIdRecord { readonly kind: 'clusterId'; readonly clusterId: string }
-export interface TopicRecord { readonly kind: 'topic'; readonly topicId: string; readonly name: string }
+export interface ClusterIdRecord {
+  readonly kind: 'clusterId'
+  readonly clusterId: string
+}
+export interface TopicRecord {
+  readonly kind: 'topic'
+  readonly topicId: string
+  readonly name: string
+}
 
 /**
  * A new partition, or the whole state of an existing one. New partitions of a topic come in the order of their numbers.
@@ -57,7 +64,10 @@ export interface PartitionChangeRecord {
 }
 
 /** Removes a topic with its partitions and configuration. */
-export interface RemoveTopicRecord { readonly kind: 'removeTopic'; readonly topicId: string }
+export interface RemoveTopicRecord {
+  readonly kind: 'removeTopic'
+  readonly topicId: string
+}
 
 /** Sets one key; null = reset to the default. */
 export interface ConfigRecord {
@@ -97,7 +107,10 @@ export interface UnregisterBrokerRecord {
 }
 
 /** All producer ids below `nextProducerId` are allocated. */
-export interface ProducerIdsRecord { readonly kind: 'producerIds'; readonly nextProducerId: number }
+export interface ProducerIdsRecord {
+  readonly kind: 'producerIds'
+  readonly nextProducerId: number
+}
 
 /**
  * The reply to an admin's request. It is the last record of the entry that the request made. If the request is sent
@@ -136,8 +149,12 @@ export interface RemoveCredentialRecord {
   readonly mechanism: ScramMechanism
 }
 
-export interface AclRecord extends Acl { readonly kind: 'acl' }
-export interface RemoveAclRecord extends Acl { readonly kind: 'removeAcl' }
+export interface AclRecord extends Acl {
+  readonly kind: 'acl'
+}
+export interface RemoveAclRecord extends Acl {
+  readonly kind: 'removeAcl'
+}
 
 /** Sets one limit; null = none. */
 export interface QuotaRecord {
@@ -148,8 +165,21 @@ export interface QuotaRecord {
 }
 
 export type MetadataRecord =
-  | ClusterIdRecord | TopicRecord | PartitionRecord | PartitionChangeRecord | RemoveTopicRecord | ConfigRecord
-  | RegisterBrokerRecord | BrokerChangeRecord | UnregisterBrokerRecord | ProducerIdsRecord
-  | RequestRecord | CredentialRecord | RemoveCredentialRecord | AclRecord | RemoveAclRecord | QuotaRecord
+  | ClusterIdRecord
+  | TopicRecord
+  | PartitionRecord
+  | PartitionChangeRecord
+  | RemoveTopicRecord
+  | ConfigRecord
+  | RegisterBrokerRecord
+  | BrokerChangeRecord
+  | UnregisterBrokerRecord
+  | ProducerIdsRecord
+  | RequestRecord
+  | CredentialRecord
+  | RemoveCredentialRecord
+  | AclRecord
+  | RemoveAclRecord
+  | QuotaRecord
 
 export type RecordKind = MetadataRecord['kind']

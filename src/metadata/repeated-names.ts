@@ -9,20 +9,27 @@ const REPEATED_IDS_MAX = 10
 
 /** Throws INVALID_REQUEST when the repetitions among `names` add too many partitions to the response. */
 export function checkRepeatedTopics(image: MetadataImage, names: readonly string[]): void {
-  const partitions = repetitions(names.filter((name) => image.topicIdByName.has(name)))
-    .reduce((sum, name) => sum + (topicByName(image, name)?.partitions.length ?? 0), 0)
+  const partitions = repetitions(names.filter((name) => image.topicIdByName.has(name))).reduce(
+    (sum, name) => sum + (topicByName(image, name)?.partitions.length ?? 0),
+    0
+  )
   if (partitions <= REPEATED_PARTITIONS_MAX) return
-  throw weirError('INVALID_REQUEST',
+  throw weirError(
+    'INVALID_REQUEST',
     `the request repeats topics with ${partitions} partitions: at most ${REPEATED_PARTITIONS_MAX}`,
-    'name each topic once')
+    'name each topic once'
+  )
 }
 
 /** The same for the ids of groups or transactions. */
 export function checkRepeatedIds(ids: readonly string[]): void {
   const { length } = repetitions(ids)
   if (length <= REPEATED_IDS_MAX) return
-  throw weirError('INVALID_REQUEST', `the request repeats ${length} ids: at most ${REPEATED_IDS_MAX}`,
-    'name each id once')
+  throw weirError(
+    'INVALID_REQUEST',
+    `the request repeats ${length} ids: at most ${REPEATED_IDS_MAX}`,
+    'name each id once'
+  )
 }
 
 /** Every occurrence of a name after its first. */

@@ -27,8 +27,10 @@ export function decodeSnapshot(bytes: Uint8Array, offset: number): MetadataImage
   const hash = from.utf8(HASH_LENGTH)
   if (from.fault !== undefined) throw new MetadataCodecError('MALFORMED', `metadata snapshot: ${from.fault}`)
   if (version !== VERSION) {
-    throw new MetadataCodecError('UNKNOWN_VERSION',
-      `metadata snapshot of version ${version}, this release reads ${VERSION}`)
+    throw new MetadataCodecError(
+      'UNKNOWN_VERSION',
+      `metadata snapshot of version ${version}, this release reads ${VERSION}`
+    )
   }
   const delta = new MetadataDelta(EMPTY_IMAGE)
   const removedIds: string[] = []

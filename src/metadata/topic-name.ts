@@ -11,7 +11,9 @@ export const TRANSACTIONS_TOPIC = '__transaction_state'
 const INTERNAL: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, '__share_group_state'])
 
 /** True for a topic that no client makes by merely naming it. */
-export function isInternalTopic(name: string): boolean { return INTERNAL.has(name) }
+export function isInternalTopic(name: string): boolean {
+  return INTERNAL.has(name)
+}
 
 /** For whoever writes to a topic of a coordinator, or deletes its records. */
 export function internalTopicFault(name: string): Fault {
@@ -21,8 +23,11 @@ export function internalTopicFault(name: string): Fault {
 /** Undefined when `name` is one. */
 export function topicNameFault(name: string): Fault | undefined {
   if (/^[A-Za-z0-9._-]+$/.test(name) && name.length <= LENGTH_MAX && name !== '.' && name !== '..') return undefined
-  return fault('INVALID_TOPIC_EXCEPTION', `topic name ${JSON.stringify(name.slice(0, LENGTH_MAX))} is not `
-    + `1 to ${LENGTH_MAX} of [A-Za-z0-9._-], other than . and ..`)
+  return fault(
+    'INVALID_TOPIC_EXCEPTION',
+    `topic name ${JSON.stringify(name.slice(0, LENGTH_MAX))} is not ` +
+      `1 to ${LENGTH_MAX} of [A-Za-z0-9._-], other than . and ..`
+  )
 }
 
 /** In names of metrics both `.` and `_` become an underscore (KAFKA-2337). */
@@ -31,7 +36,9 @@ export class TopicCollisions {
   #unread: Iterable<string>
 
   /** `existing` is read when the first name with one of these characters is checked. */
-  constructor(existing: Iterable<string>) { this.#unread = existing }
+  constructor(existing: Iterable<string>) {
+    this.#unread = existing
+  }
 
   add(name: string): void {
     const folded = name.replaceAll('.', '_')
@@ -43,7 +50,8 @@ export class TopicCollisions {
     if (!/[._]/.test(name)) return undefined
     for (const other of this.#unread) this.add(other)
     this.#unread = []
-    return (this.#byFolded.get(name.replaceAll('.', '_')) ?? name) === name ? undefined
+    return (this.#byFolded.get(name.replaceAll('.', '_')) ?? name) === name
+      ? undefined
       : fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with a topic whose name differs only in . and _`)
   }
 }

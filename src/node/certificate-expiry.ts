@@ -9,8 +9,10 @@ const CHECKS_A_DAY = 24 * 60
 const WARN_DAYS = 14
 
 /** Returns a function that ends it. */
-export function watchExpiry(certificates: Certificates, needs: BoundaryNeeds & Pick<Ports, 'logger' | 'metrics'>):
-  () => void {
+export function watchExpiry(
+  certificates: Certificates,
+  needs: BoundaryNeeds & Pick<Ports, 'logger' | 'metrics'>
+): () => void {
   const { logger, metrics } = needs
   const boundary = new ErrorBoundary(needs, { task: 'certificate expiry check' })
   let checks = 0
@@ -24,5 +26,7 @@ export function watchExpiry(certificates: Certificates, needs: BoundaryNeeds & P
     }
   }
   boundary.run(check)
-  return () => { boundary.cancel(timer) }
+  return () => {
+    boundary.cancel(timer)
+  }
 }

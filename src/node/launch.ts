@@ -3,7 +3,9 @@
 
 import { loadBundle, saveCacheSoon } from '../os/bundle.ts'
 
-interface NodeBundle { readonly run: (args: readonly string[]) => Promise<void> }
+interface NodeBundle {
+  readonly run: (args: readonly string[]) => Promise<void>
+}
 
 /** `args` are `--config FILE`, or none. See `runNode`. */
 export async function launchNode(kind: 'controller' | 'broker', args: readonly string[]): Promise<void> {

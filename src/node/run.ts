@@ -12,12 +12,8 @@ import { createLogger, type LogLevel } from '../observe/logger.ts'
 import { createMetrics } from '../observe/metrics.ts'
 import { reportLostLines, writeError } from '../os/error-output.ts'
 import { nodeDisk } from '../os/node-disk.ts'
-import {
-  EPHEMERAL_DIR_VARIABLE, onParentGone, PARENT_PIPE_VARIABLE, removeEphemeral
-} from '../os/parent-pipe.ts'
-import {
-  dieWith, EXIT, exit, installCrashPolicy, logWarnings, onSignals, readEnv, setExitCode
-} from '../os/process.ts'
+import { EPHEMERAL_DIR_VARIABLE, onParentGone, PARENT_PIPE_VARIABLE, removeEphemeral } from '../os/parent-pipe.ts'
+import { dieWith, EXIT, exit, installCrashPolicy, logWarnings, onSignals, readEnv, setExitCode } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
 import { DiskError, NetworkError, type Logger, type Ports, type Visitor } from '../ports.ts'
@@ -29,7 +25,7 @@ import { watchExpiry } from './certificate-expiry.ts'
 /** The keys that every node has. */
 interface CommonConfig extends ListenerLimitConfig {
   readonly 'node.id': number
-  readonly 'http': string
+  readonly http: string
   readonly 'log.level': LogLevel
 }
 type NodeConfig = CommonConfig & TlsConfig
@@ -61,14 +57,21 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
   if (config === undefined) return setExitCode(EXIT.usage)
   const common = config as unknown as NodeConfig
   const logger = createLogger({
-    level: common['log.level'], name: `${program.kind}-${common['node.id']}`, destination: { write: writeError } })
+    level: common['log.level'],
+    name: `${program.kind}-${common['node.id']}`,
+    destination: { write: writeError }
+  })
   installCrashPolicy(logger)
   logWarnings(logger)
   endWithParent(logger)
   const metrics = createMetrics()
   reportLostLines({
-    lost: () => { metrics.count('weir_log_lines_lost_total') },
-    recovered: (lines) => { logger.error('log lines are missing here: they could not be written', { lines }) }
+    lost: () => {
+      metrics.count('weir_log_lines_lost_total')
+    },
+    recovered: (lines) => {
+      logger.error('log lines are missing here: they could not be written', { lines })
+    }
   })
   const clock = systemClock()
   const timers = systemTimers()
@@ -84,13 +87,35 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
     const faultOf = (visitor: Visitor) => node?.visitorFault(visitor) ?? Promise.resolve('the node still starts')
     if (common.http !== '') {
       endpoint = await startEndpoint({
-        address: common.http, metrics, health, tls: tls?.accept, faultOf, onInternalError })
+        address: common.http,
+        metrics,
+        health,
+        tls: tls?.accept,
+        faultOf,
+        onInternalError
+      })
     }
-    node = await program.start(config, {
-      clock, timers, random: systemRandom(), disk: nodeDisk(),
-      openKeyValueStore: async (path) => (await import('../os/level-kv.ts')).levelStore(path), network: grpcNetwork({
-        ...listenerLimits(common, { clock, logger }), tls, onInternalError }),
-      tcp: systemTcp(tls?.accept), logger, metrics, die: dieWith(logger), onInternalError }, endpoint?.address ?? '')
+    node = await program.start(
+      config,
+      {
+        clock,
+        timers,
+        random: systemRandom(),
+        disk: nodeDisk(),
+        openKeyValueStore: async (path) => (await import('../os/level-kv.ts')).levelStore(path),
+        network: grpcNetwork({
+          ...listenerLimits(common, { clock, logger }),
+          tls,
+          onInternalError
+        }),
+        tcp: systemTcp(tls?.accept),
+        logger,
+        metrics,
+        die: dieWith(logger),
+        onInternalError
+      },
+      endpoint?.address ?? ''
+    )
   } catch (error) {
     endWatch()
     await endpoint?.close()
@@ -106,12 +131,15 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
       await endpoint?.close()
       logger.info('stopped')
     },
-    now: () => { logger.warn('second signal: stops at once') }
+    now: () => {
+      logger.warn('second signal: stops at once')
+    }
   })
   // Log this last: a program that waits for the line may send signals at once.
   if (tls?.accept.allowsPlain !== false && !isLoopback(running.address)) {
     logger.warn('everybody who reaches this node may do everything: set tls.mode=required', {
-      address: running.address })
+      address: running.address
+    })
   }
   logger.info('listens', { address: running.address, http: endpoint?.address ?? '' })
 }

@@ -44,13 +44,17 @@ export class DataDirectory {
   }
 
   /** Result of the last check. */
-  get isNearlyFull(): boolean { return this.#space !== undefined && isNearlyFull(this.#space) }
+  get isNearlyFull(): boolean {
+    return this.#space !== undefined && isNearlyFull(this.#space)
+  }
 
   /** Resolves after the first check; further ones follow until `close`. */
   async start(): Promise<void> {
     await this.#check()
     if (this.#closed) return
-    this.#timer = this.#needs.timers.after(CHECK_INTERVAL_MS, () => { void this.start() })
+    this.#timer = this.#needs.timers.after(CHECK_INTERVAL_MS, () => {
+      void this.start()
+    })
   }
 
   close(): void {
@@ -72,7 +76,9 @@ export class DataDirectory {
     const space = this.#space
     if (this.#closed || space === undefined) return
     this.#report(space)
-    await unlessItFails(async () => { await this.#needs.measured?.(space) })
+    await unlessItFails(async () => {
+      await this.#needs.measured?.(space)
+    })
   }
 
   #report(space: DiskSpace): void {

@@ -55,7 +55,9 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
     connectionsCheckingInterval: CHECK_INTERVAL_MS,
     keepAliveTimeout: KEEP_ALIVE_MS
   }
-  const serve = (request: IncomingMessage, response: ServerResponse) => { answer(options, request, response) }
+  const serve = (request: IncomingMessage, response: ServerResponse) => {
+    answer(options, request, response)
+  }
   const { tls } = options
   const server = tls === undefined || tls.allowsPlain ? createServer(limits, serve) : secureServer(tls, limits, serve)
   server.maxConnections = MAX_CONNECTIONS
@@ -63,21 +65,33 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
   server.timeout = REQUEST_TIMEOUT_MS
   return {
     address: await bind(server, options.address),
-    close: () => new Promise((resolve) => {
-      server.close(() => { resolve() })
-      server.closeAllConnections()
-    })
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => {
+          resolve()
+        })
+        server.closeAllConnections()
+      })
   }
 }
 
 /** Clients without a certificate are let in, since probes have none, and get /live and /health only. */
 function secureServer(
-  { certificates }: TlsAcceptance, limits: ServerOptions,
-  serve: (request: IncomingMessage, response: ServerResponse) => void): Server {
+  { certificates }: TlsAcceptance,
+  limits: ServerOptions,
+  serve: (request: IncomingMessage, response: ServerResponse) => void
+): Server {
   let used = certificates.current
-  const server = createSecureServer({
-    ...limits, ...contextOptions(used.pem), requestCert: true, rejectUnauthorized: false,
-    handshakeTimeout: HEADERS_TIMEOUT_MS }, serve)
+  const server = createSecureServer(
+    {
+      ...limits,
+      ...contextOptions(used.pem),
+      requestCert: true,
+      rejectUnauthorized: false,
+      handshakeTimeout: HEADERS_TIMEOUT_MS
+    },
+    serve
+  )
   server.prependListener('connection', () => {
     const { current } = certificates
     if (current !== used) server.setSecureContext(contextOptions(current.pem))
@@ -108,8 +122,10 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
   const path = request.url?.split('?', 1)[0]
   if (path !== '/health' && path !== '/live' && options.tls?.allowsPlain === false) {
     const fault = await options.faultOf?.({
-      certificate: verifiedName(request.socket, options.tls), authorization: request.headers.authorization,
-      peer: request.socket.remoteAddress ?? '' })
+      certificate: verifiedName(request.socket, options.tls),
+      authorization: request.headers.authorization,
+      peer: request.socket.remoteAddress ?? ''
+    })
     if (fault !== undefined) {
       response.setHeader('www-authenticate', 'Basic realm="weir"')
       sendJson(response, 401, { error: `${path} is not for everybody: ${fault}` })
@@ -137,7 +153,9 @@ function sendJson(response: ServerResponse, status: number, body: unknown): void
 
 function send(response: ServerResponse, status: number, contentType: string, body: string): void {
   response.writeHead(status, {
-    'content-type': contentType, 'content-length': Buffer.byteLength(body), 'cache-control': 'no-store'
+    'content-type': contentType,
+    'content-length': Buffer.byteLength(body),
+    'cache-control': 'no-store'
   })
   // Node.js omits the body in a response to HEAD.
   response.end(body)

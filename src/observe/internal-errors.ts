@@ -10,13 +10,17 @@ const LINES_PER_SECOND_MAX = 10
 
 export function internalErrorReporter(
   { clock, logger, metrics }: Pick<Ports, 'clock' | 'logger' | 'metrics'>,
-  env: Readonly<Record<string, string | undefined>>): Ports['onInternalError'] {
+  env: Readonly<Record<string, string | undefined>>
+): Ports['onInternalError'] {
   let windowEndMs = -Infinity
   let lines = 0
   let suppressed = 0
   return (error, place) => {
     metrics.count('weir_internal_errors_total')
-    if (env[FAIL_FAST_VARIABLE] === '1') queueMicrotask(() => { throw error })
+    if (env[FAIL_FAST_VARIABLE] === '1')
+      queueMicrotask(() => {
+        throw error
+      })
     const nowMs = clock.monotonicMs()
     if (nowMs >= windowEndMs) {
       windowEndMs = nowMs + 1_000
@@ -26,8 +30,8 @@ export function internalErrorReporter(
       suppressed++
       return
     }
-    const stack = error instanceof Error ? error.stack ?? error.message : String(error)
-    logger.error('internal error', { ...place, error: stack, ...suppressed > 0 ? { suppressed } : {} })
+    const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
+    logger.error('internal error', { ...place, error: stack, ...(suppressed > 0 ? { suppressed } : {}) })
     suppressed = 0
   }
 }

@@ -18,23 +18,38 @@ export interface LoggerOptions {
 
 /** Lines are `{"level":"info","time":"2026-01-31T12:00:00.000Z","name":…,…fields,"msg":"text"}`. */
 export function createLogger(options: LoggerOptions): Logger {
-  const lines = pino({
-    level: options.level,
-    base: options.name === undefined ? null : { name: options.name },
-    timestamp: stdTimeFunctions.isoTime,
-    formatters: { level: (label) => ({ level: label }) }
-  }, options.destination)
+  const lines = pino(
+    {
+      level: options.level,
+      base: options.name === undefined ? null : { name: options.name },
+      timestamp: stdTimeFunctions.isoTime,
+      formatters: { level: (label) => ({ level: label }) }
+    },
+    options.destination
+  )
   return new PinoLogger(lines)
 }
 
 class PinoLogger implements Logger {
   readonly #pino: Pino
 
-  constructor(lines: Pino) { this.#pino = lines }
+  constructor(lines: Pino) {
+    this.#pino = lines
+  }
 
-  debug(text: string, fields?: LogFields): void { this.#pino.debug(fields, text) }
-  info(text: string, fields?: LogFields): void { this.#pino.info(fields, text) }
-  warn(text: string, fields?: LogFields): void { this.#pino.warn(fields, text) }
-  error(text: string, fields?: LogFields): void { this.#pino.error(fields, text) }
-  with(fields: LogFields): Logger { return new PinoLogger(this.#pino.child(fields)) }
+  debug(text: string, fields?: LogFields): void {
+    this.#pino.debug(fields, text)
+  }
+  info(text: string, fields?: LogFields): void {
+    this.#pino.info(fields, text)
+  }
+  warn(text: string, fields?: LogFields): void {
+    this.#pino.warn(fields, text)
+  }
+  error(text: string, fields?: LogFields): void {
+    this.#pino.error(fields, text)
+  }
+  with(fields: LogFields): Logger {
+    return new PinoLogger(this.#pino.child(fields))
+  }
 }

@@ -37,9 +37,13 @@ class PrometheusMetrics implements RenderedMetrics {
     }
   }
 
-  get contentType(): string { return this.#registry.contentType }
+  get contentType(): string {
+    return this.#registry.contentType
+  }
 
-  count(name: string, by = 1): void { find(this.#counters, 'counter', name).inc(by) }
+  count(name: string, by = 1): void {
+    find(this.#counters, 'counter', name).inc(by)
+  }
   gauge(name: string, value: number | undefined, labels: Readonly<Record<string, string>> = {}): void {
     const gauge = find(this.#gauges, 'gauge', name)
     // Prometheus' format has escapes only for quotes, backslashes and line feeds.
@@ -48,14 +52,18 @@ class PrometheusMetrics implements RenderedMetrics {
     else gauge.set(escaped, value)
   }
 
-  observe(name: string, value: number): void { find(this.#histograms, 'histogram', name).observe(value) }
+  observe(name: string, value: number): void {
+    find(this.#histograms, 'histogram', name).observe(value)
+  }
 
   async render(): Promise<string> {
     // Sampling starts with the first scrape.
     if (!this.#watchesProcess) {
       this.#watchesProcess = true
       collectDefaultMetrics({
-        register: this.#registry, prefix: 'weir_', eventLoopMonitoringPrecision: LOOP_SAMPLING_MS
+        register: this.#registry,
+        prefix: 'weir_',
+        eventLoopMonitoringPrecision: LOOP_SAMPLING_MS
       })
     }
     return this.#registry.metrics()
@@ -64,7 +72,9 @@ class PrometheusMetrics implements RenderedMetrics {
   #register(row: MetricRow): void {
     const settings = { name: row.name, help: row.help, registers: [this.#registry] }
     switch (row.kind) {
-      case 'counter': this.#counters.set(row.name, new Counter(settings)); break
+      case 'counter':
+        this.#counters.set(row.name, new Counter(settings))
+        break
       case 'gauge':
         this.#gauges.set(row.name, new Gauge({ ...settings, labelNames: row.labels ?? [] }))
         break

@@ -29,18 +29,24 @@ export function loadBundle(url: URL): Bundle {
   const source = readFileSync(filename)
   const cachedData = readCache(cacheFile, source)
   const script = new Script(`(function (module, require, bundleUrl) {${source.toString()}\n})`, {
-    filename, ...cachedData === undefined ? {} : { cachedData } })
+    filename,
+    ...(cachedData === undefined ? {} : { cachedData })
+  })
   const module = { exports: {} }
   const run = script.runInThisContext() as (module: object, require: unknown, bundleUrl: string) => void
   run(module, createRequire(url), url.href)
   return {
-    exports: module.exports, isCached: script.cachedDataRejected === false,
-    saveCache: () => writeCache(cacheFile, source, script) }
+    exports: module.exports,
+    isCached: script.cachedDataRejected === false,
+    saveCache: () => writeCache(cacheFile, source, script)
+  }
 }
 
 /** Waits until the functions that a start needs are compiled. Does not keep the process alive. */
 export function saveCacheSoon(bundle: Bundle): void {
-  setTimeout(() => { void bundle.saveCache() }, SAVE_AFTER_MS).unref()
+  setTimeout(() => {
+    void bundle.saveCache()
+  }, SAVE_AFTER_MS).unref()
 }
 
 /** V8 compares only the length of the source, and would run damaged code. So the file begins with a digest of both. */

@@ -14,7 +14,9 @@ const HIERARCHY: ReadonlySet<string> = new Set(['DC', 'C', 'ST', 'L', 'O', 'OU',
  * names no user.
  */
 export function certificateUser(
-  certificate: PeerCertificate | undefined, mapping: PrincipalMapping | undefined): string | undefined {
+  certificate: PeerCertificate | undefined,
+  mapping: PrincipalMapping | undefined
+): string | undefined {
   // Node.js gives an empty object for no certificate.
   if (certificate?.raw === undefined) return undefined
   if (mapping === undefined) return commonName(certificate) || undefined
@@ -32,7 +34,8 @@ function commonName({ raw, subject }: PeerCertificate): string | undefined {
   // Whatever the types say, an empty subject may be undefined, and several names are an array.
   const names = (subject as { readonly CN?: string | readonly string[] } | undefined)?.CN
   if (typeof names !== 'object') return names
-  const isCommonName = readSubject(raw)?.filter((part) => part.some(({ type }) => HIERARCHY.has(type)))
+  const isCommonName = readSubject(raw)
+    ?.filter((part) => part.some(({ type }) => HIERARCHY.has(type)))
     .map((part) => part.some(({ type }) => type === 'CN'))
   if (isCommonName === undefined) return undefined
   // `openssl req -subj /CN=alice/CN=Users/DC=example` encodes the most specific name first instead of last.
@@ -47,6 +50,7 @@ export function checkServerCertificate(host: string, certificate: PeerCertificat
   const mismatch = checkServerIdentity(host, certificate)
   if (mismatch !== undefined || hasNodeUri(certificate.subjectaltname ?? '')) return mismatch
   const withoutCommonName = { ...certificate, subject: { ...certificate.subject, CN: '' } }
-  return checkServerIdentity(host, withoutCommonName) === undefined ? undefined : new Error(
-    `the server's certificate has ${host} only as its common name: it must be a subject alternative name`)
+  return checkServerIdentity(host, withoutCommonName) === undefined
+    ? undefined
+    : new Error(`the server's certificate has ${host} only as its common name: it must be a subject alternative name`)
 }

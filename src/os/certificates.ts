@@ -53,7 +53,9 @@ export class Certificates {
   }
 
   /** Whole days until the own certificate ends; Infinity without one. */
-  get daysLeft(): number { return Math.floor((this.current.expiresMs - Date.now()) / DAY_MS) }
+  get daysLeft(): number {
+    return Math.floor((this.current.expiresMs - Date.now()) / DAY_MS)
+  }
 
   get current(): LoadedCertificates {
     const nowMs = performance.now()
@@ -101,9 +103,14 @@ function load(files: CertificateFiles, pem: Pem): LoadedCertificates {
     const expiresMs = pem.cert === undefined ? Infinity : Date.parse(new X509Certificate(pem.cert).validTo)
     return { pem, context, expiresMs }
   } catch (error) {
-    const named = Object.values(files).filter((path) => path !== '').join(', ')
-    throw weirError('INVALID_CONFIG', `the certificates in ${named} cannot be used: ${(error as Error).message}`,
-      'expected PEM files, and a key that belongs to its certificate')
+    const named = Object.values(files)
+      .filter((path) => path !== '')
+      .join(', ')
+    throw weirError(
+      'INVALID_CONFIG',
+      `the certificates in ${named} cannot be used: ${(error as Error).message}`,
+      'expected PEM files, and a key that belongs to its certificate'
+    )
   }
 }
 
@@ -113,8 +120,11 @@ const CIPHERS = `TLS_AES_128_GCM_SHA256:${DEFAULT_CIPHERS}`
 /** As Node.js takes them: without fields that are undefined. */
 export function contextOptions(pem: Pem): SecureContextOptions {
   return {
-    ...Object.fromEntries(Object.entries(pem).filter(([, content]) => content !== undefined)), ciphers: CIPHERS,
-    honorCipherOrder: true, ...pem.crl === undefined ? {} : { crl: revocationLists(pem.crl) } }
+    ...Object.fromEntries(Object.entries(pem).filter(([, content]) => content !== undefined)),
+    ciphers: CIPHERS,
+    honorCipherOrder: true,
+    ...(pem.crl === undefined ? {} : { crl: revocationLists(pem.crl) })
+  }
 }
 
 /** Node.js reads only the first list of a text, and each authority needs its own. */

@@ -43,8 +43,11 @@ function parsed(file: string): unknown {
   try {
     return JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''))
   } catch (error) {
-    throw weirError('INVALID_CONFIG', `the client file ${file} cannot be used: ${(error as Error).message}`,
-      '`weir secure init` writes one')
+    throw weirError(
+      'INVALID_CONFIG',
+      `the client file ${file} cannot be used: ${(error as Error).message}`,
+      '`weir secure init` writes one'
+    )
   }
 }
 
@@ -58,7 +61,8 @@ function faultOf(found: unknown): string | undefined {
   }
   if (typeof user !== 'string' || typeof password !== 'string') return 'user and password must be texts'
   if (typeof tls !== 'object' || tls === null) return 'tls must be an object'
-  const wrong = Object.entries(tls).find(([field, path]) => (
-    !['ca', 'cert', 'key'].includes(field) || typeof path !== 'string' || path === ''))
+  const wrong = Object.entries(tls).find(
+    ([field, path]) => !['ca', 'cert', 'key'].includes(field) || typeof path !== 'string' || path === ''
+  )
   return wrong === undefined ? undefined : `tls.${wrong[0]}: only the paths ca, cert and key are known`
 }

@@ -7,14 +7,20 @@ const TIMEOUT_MS = 5_000
 /** The locale and time zone are fixed, so that the output can be parsed. */
 function options() {
   return {
-    encoding: 'utf8', timeout: TIMEOUT_MS, killSignal: 'SIGKILL', windowsHide: true,
-    env: { ...process.env, LC_ALL: 'C', TZ: 'UTC' } } as const
+    encoding: 'utf8',
+    timeout: TIMEOUT_MS,
+    killSignal: 'SIGKILL',
+    windowsHide: true,
+    env: { ...process.env, LC_ALL: 'C', TZ: 'UTC' }
+  } as const
 }
 
 /** What the command prints, trimmed; empty when it is missing, fails or times out. */
 export function commandOutput(command: string, args: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
-    execFile(command, args, options(), (error, stdout) => { resolve(error === null ? stdout.trim() : '') })
+    execFile(command, args, options(), (error, stdout) => {
+      resolve(error === null ? stdout.trim() : '')
+    })
   })
 }
 

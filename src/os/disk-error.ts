@@ -24,11 +24,18 @@ export function asDiskError(error: unknown, path: string, tried: string): DiskEr
 export function diskError(code: string, path: string, tried: string, cause?: Error): DiskError {
   const advice = ADVICE[code]
   const reason = cause === undefined ? code : cause.message
-  return new DiskError(code, path,
-    `${path}: cannot ${tried}: ${reason}${advice === undefined ? '' : ` (${advice})`}`, cause)
+  return new DiskError(
+    code,
+    path,
+    `${path}: cannot ${tried}: ${reason}${advice === undefined ? '' : ` (${advice})`}`,
+    cause
+  )
 }
 
-interface SystemError extends Error { readonly code: string; readonly syscall: string }
+interface SystemError extends Error {
+  readonly code: string
+  readonly syscall: string
+}
 
 function isSystemError(error: unknown): error is SystemError {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' && 'syscall' in error

@@ -24,21 +24,34 @@ let output: LineWriter | undefined
 function errorOutput(): LineWriter {
   if (output !== undefined) return output
   const opened = new LineWriter(writeNowTo(process.env[LOG_FILE_VARIABLE]), {
-    lost: () => { /* reported once writing works again */ },
-    recovered: (lines) => { opened.write(`${lines} lines could not be written here\n`) } })
-  process.once('exit', () => { opened.finish(EXIT_WAIT_MS) })
+    lost: () => {
+      /* reported once writing works again */
+    },
+    recovered: (lines) => {
+      opened.write(`${lines} lines could not be written here\n`)
+    }
+  })
+  process.once('exit', () => {
+    opened.finish(EXIT_WAIT_MS)
+  })
   output = opened
   return opened
 }
 
 /** Writes to stderr, at once when that does not block, otherwise later. Escapes control characters. */
-export function writeError(text: string): void { errorOutput().write(printableLines(text)) }
+export function writeError(text: string): void {
+  errorOutput().write(printableLines(text))
+}
 
 /** Reports lost lines to `report` instead of on stderr. */
-export function reportLostLines(report: LossReport): void { errorOutput().reportTo(report) }
+export function reportLostLines(report: LossReport): void {
+  errorOutput().reportTo(report)
+}
 
 /** Resolves when everything is written, or when the reader is not just slow but gone. */
-export function whenErrorsTaken(): Promise<void> { return output?.whenTaken() ?? Promise.resolve() }
+export function whenErrorsTaken(): Promise<void> {
+  return output?.whenTaken() ?? Promise.resolve()
+}
 
 function writeNowTo(logFile: string | undefined): WriteNow {
   const stderr = fs.fstatSync(STDERR)

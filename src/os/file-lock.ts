@@ -29,8 +29,8 @@ export async function takeLock(path: string, scheme: LockScheme = 'auto'): Promi
   if (held.has(key)) throw busy(path, 'this process itself')
   held.add(key)
   try {
-    const lock = (scheme === 'file' ? undefined : await kernelLock(path))
-      ?? (scheme === 'kernel' ? undefined : fileLock(path))
+    const lock =
+      (scheme === 'file' ? undefined : await kernelLock(path)) ?? (scheme === 'kernel' ? undefined : fileLock(path))
     if (lock === undefined) throw diskError('ENOTSUP', path, 'lock: the command flock(1) is missing or failed')
     let released = false
     return {
@@ -85,8 +85,12 @@ function nameHolder(fd: number): void {
 function flock(fd: number): Promise<number | undefined> {
   return new Promise((settle) => {
     const command = spawn('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'ignore', fd] })
-    command.on('error', () => { settle(undefined) })
-    command.on('exit', (status) => { settle(status ?? undefined) })
+    command.on('error', () => {
+      settle(undefined)
+    })
+    command.on('exit', (status) => {
+      settle(status ?? undefined)
+    })
   })
 }
 
@@ -96,7 +100,10 @@ function flock(fd: number): Promise<number | undefined> {
  * `started` distinguishes processes that had the same id. It is the result of `startOf`, or without /proc `@` and the
  * time of locking in ms since the Unix epoch. Earlier releases left it empty there.
  */
-interface Holder { readonly pid: number; readonly started: string }
+interface Holder {
+  readonly pid: number
+  readonly started: string
+}
 
 const ATTEMPTS = 5
 /** Allows for coarse timestamps and small corrections of the clock. */
@@ -105,7 +112,10 @@ const CLOCK_TOLERANCE_MS = 2_000
 function fileLock(path: string): () => void {
   const mine = describe(myself())
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    if (createWith(path, mine)) return () => { fs.rmSync(path, { force: true }) }
+    if (createWith(path, mine))
+      return () => {
+        fs.rmSync(path, { force: true })
+      }
     const found = read(path)
     const holder = found === undefined ? undefined : parse(found)
     if (holder !== undefined && isAlive(holder, path)) throw busy(path, nameOf(holder))
@@ -173,7 +183,9 @@ function startTimeMs(pid: number): number {
 
 // ---- who holds it -----------------------------------------------------------------------------------------
 
-function myself(): Holder { return { pid: process.pid, started: startOf(process.pid) || `@${Date.now()}` } }
+function myself(): Holder {
+  return { pid: process.pid, started: startOf(process.pid) || `@${Date.now()}` }
+}
 
 /**
  * Boot id and start time in clock ticks since boot (field 22 of /proc/PID/stat; field 2, a name, may contain spaces).
@@ -185,7 +197,9 @@ function startOf(pid: number): string {
   return ticks === undefined || boot === undefined ? '' : `${boot.trim()}/${ticks}`
 }
 
-function describe(holder: Holder): string { return `${holder.pid} ${holder.started}\n` }
+function describe(holder: Holder): string {
+  return `${holder.pid} ${holder.started}\n`
+}
 
 function parse(content: string): Holder | undefined {
   const match = /^(\d+) (\S*)\n$/.exec(content)

@@ -16,7 +16,10 @@ type Database = Level<Uint8Array, Uint8Array> & { getProperty(name: 'leveldb.sst
 export const levelStore: OpenKeyValueStore = async (path) => {
   // Uncompressed, so that the check of the tables needs no codec.
   const database = new Level<Uint8Array, Uint8Array>(path, {
-    keyEncoding: 'view', valueEncoding: 'view', compression: false }) as Database
+    keyEncoding: 'view',
+    valueEncoding: 'view',
+    compression: false
+  }) as Database
   try {
     await database.open()
   } catch (error) {
@@ -47,31 +50,39 @@ class LevelStore implements KeyValueStore {
   }
 
   async write(batch: Parameters<KeyValueStore['write']>[0], durability: 'sync' | 'lazy'): Promise<void> {
-    const operations = batch.map((op) => op.kind === 'put'
-      ? { type: 'put' as const, key: op.key, value: op.value }
-      : { type: 'del' as const, key: op.key })
+    const operations = batch.map((op) =>
+      op.kind === 'put' ? { type: 'put' as const, key: op.key, value: op.value } : { type: 'del' as const, key: op.key }
+    )
     await this.#attempt(`write ${batch.length} entries`, () =>
-      this.#database.batch(operations, { sync: durability === 'sync' }))
+      this.#database.batch(operations, { sync: durability === 'sync' })
+    )
   }
 
   async range(from: Uint8Array, to: Uint8Array, limit: number): ReturnType<KeyValueStore['range']> {
     assert(limit >= 0, () => `limit ${limit} >= 0`)
     const entries = await this.#attempt('read a range', () =>
-      this.#database.iterator({ gte: from, lt: to, limit }).all())
+      this.#database.iterator({ gte: from, lt: to, limit }).all()
+    )
     return entries.map(([key, value]) => ({ key, value }))
   }
 
-  lostFile(): Promise<string | undefined> { return this.#attempt('look at the files', () => this.#lostFile()) }
+  lostFile(): Promise<string | undefined> {
+    return this.#attempt('look at the files', () => this.#lostFile())
+  }
 
   async #lostFile(): Promise<string | undefined> {
-    const tables = [...this.#database.getProperty('leveldb.sstables').matchAll(/^ (\d+):/gm)]
-      .map(([, number]) => `${number!.padStart(6, '0')}.ldb`)
+    const tables = [...this.#database.getProperty('leveldb.sstables').matchAll(/^ (\d+):/gm)].map(
+      ([, number]) => `${number!.padStart(6, '0')}.ldb`
+    )
     const names = await listed(this.#path)
     const gone = ['CURRENT', ...tables].find((name) => !names.includes(name))
     if (gone !== undefined) return join(this.#path, gone)
     // LevelDB keeps these open: the manifest and the newest log.
     for (const kind of [/^MANIFEST-/, /^\d+\.log$/]) {
-      const name = names.filter((one) => kind.test(one)).sort().at(-1)
+      const name = names
+        .filter((one) => kind.test(one))
+        .sort()
+        .at(-1)
       if (name === undefined) return this.#path
       const identity = identityOf(join(this.#path, name))
       const known = this.#open.get(kind.source)
@@ -82,7 +93,9 @@ class LevelStore implements KeyValueStore {
     return undefined
   }
 
-  async close(): Promise<void> { await this.#attempt('close the store', () => this.#database.close()) }
+  async close(): Promise<void> {
+    await this.#attempt('close the store', () => this.#database.close())
+  }
 
   async #attempt<T>(tried: string, call: () => Promise<T>): Promise<T> {
     try {

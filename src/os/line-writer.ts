@@ -37,7 +37,9 @@ export class LineWriter {
   }
 
   /** Replaces the receiver of reports. */
-  reportTo(report: LossReport): void { this.#report = report }
+  reportTo(report: LossReport): void {
+    this.#report = report
+  }
 
   /**
    * Neither blocks nor throws. After a dropped line all others are dropped until the kept ones are written, to leave
@@ -66,7 +68,9 @@ export class LineWriter {
     clearTimeout(this.#retry)
     this.#retry = undefined
     if (this.#waitingBytes > 0) {
-      this.#retry = setTimeout(() => { this.flush() }, RETRY_MS).unref()
+      this.#retry = setTimeout(() => {
+        this.flush()
+      }, RETRY_MS).unref()
       return false
     }
     const lines = this.#lost
@@ -90,7 +94,10 @@ export class LineWriter {
 
   /** Resolves when everything is written, or when the destination is not just slow but failing. */
   async whenTaken(): Promise<void> {
-    while (!this.flush() && this.#isBusy) await new Promise((resolve) => { setTimeout(resolve, PAUSE_MS) })
+    while (!this.flush() && this.#isBusy)
+      await new Promise((resolve) => {
+        setTimeout(resolve, PAUSE_MS)
+      })
   }
 
   /** Call it before an exit: blocks the process for up to `waitMs` until a slow reader has taken everything. */

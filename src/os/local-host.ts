@@ -14,17 +14,23 @@ const LOOKUP_TIMEOUT_MS = 2_000
  * Undefined when there is only loopback. IPv6 addresses are in brackets.
  */
 export async function findLocalHost(peers: readonly string[], allowIpv6: boolean): Promise<string | undefined> {
-  const families = allowIpv6 ? ['udp4', 'udp6'] as const : ['udp4'] as const
+  const families = allowIpv6 ? (['udp4', 'udp6'] as const) : (['udp4'] as const)
   const routed = await Promise.all(peers.flatMap((peer) => families.map((family) => sourceAddress(peer, family))))
-  const configured = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses)
+  const configured = Object.values(networkInterfaces())
+    .flatMap((addresses = []) => addresses)
     .filter(({ family, internal }) => !internal && (allowIpv6 || family === 'IPv4'))
-    .sort((a, b) => a.family.localeCompare(b.family)).map(({ address }) => address)
-  return [...routed, ...configured].filter((address) => address !== undefined)
-    .filter((address) => !isLinkLocal(address)).map((address) => (isIPv6(address) ? `[${address}]` : address))
+    .sort((a, b) => a.family.localeCompare(b.family))
+    .map(({ address }) => address)
+  return [...routed, ...configured]
+    .filter((address) => address !== undefined)
+    .filter((address) => !isLinkLocal(address))
+    .map((address) => (isIPv6(address) ? `[${address}]` : address))
     .find((host) => !isLoopback(`${host}:0`))
 }
 
-function isLinkLocal(address: string): boolean { return /^(169\.254\.|fe[89ab][0-9a-f]:)/i.test(address) }
+function isLinkLocal(address: string): boolean {
+  return /^(169\.254\.|fe[89ab][0-9a-f]:)/i.test(address)
+}
 
 /** Connecting a UDP socket selects a route and sends nothing. Undefined when there is no route. */
 function sourceAddress(peer: string, family: 'udp4' | 'udp6'): Promise<string | undefined> {
@@ -33,9 +39,15 @@ function sourceAddress(peer: string, family: 'udp4' | 'udp6'): Promise<string | 
   const socket = createSocket(family)
   let timer: NodeJS.Timeout
   return new Promise<string | undefined>((resolve) => {
-    timer = setTimeout(() => { resolve(undefined) }, LOOKUP_TIMEOUT_MS)
-    socket.on('error', () => { resolve(undefined) })
-    socket.on('connect', () => { resolve(socket.address().address) })
+    timer = setTimeout(() => {
+      resolve(undefined)
+    }, LOOKUP_TIMEOUT_MS)
+    socket.on('error', () => {
+      resolve(undefined)
+    })
+    socket.on('connect', () => {
+      resolve(socket.address().address)
+    })
     socket.connect(target.port, bareHost(target.host))
   }).finally(() => {
     clearTimeout(timer)

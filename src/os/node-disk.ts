@@ -17,10 +17,11 @@ const fsync = promisify(fs.fsync)
 export function nodeDisk(): Disk {
   const measureVolume = volumeMeter()
   return {
-    open: (path, options) => attempt(path, options.create ? 'open or create' : 'open', async () => {
-      const fd = await open(path, fs.constants.O_RDWR | (options.create ? fs.constants.O_CREAT : 0), 0o644)
-      return fileOf(fd, path)
-    }),
+    open: (path, options) =>
+      attempt(path, options.create ? 'open or create' : 'open', async () => {
+        const fd = await open(path, fs.constants.O_RDWR | (options.create ? fs.constants.O_CREAT : 0), 0o644)
+        return fileOf(fd, path)
+      }),
     openNow: (path) => {
       try {
         return fileOf(fs.openSync(path, fs.constants.O_RDWR), path)
@@ -41,21 +42,23 @@ export function nodeDisk(): Disk {
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
     modifiedMs: (path) => attempt(path, 'look up', async () => Math.ceil((await fs.promises.stat(path)).mtimeMs)),
     setModifiedMs: (path, ms) => attempt(path, 'set the time', () => fs.promises.utimes(path, ms / 1000, ms / 1000)),
-    makeDir: (dir) => attempt(dir, 'make directory', async () => {
-      await fs.promises.mkdir(dir, { recursive: true })
-    }),
+    makeDir: (dir) =>
+      attempt(dir, 'make directory', async () => {
+        await fs.promises.mkdir(dir, { recursive: true })
+      }),
     rename: (from, to) => attempt(from, `rename to ${to}`, () => fs.promises.rename(from, to)),
     remove: (path) => attempt(path, 'remove', () => fs.promises.rm(path, { recursive: true, force: true })),
-    syncDir: (dir) => attempt(dir, 'sync directory', async () => {
-      // Windows cannot sync a directory. A missing one is still an error.
-      if (process.platform === 'win32') return fs.promises.access(dir)
-      const fd = fs.openSync(dir, fs.constants.O_RDONLY)
-      try {
-        await fsync(fd)
-      } finally {
-        fs.closeSync(fd)
-      }
-    }),
+    syncDir: (dir) =>
+      attempt(dir, 'sync directory', async () => {
+        // Windows cannot sync a directory. A missing one is still an error.
+        if (process.platform === 'win32') return fs.promises.access(dir)
+        const fd = fs.openSync(dir, fs.constants.O_RDONLY)
+        try {
+          await fsync(fd)
+        } finally {
+          fs.closeSync(fd)
+        }
+      }),
     space: (dir) => attempt(dir, 'measure the volume', () => measureVolume(dir)),
     openFilesMax,
     lock: (path) => takeLock(path)

@@ -31,7 +31,9 @@ export class NodeFile implements DiskFile {
     this.#size = size
   }
 
-  size(): number { return this.#size }
+  size(): number {
+    return this.#size
+  }
 
   async read(into: Uint8Array, position: number): Promise<number> {
     if (into.length <= SMALL_READ_BYTES) return this.readNow(into, position)
@@ -39,7 +41,8 @@ export class NodeFile implements DiskFile {
     while (done < into.length) {
       const from = done
       const { bytesRead } = await this.#run('read', () =>
-        read(this.#fd, into, from, into.length - from, position + from))
+        read(this.#fd, into, from, into.length - from, position + from)
+      )
       if (bytesRead === 0) break
       done += bytesRead
     }
@@ -75,7 +78,9 @@ export class NodeFile implements DiskFile {
     if (length > 0) this.#size = Math.max(this.#size, position + length)
   }
 
-  async sync(): Promise<void> { await this.#run('sync', () => fdatasync(this.#fd)) }
+  async sync(): Promise<void> {
+    await this.#run('sync', () => fdatasync(this.#fd))
+  }
 
   async truncate(size: number): Promise<void> {
     await this.#run(`truncate to ${size} bytes`, () => ftruncate(this.#fd, size))
@@ -89,7 +94,10 @@ export class NodeFile implements DiskFile {
   }
 
   async #close(): Promise<void> {
-    if (this.#running > 0) await new Promise<void>((resolve) => { this.#onIdle = resolve })
+    if (this.#running > 0)
+      await new Promise<void>((resolve) => {
+        this.#onIdle = resolve
+      })
     try {
       fs.closeSync(this.#fd)
     } catch (error) {

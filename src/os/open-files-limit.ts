@@ -36,4 +36,6 @@ function askTools(): number {
   return limit === Infinity ? MACOS_DEFAULT_LIMIT : limit
 }
 
-function parseLimit(text: string): number { return /^\d+$/.test(text) ? Number(text) : Infinity }
+function parseLimit(text: string): number {
+  return /^\d+$/.test(text) ? Number(text) : Infinity
+}

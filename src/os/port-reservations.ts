@@ -23,7 +23,9 @@ export class PortReservations {
   readonly #sockets: Socket[] = []
   readonly #pick: () => number
 
-  constructor(pick = () => PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN))) { this.#pick = pick }
+  constructor(pick = () => PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN))) {
+    this.#pick = pick
+  }
 
   /** Rejects with WeirError if it finds no free port. */
   async reserve(): Promise<number> {
@@ -42,8 +44,10 @@ export class PortReservations {
         lastError = error
       }
     }
-    throw weirError('NETWORK_EXCEPTION',
-      `found no free port from ${PORT_MIN} to ${PORT_MAX} in ${ATTEMPTS_MAX} attempts: ${String(lastError)}`)
+    throw weirError(
+      'NETWORK_EXCEPTION',
+      `found no free port from ${PORT_MIN} to ${PORT_MAX} in ${ATTEMPTS_MAX} attempts: ${String(lastError)}`
+    )
   }
 
   async release(): Promise<void> {
@@ -52,13 +56,18 @@ export class PortReservations {
 }
 
 export function isPortFree(port: number): Promise<boolean> {
-  return probe(port).then(() => true, () => false)
+  return probe(port).then(
+    () => true,
+    () => false
+  )
 }
 
 /** Rejects unless a TCP server can listen on the port. */
 async function probe(port: number): Promise<void> {
   // A client that still tries to reach the port's last owner must not keep the server from closing.
-  const server = createServer((connection) => { connection.destroy() })
+  const server = createServer((connection) => {
+    connection.destroy()
+  })
   await once(server.listen({ host: HOST, port, exclusive: true }), 'listening')
   await once(server.close(), 'close')
 }

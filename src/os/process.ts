@@ -15,10 +15,14 @@ export const EXIT = {
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
-export function exit(code: ExitCode): never { process.exit(code) }
+export function exit(code: ExitCode): never {
+  process.exit(code)
+}
 
 /** The code to exit with once nothing keeps the process alive. */
-export function setExitCode(code: ExitCode): void { process.exitCode = code }
+export function setExitCode(code: ExitCode): void {
+  process.exitCode = code
+}
 
 /** Sent by Ctrl-C, a supervisor, and a terminal that is closed. */
 const END_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -38,7 +42,9 @@ export function onEndSignals(first: (signal: string) => void, again: (signal: st
     }
   }
   for (const signal of END_SIGNALS) process.on(signal, received)
-  return () => { for (const signal of END_SIGNALS) process.off(signal, received) }
+  return () => {
+    for (const signal of END_SIGNALS) process.off(signal, received)
+  }
 }
 
 /**
@@ -49,22 +55,33 @@ export function onSignals(actions: {
   readonly drain: (signal: string) => Promise<void>
   readonly now?: (signal: string) => void
 }): () => void {
-  return onEndSignals((signal) => { void actions.drain(signal).then(() => exit(EXIT.ok)) }, (signal) => {
-    actions.now?.(signal)
-    exit(EXIT.failed)
-  })
+  return onEndSignals(
+    (signal) => {
+      void actions.drain(signal).then(() => exit(EXIT.ok))
+    },
+    (signal) => {
+      actions.now?.(signal)
+      exit(EXIT.failed)
+    }
+  )
 }
 
 /** Logs errors outside every error boundary and exits with code 70: the state of a log or of Raft may be damaged. */
 export function installCrashPolicy(logger: Logger): void {
-  process.on('uncaughtException', (error: unknown) => { crash(logger, 'uncaught exception', error) })
-  process.on('unhandledRejection', (error: unknown) => { crash(logger, 'unhandled rejection', error) })
+  process.on('uncaughtException', (error: unknown) => {
+    crash(logger, 'uncaught exception', error)
+  })
+  process.on('unhandledRejection', (error: unknown) => {
+    crash(logger, 'unhandled rejection', error)
+  })
 }
 
 /** Logs the warnings of Node.js, which would otherwise write them to stderr and block until they are read. */
 export function logWarnings(logger: Logger): void {
   process.removeAllListeners('warning')
-  process.on('warning', (warning) => { logger.warn('Node.js warns', { warning: String(warning) }) })
+  process.on('warning', (warning) => {
+    logger.warn('Node.js warns', { warning: String(warning) })
+  })
 }
 
 /**
@@ -72,7 +89,9 @@ export function logWarnings(logger: Logger): void {
  * exit.
  */
 export function dieWith(logger: Logger): Ports['die'] {
-  return (reason, cause) => { crash(logger, reason, cause) }
+  return (reason, cause) => {
+    crash(logger, reason, cause)
+  }
 }
 
 function crash(logger: Logger, reason: string, cause: unknown): never {
@@ -90,10 +109,14 @@ function describe(cause: unknown): Readonly<Record<string, string>> {
   return { error: cause.message, stack: cause.stack ?? '', ...because }
 }
 
-export function readEnv(): Readonly<Record<string, string | undefined>> { return { ...process.env } }
+export function readEnv(): Readonly<Record<string, string | undefined>> {
+  return { ...process.env }
+}
 
 /** The arguments after the name of the program. */
-export function readArguments(): readonly string[] { return process.argv.slice(2) }
+export function readArguments(): readonly string[] {
+  return process.argv.slice(2)
+}
 
 /**
  * Resolves when `text` is written to stdout. Ends the process quietly when the reader (`| head`) or the terminal is

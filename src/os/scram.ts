@@ -6,15 +6,23 @@ import { promisify } from 'node:util'
 const derive = promisify(pbkdf2)
 
 const HASHES = {
-  'SCRAM-SHA-256': { name: 'sha256', bytes: 32 }, 'SCRAM-SHA-512': { name: 'sha512', bytes: 64 }
+  'SCRAM-SHA-256': { name: 'sha256', bytes: 32 },
+  'SCRAM-SHA-512': { name: 'sha512', bytes: 64 }
 } as const
 export type ScramName = keyof typeof HASHES
 
 /** What a server keeps of a password. */
-export interface ScramKeys { readonly storedKey: Buffer; readonly serverKey: Buffer }
+export interface ScramKeys {
+  readonly storedKey: Buffer
+  readonly serverKey: Buffer
+}
 
 export function saltedPassword(
-  mechanism: ScramName, password: string, salt: Uint8Array, iterations: number): Promise<Buffer> {
+  mechanism: ScramName,
+  password: string,
+  salt: Uint8Array,
+  iterations: number
+): Promise<Buffer> {
   const { bytes, name } = HASHES[mechanism]
   return derive(password, salt, iterations, bytes, name)
 }
@@ -22,23 +30,37 @@ export function saltedPassword(
 export function keysOf(mechanism: ScramName, salted: Uint8Array): ScramKeys {
   return {
     storedKey: hash(mechanism, hmac(mechanism, salted, 'Client Key')),
-    serverKey: hmac(mechanism, salted, 'Server Key') }
+    serverKey: hmac(mechanism, salted, 'Server Key')
+  }
 }
 
 const ITERATIONS = 4_096
 const SALT_BYTES = 16
 
 /** What a server needs to let a user in with this password. */
-export async function newCredential(mechanism: ScramName, password: string): Promise<ScramKeys & {
-  readonly mechanism: ScramName; readonly iterations: number; readonly salt: Buffer }> {
+export async function newCredential(
+  mechanism: ScramName,
+  password: string
+): Promise<
+  ScramKeys & {
+    readonly mechanism: ScramName
+    readonly iterations: number
+    readonly salt: Buffer
+  }
+> {
   const salt = randomBytes(SALT_BYTES)
   const salted = await saltedPassword(mechanism, password, salt, ITERATIONS)
   return { mechanism, iterations: ITERATIONS, salt, ...keysOf(mechanism, salted) }
 }
 
 /** Stands in for the credential of an unknown user: it has the sizes of a real one, and depends only on `seed`. */
-export function decoyCredential(mechanism: ScramName, seed: string): ScramKeys & {
-  readonly iterations: number; readonly salt: Buffer } {
+export function decoyCredential(
+  mechanism: ScramName,
+  seed: string
+): ScramKeys & {
+  readonly iterations: number
+  readonly salt: Buffer
+} {
   const secret = hash(mechanism, Buffer.from(seed))
   const salt = hmac(mechanism, secret, 'Salt').subarray(0, SALT_BYTES)
   return { iterations: ITERATIONS, salt, ...keysOf(mechanism, secret) }
@@ -62,7 +84,9 @@ export function isSameKey(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 /** Stands for a secret where it must be found again, and not be read. */
-export function fingerprint(secret: string): string { return createHash('sha256').update(secret).digest('base64') }
+export function fingerprint(secret: string): string {
+  return createHash('sha256').update(secret).digest('base64')
+}
 
 function hmac(mechanism: ScramName, key: Uint8Array, text: string): Buffer {
   return createHmac(HASHES[mechanism].name, key).update(text).digest()

@@ -37,7 +37,9 @@ export class SigningKeys {
   }
 
   /** Whether the last attempt to load the keys failed, so that the provider may have keys that are unknown here. */
-  get isStale(): boolean { return this.#hasFailed }
+  get isStale(): boolean {
+    return this.#hasFailed
+  }
 
   /** Undefined until the keys have been loaded once. */
   async current(): Promise<JWTVerifyGetKey | undefined> {
@@ -56,7 +58,7 @@ export class SigningKeys {
   /** Undefined when no attempt is due. The promise never rejects. */
   #loadAfter(ageMs: number): Promise<void> | undefined {
     if (this.#ports.clock.monotonicMs() - this.#attemptedMs < (this.#hasFailed ? RETRY_MS : ageMs)) return undefined
-    return this.#loading ??= this.#load()
+    return (this.#loading ??= this.#load())
   }
 
   async #load(): Promise<void> {
@@ -68,8 +70,10 @@ export class SigningKeys {
     } catch (error) {
       const { cause, message } = error as Error
       logger.warn('failed to load token signing keys', {
-        url: this.#url, reason: cause instanceof Error ? cause.message : message,
-        usesLastKeys: this.#keys !== undefined })
+        url: this.#url,
+        reason: cause instanceof Error ? cause.message : message,
+        usesLastKeys: this.#keys !== undefined
+      })
       this.#hasFailed = true
     }
     this.#attemptedMs = clock.monotonicMs()
@@ -92,7 +96,10 @@ async function readText(url: URL): Promise<string> {
 
 async function download(url: URL, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
   const { body, status } = await fetch(url, {
-    signal, redirect: 'manual', headers: { accept: 'application/json, application/jwk-set+json' } })
+    signal,
+    redirect: 'manual',
+    headers: { accept: 'application/json, application/jwk-set+json' }
+  })
   if (status === 200 && body !== null) return body
   await body?.cancel()
   throw new Error(`HTTP status ${status}`)

@@ -30,31 +30,42 @@ export interface SocketListener {
 
 /** Listens on host:port; port 0 = any free one. Rejects with NetworkError. */
 export async function listenForSockets(
-  address: string, accept: (socket: Socket, listener: Pick<SocketListener, 'listening'>) => void,
-  { tls, ...options }: SocketOptions = {}): Promise<SocketListener> {
+  address: string,
+  accept: (socket: Socket, listener: Pick<SocketListener, 'listening'>) => void,
+  { tls, ...options }: SocketOptions = {}
+): Promise<SocketListener> {
   const sockets = new Set<Socket>()
-  const serve = (socket: Socket) => { accept(socket, server) }
+  const serve = (socket: Socket) => {
+    accept(socket, server)
+  }
   const take = tls === undefined ? serve : acceptTls(tls, serve)
   const server = createServer({ noDelay: true, ...options }, (socket) => {
     sockets.add(socket)
-    socket.once('close', () => { sockets.delete(socket) })
+    socket.once('close', () => {
+      sockets.delete(socket)
+    })
     take(socket)
   })
   const bound = await bind(server, address)
-  const destroyAll = () => { for (const socket of sockets) socket.destroy() }
+  const destroyAll = () => {
+    for (const socket of sockets) socket.destroy()
+  }
   let closed: Promise<void> | undefined
-  const close = (graceMs: number) => new Promise<void>((resolve) => {
-    const deadline = graceMs > 0 ? setTimeout(destroyAll, graceMs) : undefined
-    server.close(() => {
-      clearTimeout(deadline)
-      resolve()
+  const close = (graceMs: number) =>
+    new Promise<void>((resolve) => {
+      const deadline = graceMs > 0 ? setTimeout(destroyAll, graceMs) : undefined
+      server.close(() => {
+        clearTimeout(deadline)
+        resolve()
+      })
+      if (graceMs <= 0) destroyAll()
     })
-    if (graceMs <= 0) destroyAll()
-  })
   return {
     address: bound,
-    get listening() { return server.listening },
-    close: (graceMs) => closed ??= close(graceMs)
+    get listening() {
+      return server.listening
+    },
+    close: (graceMs) => (closed ??= close(graceMs))
   }
 }
 
@@ -62,8 +73,10 @@ export async function listenForSockets(
 export async function bind(server: Server, address: string): Promise<string> {
   const parsed = parseAddress(address)
   if (parsed === undefined) {
-    throw new NetworkError('INVALID_ADDRESS',
-      `cannot listen on '${address}': expected host:port, with a port up to 65535`)
+    throw new NetworkError(
+      'INVALID_ADDRESS',
+      `cannot listen on '${address}': expected host:port, with a port up to 65535`
+    )
   }
   const { host, port } = parsed
   await new Promise<void>((resolve, reject) => {

@@ -22,8 +22,12 @@ export function systemTimers(): Timers {
       assert(delayMs >= 0, () => `timer delay ${delayMs} ms >= 0`)
       return new SystemTimer(performance.now() + delayMs, fire)
     },
-    cancel: (timer) => { if (timer instanceof SystemTimer) timer.cancel() },
-    soon: (run) => { setImmediate(run) }
+    cancel: (timer) => {
+      if (timer instanceof SystemTimer) timer.cancel()
+    },
+    soon: (run) => {
+      setImmediate(run)
+    }
   }
 }
 
@@ -38,15 +42,24 @@ class SystemTimer implements Timer {
     this.#timeout = this.#arm()
   }
 
-  get id(): NodeJS.Timeout { return this.#timeout }
+  get id(): NodeJS.Timeout {
+    return this.#timeout
+  }
 
-  cancel(): void { clearTimeout(this.#timeout) }
+  cancel(): void {
+    clearTimeout(this.#timeout)
+  }
 
   #arm(): NodeJS.Timeout {
     // Node warns of a negative delay.
     const leftMs = Math.max(Math.ceil(this.#dueMs - performance.now()), 0)
     const delayMs = leftMs < PADDED_MS_MIN ? leftMs : leftMs + 1
-    return setTimeout(() => { this.#elapsed() }, Math.min(delayMs, LONGEST_TIMEOUT_MS))
+    return setTimeout(
+      () => {
+        this.#elapsed()
+      },
+      Math.min(delayMs, LONGEST_TIMEOUT_MS)
+    )
   }
 
   /** Node counts whole milliseconds and may fire slightly early; then wait for the rest. */

@@ -12,12 +12,16 @@ export function systemTcp(tls?: TlsAcceptance): Tcp {
   return {
     listen: async (address, accept, protection) => {
       const own = tlsFor(protection, tls)
-      const listener = await listenForSockets(address, (socket) => {
-        const user = verifiedName(socket, own)
-        // The handshake accepts a trusted certificate even if it names no user.
-        if (user === undefined && own?.needsCertificate === true) socket.destroy()
-        else connect(socket, user, accept)
-      }, { highWaterMark: HIGH_WATER_BYTES, tls: own })
+      const listener = await listenForSockets(
+        address,
+        (socket) => {
+          const user = verifiedName(socket, own)
+          // The handshake accepts a trusted certificate even if it names no user.
+          if (user === undefined && own?.needsCertificate === true) socket.destroy()
+          else connect(socket, user, accept)
+        },
+        { highWaterMark: HIGH_WATER_BYTES, tls: own }
+      )
       return { address: listener.address, close: () => listener.close(0) }
     }
   }
@@ -25,41 +29,69 @@ export function systemTcp(tls?: TlsAcceptance): Tcp {
 
 function tlsFor(protection: Protection | undefined, tls: TlsAcceptance | undefined): TlsAcceptance | undefined {
   if (protection === undefined || tls === undefined) return tls
-  return protection === 'plain' ? undefined
+  return protection === 'plain'
+    ? undefined
     : { ...tls, allowsPlain: false, needsCertificate: protection === 'certified' }
 }
 
 /** `user`: the name in the client's certificate. */
 function connect(
-  socket: Socket, user: string | undefined, accept: (connection: Connection) => ConnectionHandlers): void {
+  socket: Socket,
+  user: string | undefined,
+  accept: (connection: Connection) => ConnectionHandlers
+): void {
   const peer = socket.remoteAddress ?? ''
-  const uncork = () => { socket.uncork() }
+  const uncork = () => {
+    socket.uncork()
+  }
   const handlers = accept({
     principal: userPrincipal(user ?? ANONYMOUS.name, peer),
-    isCertified: user !== undefined, peer,
+    isCertified: user !== undefined,
+    peer,
     dialled: socket.localAddress ?? '',
     write: (parts, whenSent) => {
       const last = parts.length - 1
       socket.cork()
       for (const [index, part] of parts.entries()) {
-        socket.write(part, index < last || whenSent === undefined ? undefined : (error) => { if (!error) whenSent() })
+        socket.write(
+          part,
+          index < last || whenSent === undefined
+            ? undefined
+            : (error) => {
+                if (!error) whenSent()
+              }
+        )
       }
       // The responses that one flush sets free leave with one write.
       process.nextTick(uncork)
       // 'drain' follows: sockets with TLS ask for it at a smaller size.
       return socket.writableLength < HIGH_WATER_BYTES
     },
-    pause: () => { socket.pause() },
-    resume: () => { socket.resume() },
-    end: () => { socket.end() },
+    pause: () => {
+      socket.pause()
+    },
+    resume: () => {
+      socket.resume()
+    },
+    end: () => {
+      socket.end()
+    },
     destroy: () => {
       while (socket.writableCorked > 0) socket.uncork()
       socket.destroy()
     }
   })
-  socket.on('data', (bytes: Buffer) => { handlers.data(bytes) })
-  socket.on('drain', () => { handlers.drain() })
+  socket.on('data', (bytes: Buffer) => {
+    handlers.data(bytes)
+  })
+  socket.on('drain', () => {
+    handlers.drain()
+  })
   // 'close' always follows, and is handled there.
-  socket.on('error', () => { socket.destroy() })
-  socket.once('close', () => { handlers.close() })
+  socket.on('error', () => {
+    socket.destroy()
+  })
+  socket.once('close', () => {
+    handlers.close()
+  })
 }

@@ -6,15 +6,34 @@ import { parentPort, Worker, workerData } from 'node:worker_threads'
 
 import { DiskError } from '../ports.ts'
 
-export type ThreadFunctions<Name extends string> =
-  Readonly<Record<Name, (request: never, signal: AbortSignal) => Promise<unknown>>>
+export type ThreadFunctions<Name extends string> = Readonly<
+  Record<Name, (request: never, signal: AbortSignal) => Promise<unknown>>
+>
 
-interface Call { readonly id: number; readonly name: string; readonly request: unknown }
-interface Abort { readonly id: number; readonly abort: true }
-interface Reply { readonly id: number; readonly value?: unknown; readonly failure?: Failure }
+interface Call {
+  readonly id: number
+  readonly name: string
+  readonly request: unknown
+}
+interface Abort {
+  readonly id: number
+  readonly abort: true
+}
+interface Reply {
+  readonly id: number
+  readonly value?: unknown
+  readonly failure?: Failure
+}
 /** An Error loses its class and its own fields on the way between threads. */
-interface Failure { readonly message: string; readonly stack: string; readonly disk?: { code: string; path: string } }
-interface Waiting { readonly resolve: (value: unknown) => void; readonly reject: (reason: unknown) => void }
+interface Failure {
+  readonly message: string
+  readonly stack: string
+  readonly disk?: { code: string; path: string }
+}
+interface Waiting {
+  readonly resolve: (value: unknown) => void
+  readonly reject: (reason: unknown) => void
+}
 
 export class CalledThread {
   readonly #worker: Worker
@@ -26,23 +45,36 @@ export class CalledThread {
   constructor(module: string) {
     // A thread inherits the options of `node`, but cannot load a file under this one, which goes with `--eval`.
     const hasInputType = process.execArgv.some((option) => option.startsWith('--input-type'))
-    this.#worker = new Worker(new URL(module), { workerData: { serves: module }, ...hasInputType && { execArgv: [] } })
-    this.#worker.on('message', (reply: Reply) => { this.#settle(reply) })
-    this.#worker.on('error', (error) => { this.#fail(error) })
-    this.#worker.on('exit', () => { this.#fail(new Error(`the thread of ${module} has ended`)) })
+    this.#worker = new Worker(new URL(module), {
+      workerData: { serves: module },
+      ...(hasInputType && { execArgv: [] })
+    })
+    this.#worker.on('message', (reply: Reply) => {
+      this.#settle(reply)
+    })
+    this.#worker.on('error', (error) => {
+      this.#fail(error)
+    })
+    this.#worker.on('exit', () => {
+      this.#fail(new Error(`the thread of ${module} has ended`))
+    })
     // Last: a listener for messages would keep the process alive again.
     this.#worker.unref()
   }
 
   /** True when calls fail, since the thread has ended. */
-  get hasEnded(): boolean { return this.#end !== undefined }
+  get hasEnded(): boolean {
+    return this.#end !== undefined
+  }
 
   /** Rejects as the function does, and with the reason of `signal` when that is aborted. `request` is copied. */
   async call(name: string, request: unknown, signal?: AbortSignal): Promise<unknown> {
     signal?.throwIfAborted()
     if (this.#end !== undefined) throw this.#end
     const id = ++this.#lastId
-    const abort = () => { this.#worker.postMessage({ id, abort: true } satisfies Abort) }
+    const abort = () => {
+      this.#worker.postMessage({ id, abort: true } satisfies Abort)
+    }
     signal?.addEventListener('abort', abort, { once: true })
     try {
       return await new Promise((resolve, reject) => {
@@ -58,7 +90,9 @@ export class CalledThread {
   }
 
   /** Ends the thread at once. Calls under way reject. */
-  end(): void { void this.#worker.terminate() }
+  end(): void {
+    void this.#worker.terminate()
+  }
 
   #settle({ failure, id, value }: Reply): void {
     const waiting = this.#waiting.get(id)
@@ -88,10 +122,18 @@ export function serveThread<Name extends string>(module: string, functions: () =
     const { id, name, request } = message
     const aborter = new AbortController()
     running.set(id, aborter)
-    served[name as Name](request as never, aborter.signal).then(
-      (value) => { port.postMessage({ id, value } satisfies Reply) },
-      (error: unknown) => { port.postMessage({ id, failure: toFailure(error) } satisfies Reply) }
-    ).finally(() => { running.delete(id) })
+    served[name as Name](request as never, aborter.signal)
+      .then(
+        (value) => {
+          port.postMessage({ id, value } satisfies Reply)
+        },
+        (error: unknown) => {
+          port.postMessage({ id, failure: toFailure(error) } satisfies Reply)
+        }
+      )
+      .finally(() => {
+        running.delete(id)
+      })
   })
 }
 
@@ -108,7 +150,8 @@ function toFailure(error: unknown): Failure {
   if (!(error instanceof Error)) return { message: String(error), stack: '' }
   const { message, stack = '' } = error
   return error instanceof DiskError
-    ? { message, stack, disk: { code: error.code, path: error.path } } : { message, stack }
+    ? { message, stack, disk: { code: error.code, path: error.path } }
+    : { message, stack }
 }
 
 function toError({ disk, message, stack }: Failure): Error {

@@ -32,8 +32,12 @@ export interface TlsAcceptance {
 export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): (socket: Socket) => void {
   let used = of.certificates.current
   const server = createServer({
-    ...contextOptions(used.pem), ALPNProtocols: ['h2', 'http/1.1'], requestCert: true,
-    rejectUnauthorized: of.needsCertificate, handshakeTimeout: HANDSHAKE_MS })
+    ...contextOptions(used.pem),
+    ALPNProtocols: ['h2', 'http/1.1'],
+    requestCert: true,
+    rejectUnauthorized: of.needsCertificate,
+    handshakeTimeout: HANDSHAKE_MS
+  })
   const handshakes = new Handshakes()
   server.on('secureConnection', (socket) => {
     handshakes.end(socket)
@@ -58,7 +62,9 @@ export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): 
       socket.destroy()
       return
     }
-    const drop = () => { socket.destroy() }
+    const drop = () => {
+      socket.destroy()
+    }
     socket.setTimeout(HANDSHAKE_MS, drop)
     socket.on('error', drop)
     socket.once('readable', () => {
@@ -96,11 +102,15 @@ class Handshakes {
     }
     this.#pending.set(address, ports.add(port))
     this.#count++
-    socket.once('close', () => { this.#remove(address, port) })
+    socket.once('close', () => {
+      this.#remove(address, port)
+    })
     return undefined
   }
 
-  end({ remoteAddress: address = '', remotePort: port = 0 }: Socket): void { this.#remove(address, port) }
+  end({ remoteAddress: address = '', remotePort: port = 0 }: Socket): void {
+    this.#remove(address, port)
+  }
 
   #remove(address: string, port: number): void {
     const ports = this.#pending.get(address)
@@ -115,7 +125,7 @@ function refusal(error: NodeJS.ErrnoException & { readonly reason?: string }, so
   // A string, whatever its type says; Node.js then closes the connection without another error.
   const { authorizationError } = socket as { readonly authorizationError?: unknown }
   if (authorizationError) return `its certificate is refused: ${String(authorizationError)}`
-  return error.code === 'ECONNRESET' ? undefined : error.reason ?? error.message
+  return error.code === 'ECONNRESET' ? undefined : (error.reason ?? error.message)
 }
 
 /** Why the certificate of a client does not authenticate it; undefined when it does, or when there is none. */
@@ -125,8 +135,10 @@ function certificateFault(socket: TLSSocket, tls: TlsAcceptance): string | undef
   if (!socket.authorized) return `its certificate is refused: ${String(socket.authorizationError)}`
   if (hasNodeUri(certificate.subjectaltname ?? '')) return undefined
   if (certificateUser(certificate, tls.principalMapping) !== undefined) return undefined
-  const why = tls.principalMapping === undefined ? 'has no common name, and ssl.principal.mapping.rules is not set'
-    : 'gets no user name from ssl.principal.mapping.rules'
+  const why =
+    tls.principalMapping === undefined
+      ? 'has no common name, and ssl.principal.mapping.rules is not set'
+      : 'gets no user name from ssl.principal.mapping.rules'
   return `its certificate ${JSON.stringify(subjectText(certificate) ?? '')} ${why}`
 }
 
@@ -136,7 +148,9 @@ export function verifiedName(socket: Socket, tls: TlsAcceptance | undefined): st
 }
 
 /** The alternative names in such a certificate. */
-export function verifiedNames(socket: Socket): string | undefined { return verified(socket)?.subjectaltname }
+export function verifiedNames(socket: Socket): string | undefined {
+  return verified(socket)?.subjectaltname
+}
 
 /** A session of TLS 1.3 that is taken up again counts as authorized, with or without a certificate. */
 function verified(socket: Socket): PeerCertificate | undefined {

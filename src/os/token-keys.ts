@@ -17,12 +17,13 @@ export interface TokenRules {
  * The user and the end of the token (wall clock, ms), why it is refused, or why it cannot be checked now. It never has
  * a part of the token.
  */
-export type CheckedToken = { readonly user: string; readonly expiresMs: number } | { readonly refused: string }
+export type CheckedToken =
+  | { readonly user: string; readonly expiresMs: number }
+  | { readonly refused: string }
   | { readonly unavailable: string }
 
 /** Signatures that only the provider can make, and everybody can check. */
-const ALGORITHMS = [
-  'RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519']
+const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519']
 /** By which the clocks of the provider and of this machine may differ. */
 const TOLERANCE = '10s'
 
@@ -44,8 +45,12 @@ async function verify(token: string, keys: JWTVerifyGetKey | undefined, rules: T
   const { errors, jwtVerify } = await import('jose')
   try {
     const { payload } = await jwtVerify(token, keys, {
-      issuer: rules.issuer, audience: rules.audience, algorithms: ALGORITHMS, clockTolerance: TOLERANCE,
-      requiredClaims: ['exp', rules.nameClaim] })
+      issuer: rules.issuer,
+      audience: rules.audience,
+      algorithms: ALGORITHMS,
+      clockTolerance: TOLERANCE,
+      requiredClaims: ['exp', rules.nameClaim]
+    })
     const user = payload[rules.nameClaim]
     if (typeof user !== 'string' || user === '') return { refused: `its claim ${rules.nameClaim} is no name` }
     // The claim may be any number, but clients are told the remaining time as an int64.

@@ -14,7 +14,7 @@ export function volumeMeter(): (dir: string) => Promise<DiskSpace> {
   const fragmentBytesByDir = new Map<string, number>()
   return async (dir) => {
     const stats: fs.StatsFs & { readonly frsize?: number } = await fs.promises.statfs(dir)
-    const unit = stats.frsize || (fragmentBytesByDir.get(dir) ?? await fragmentBytes(dir, stats))
+    const unit = stats.frsize || (fragmentBytesByDir.get(dir) ?? (await fragmentBytes(dir, stats)))
     fragmentBytesByDir.set(dir, unit)
     return { totalBytes: unit * stats.blocks, usableBytes: unit * stats.bavail }
   }
@@ -25,5 +25,5 @@ async function fragmentBytes(dir: string, { blocks, bsize }: fs.StatsFs): Promis
   const output = await commandOutput('df', ['-Pk', resolve(dir)])
   const totalKiB = Number(/ (\d+) +\d+ +-?\d+ +\d+% /.exec(output)?.[1] ?? 0)
   // Rounded to a power of two, because some volumes change their size between the two measurements.
-  return totalKiB === 0 ? bsize : 2 ** Math.round(Math.log2(totalKiB * 1024 / blocks))
+  return totalKiB === 0 ? bsize : 2 ** Math.round(Math.log2((totalKiB * 1024) / blocks))
 }

@@ -40,7 +40,9 @@ export type TimestampType = 'CreateTime' | 'LogAppendTime'
 
 // ---- reading --------------------------------------------------------------------------------------------
 
-export function baseOffset(bytes: Uint8Array, at = 0): number { return readInt64(bytes, at) }
+export function baseOffset(bytes: Uint8Array, at = 0): number {
+  return readInt64(bytes, at)
+}
 
 /** Size of the whole batch, header included. Reads only its first twelve bytes. */
 export function batchBytes(bytes: Uint8Array, at = 0): number {
@@ -51,12 +53,18 @@ export function partitionLeaderEpoch(bytes: Uint8Array, at = 0): number {
   return readInt32(bytes, at + LEADER_EPOCH_AT)
 }
 
-export function magic(bytes: Uint8Array, at = 0): number { return bytes[at + MAGIC_AT]! }
+export function magic(bytes: Uint8Array, at = 0): number {
+  return bytes[at + MAGIC_AT]!
+}
 
 /** The checksum in the header. */
-export function crcOf(bytes: Uint8Array, at = 0): number { return readUint32(bytes, at + CRC_AT) }
+export function crcOf(bytes: Uint8Array, at = 0): number {
+  return readUint32(bytes, at + CRC_AT)
+}
 
-export function attributes(bytes: Uint8Array, at = 0): number { return readInt16(bytes, at + ATTRIBUTES_AT) }
+export function attributes(bytes: Uint8Array, at = 0): number {
+  return readInt16(bytes, at + ATTRIBUTES_AT)
+}
 
 export function lastOffsetDelta(bytes: Uint8Array, at = 0): number {
   return readInt32(bytes, at + LAST_OFFSET_DELTA_AT)
@@ -72,21 +80,35 @@ export function offsetWithin(bytes: Uint8Array, at: number, end: number): number
   return first < end && lastOffset(bytes, at) >= end ? end : first
 }
 
-export function baseTimestamp(bytes: Uint8Array, at = 0): number { return readInt64(bytes, at + BASE_TIMESTAMP_AT) }
+export function baseTimestamp(bytes: Uint8Array, at = 0): number {
+  return readInt64(bytes, at + BASE_TIMESTAMP_AT)
+}
 
-export function maxTimestamp(bytes: Uint8Array, at = 0): number { return readInt64(bytes, at + MAX_TIMESTAMP_AT) }
+export function maxTimestamp(bytes: Uint8Array, at = 0): number {
+  return readInt64(bytes, at + MAX_TIMESTAMP_AT)
+}
 
 /** -1 = not from an idempotent producer. */
-export function producerId(bytes: Uint8Array, at = 0): number { return readInt64(bytes, at + PRODUCER_ID_AT) }
+export function producerId(bytes: Uint8Array, at = 0): number {
+  return readInt64(bytes, at + PRODUCER_ID_AT)
+}
 
-export function producerEpoch(bytes: Uint8Array, at = 0): number { return readInt16(bytes, at + PRODUCER_EPOCH_AT) }
+export function producerEpoch(bytes: Uint8Array, at = 0): number {
+  return readInt16(bytes, at + PRODUCER_EPOCH_AT)
+}
 
-export function baseSequence(bytes: Uint8Array, at = 0): number { return readInt32(bytes, at + BASE_SEQUENCE_AT) }
+export function baseSequence(bytes: Uint8Array, at = 0): number {
+  return readInt32(bytes, at + BASE_SEQUENCE_AT)
+}
 
-export function recordCount(bytes: Uint8Array, at = 0): number { return readInt32(bytes, at + RECORD_COUNT_AT) }
+export function recordCount(bytes: Uint8Array, at = 0): number {
+  return readInt32(bytes, at + RECORD_COUNT_AT)
+}
 
 /** Id of the codec, 0 to 7. `codecById` finds it. */
-export function codecOf(bytes: Uint8Array, at = 0): number { return bytes[at + ATTRIBUTES_AT + 1]! & CODEC_MASK }
+export function codecOf(bytes: Uint8Array, at = 0): number {
+  return bytes[at + ATTRIBUTES_AT + 1]! & CODEC_MASK
+}
 
 export function isControl(bytes: Uint8Array, at = 0): boolean {
   return (bytes[at + ATTRIBUTES_AT + 1]! & CONTROL_BIT) !== 0
@@ -113,7 +135,9 @@ export function sequenceAfter(sequence: number, count: number): number {
 // ---- patching -------------------------------------------------------------------------------------------
 
 /** Outside the checksum. */
-export function setBaseOffset(bytes: Uint8Array, at: number, offset: number): void { writeInt64(bytes, offset, at) }
+export function setBaseOffset(bytes: Uint8Array, at: number, offset: number): void {
+  writeInt64(bytes, offset, at)
+}
 
 /** Outside the checksum. */
 export function setLeaderEpoch(bytes: Uint8Array, at: number, leaderEpoch: number): void {
@@ -156,11 +180,18 @@ export interface BatchHeader {
 
 export function headerOf(bytes: Uint8Array, at: number): BatchHeader {
   return {
-    baseOffset: baseOffset(bytes, at), batchBytes: batchBytes(bytes, at), leaderEpoch: partitionLeaderEpoch(bytes, at),
-    attributes: attributes(bytes, at), lastOffsetDelta: lastOffsetDelta(bytes, at),
-    baseTimestamp: baseTimestamp(bytes, at), maxTimestamp: maxTimestamp(bytes, at), producerId: producerId(bytes, at),
-    producerEpoch: producerEpoch(bytes, at), baseSequence: baseSequence(bytes, at),
-    recordCount: recordCount(bytes, at) }
+    baseOffset: baseOffset(bytes, at),
+    batchBytes: batchBytes(bytes, at),
+    leaderEpoch: partitionLeaderEpoch(bytes, at),
+    attributes: attributes(bytes, at),
+    lastOffsetDelta: lastOffsetDelta(bytes, at),
+    baseTimestamp: baseTimestamp(bytes, at),
+    maxTimestamp: maxTimestamp(bytes, at),
+    producerId: producerId(bytes, at),
+    producerEpoch: producerEpoch(bytes, at),
+    baseSequence: baseSequence(bytes, at),
+    recordCount: recordCount(bytes, at)
+  }
 }
 
 /** Writes a header at `at`, with the checksum, for which the records must be in place. */
@@ -241,4 +272,6 @@ function computedCrc(bytes: Uint8Array, at: number): number {
   return crc32c(bytes.subarray(at + CRC_FROM, at + batchBytes(bytes, at)))
 }
 
-function hex(crc: number): string { return crc.toString(16).padStart(8, '0') }
+function hex(crc: number): string {
+  return crc.toString(16).padStart(8, '0')
+}

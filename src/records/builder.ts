@@ -2,9 +2,7 @@
 
 import { assert } from '../base/assert.ts'
 import { writeInt16, writeInt32 } from '../base/int64.ts'
-import {
-  BATCH_HEADER_BYTES, CONTROL_BIT, TRANSACTIONAL_BIT, writeBatchHeader
-} from './batch.ts'
+import { BATCH_HEADER_BYTES, CONTROL_BIT, TRANSACTIONAL_BIT, writeBatchHeader } from './batch.ts'
 import type { Codec } from './compression.ts'
 import { RecordWriter, recordSizeUpperBound, type NewRecord, type RecordParts } from './record-writer.ts'
 
@@ -47,10 +45,14 @@ export class BatchBuilder {
     this.#writer = new RecordWriter(initialBytes)
   }
 
-  get count(): number { return this.#count }
+  get count(): number {
+    return this.#count
+  }
 
   /** Size of the batch so far, before compression. */
-  get sizeBytes(): number { return this.#writer.length }
+  get sizeBytes(): number {
+    return this.#writer.length
+  }
 
   /** Throws RangeError, with nothing appended, on a timestamp that is no integer from -1 to 2^53−1. */
   append(record: NewRecord): void {

@@ -16,15 +16,25 @@ interface SnappyLibrary {
   uncompressSync(block: Uint8Array): Uint8Array
 }
 
-export const lz4Library = once((): Lz4Library => loadNativePackage('lz4-napi') as Lz4Library | undefined
-  ?? { compressFrameSync: compressLz4, decompressFrameSync: decompressLz4 })
-export const snappyLibrary = once((): SnappyLibrary => loadNativePackage('snappy') as SnappyLibrary | undefined
-  ?? { compressSync: compressSnappy, uncompressSync: decompressSnappy })
+export const lz4Library = once(
+  (): Lz4Library =>
+    (loadNativePackage('lz4-napi') as Lz4Library | undefined) ?? {
+      compressFrameSync: compressLz4,
+      decompressFrameSync: decompressLz4
+    }
+)
+export const snappyLibrary = once(
+  (): SnappyLibrary =>
+    (loadNativePackage('snappy') as SnappyLibrary | undefined) ?? {
+      compressSync: compressSnappy,
+      uncompressSync: decompressSnappy
+    }
+)
 export const zstdLibrary = once(loadZstd)
 
 function once<T>(load: () => T): () => T {
   let loaded: T | undefined
-  return () => loaded ??= load()
+  return () => (loaded ??= load())
 }
 
 /** The part of the global object that is used here; the types of Node.js leave it out. */

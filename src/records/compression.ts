@@ -52,8 +52,10 @@ const gzip: Codec = {
   decompress(bytes, maxBytes) {
     try {
       // zlib takes no limit of 0.
-      const content = gunzipSync(
-        bytes, { maxOutputLength: Math.max(1, maxBytes), chunkSize: gzipChunkSize(bytes, maxBytes) })
+      const content = gunzipSync(bytes, {
+        maxOutputLength: Math.max(1, maxBytes),
+        chunkSize: gzipChunkSize(bytes, maxBytes)
+      })
       if (content.length <= maxBytes) return plain(content)
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
@@ -99,8 +101,11 @@ const lz4: Codec = {
 const zstd: Codec = {
   name: 'zstd',
   id: 4,
-  compress: (bytes, level = ZSTD_LEVEL) => zstdLibrary().compress(
-    buffer(bytes), bytes.length > ZSTD_ULTRA_BYTES_MAX ? Math.min(level, ZSTD_LARGE_LEVEL_MAX) : level),
+  compress: (bytes, level = ZSTD_LEVEL) =>
+    zstdLibrary().compress(
+      buffer(bytes),
+      bytes.length > ZSTD_ULTRA_BYTES_MAX ? Math.min(level, ZSTD_LARGE_LEVEL_MAX) : level
+    ),
   decompress(bytes, maxBytes, forJava) {
     const parts: Uint8Array[] = []
     let remaining = maxBytes
@@ -137,7 +142,9 @@ export function codecByName(name: string): Codec | undefined {
 }
 
 /** Undefined for an unknown id. */
-export function codecById(id: number): Codec | undefined { return CODECS[id] }
+export function codecById(id: number): Codec | undefined {
+  return CODECS[id]
+}
 
 /** Callers get Uint8Arrays, because the `slice` of a Buffer does not copy. */
 function plain(bytes: Uint8Array): Uint8Array {

@@ -8,4 +8,6 @@ import { portableCrc32c } from './portable/crc32c.ts'
 const checksum = (loadNativePackage('@node-rs/crc32') as typeof Crc32 | undefined)?.crc32c ?? portableCrc32c
 
 /** The checksum as a uint32. */
-export function crc32c(bytes: Uint8Array): number { return checksum(bytes) }
+export function crc32c(bytes: Uint8Array): number {
+  return checksum(bytes)
+}

@@ -3,8 +3,19 @@
 
 import { ByteWriter } from '../base/bytes.ts'
 import {
-  attributes, BATCH_HEADER_BYTES, baseTimestamp, batchBytes, CODEC_MASK, codecOf, DELETE_HORIZON_BIT, deleteHorizonMs,
-  headerOf, maxTimestamp, recordCount, timestampType, writeBatchHeader
+  attributes,
+  BATCH_HEADER_BYTES,
+  baseTimestamp,
+  batchBytes,
+  CODEC_MASK,
+  codecOf,
+  DELETE_HORIZON_BIT,
+  deleteHorizonMs,
+  headerOf,
+  maxTimestamp,
+  recordCount,
+  timestampType,
+  writeBatchHeader
 } from './batch.ts'
 import { compressRecords } from './builder.ts'
 import { codecById } from './compression.ts'
@@ -61,17 +72,25 @@ export function withDeleteHorizon(bytes: Uint8Array, at: number, horizonMs: numb
 }
 
 function rebuilt(
-  bytes: Uint8Array, at: number, records: Uint8Array, kept: Kept, horizonMs: number | undefined): Uint8Array {
+  bytes: Uint8Array,
+  at: number,
+  records: Uint8Array,
+  kept: Kept,
+  horizonMs: number | undefined
+): Uint8Array {
   // The delete horizon takes the place of the base timestamp.
   const before = baseTimestamp(bytes, at)
   const base = horizonMs ?? before
   const plain = base === before ? copied(records, kept) : shifted(records, kept, before - base)
   const batch = compressRecords(plain, codecById(codecOf(bytes, at))!)
   writeBatchHeader(batch, 0, {
-    ...headerOf(bytes, at), batchBytes: batch.length, baseTimestamp: base,
+    ...headerOf(bytes, at),
+    batchBytes: batch.length,
+    baseTimestamp: base,
     attributes: attributes(bytes, at) | (horizonMs === undefined ? 0 : DELETE_HORIZON_BIT),
     maxTimestamp: timestampType(bytes, at) === 'LogAppendTime' ? maxTimestamp(bytes, at) : before + kept.largestDelta,
-    recordCount: kept.ranges.length / 2 })
+    recordCount: kept.ranges.length / 2
+  })
   return batch
 }
 
@@ -114,7 +133,11 @@ function copyShifted(writer: ByteWriter, cursor: RecordCursor, shiftMs: number):
 export function emptiedBatch(bytes: Uint8Array, at: number): Uint8Array {
   const batch = new Uint8Array(BATCH_HEADER_BYTES)
   writeBatchHeader(batch, 0, {
-    ...headerOf(bytes, at), batchBytes: batch.length, baseTimestamp: -1, recordCount: 0,
-    attributes: attributes(bytes, at) & ~(CODEC_MASK | DELETE_HORIZON_BIT) })
+    ...headerOf(bytes, at),
+    batchBytes: batch.length,
+    baseTimestamp: -1,
+    recordCount: 0,
+    attributes: attributes(bytes, at) & ~(CODEC_MASK | DELETE_HORIZON_BIT)
+  })
   return batch
 }

@@ -28,6 +28,9 @@ export function preallocation(end: number, length: number, fileBytes: number): U
  * bytes.
  */
 export function isPreallocation(rest: Uint8Array, fileBytes: number): boolean {
-  return rest.length <= PREALLOCATION_BYTES_MAX && fileBytes % BLOCK_BYTES === 0
-    && Buffer.compare(rest, zeros.subarray(0, rest.length)) === 0
+  return (
+    rest.length <= PREALLOCATION_BYTES_MAX &&
+    fileBytes % BLOCK_BYTES === 0 &&
+    Buffer.compare(rest, zeros.subarray(0, rest.length)) === 0
+  )
 }

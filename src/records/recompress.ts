@@ -13,6 +13,9 @@ export function recompressBatch(bytes: Uint8Array, codec: Codec, level?: number)
   plain.set(records, BATCH_HEADER_BYTES)
   const batch = compressRecords(plain, codec, level)
   writeBatchHeader(batch, 0, {
-    ...headerOf(bytes, 0), batchBytes: batch.length, attributes: (attributes(bytes) & ~CODEC_MASK) | codec.id })
+    ...headerOf(bytes, 0),
+    batchBytes: batch.length,
+    attributes: (attributes(bytes) & ~CODEC_MASK) | codec.id
+  })
   return batch
 }

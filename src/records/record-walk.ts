@@ -32,7 +32,9 @@ export class RecordWalk {
   }
 
   /** Holds the records, decompressed. */
-  get bytes(): Uint8Array { return this.#cursor.bytes }
+  get bytes(): Uint8Array {
+    return this.#cursor.bytes
+  }
 
   /** Moves on to the next record. Returns false after the last one. */
   next(): boolean {

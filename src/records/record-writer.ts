@@ -27,7 +27,10 @@ const MOST_UTF8_BYTES = 3
 
 /** Upper bound of the bytes that such a record takes in a batch before compression, without the batch header. */
 export function recordSizeUpperBound(
-  key: Uint8Array | null, value: Uint8Array | null, headers: readonly RecordHeader[]): number {
+  key: Uint8Array | null,
+  value: Uint8Array | null,
+  headers: readonly RecordHeader[]
+): number {
   let size = MOST_OVERHEAD_BYTES + lengthOf(key) + lengthOf(value)
   for (const header of headers) {
     size += 2 * MOST_VARINT_BYTES + MOST_UTF8_BYTES * header.key.length + lengthOf(header.value)
@@ -53,7 +56,9 @@ export class RecordWriter {
   }
 
   /** Bytes so far, including the space for the batch header. */
-  get length(): number { return this.#at }
+  get length(): number {
+    return this.#at
+  }
 
   /** Throws RangeError on a delta that is no safe integer and on a record beyond 2^31−1 bytes. */
   append({ headers, key, value }: NewRecord, timestampDelta: number, offsetDelta: number): void {
@@ -69,7 +74,11 @@ export class RecordWriter {
   appendParts(parts: RecordParts, headers: readonly RecordHeader[], timestampDelta: number, offsetDelta: number): void {
     const { bytes, keyEnd, keyStart, valueEnd, valueStart } = parts
     const size = bodyBytes(
-      timestampDelta, offsetDelta, partBytes(keyStart, keyEnd) + partBytes(valueStart, valueEnd), headers)
+      timestampDelta,
+      offsetDelta,
+      partBytes(keyStart, keyEnd) + partBytes(valueStart, valueEnd),
+      headers
+    )
     const to = this.#reserve(size)
     let at = putStart(to, this.#at, size, timestampDelta, offsetDelta)
     at = putPart(to, at, bytes, keyStart, keyEnd)
@@ -78,7 +87,9 @@ export class RecordWriter {
   }
 
   /** Returns a view of the records, after space for the batch header. Do not use the writer afterwards. */
-  finish(): Uint8Array { return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset, this.#at) }
+  finish(): Uint8Array {
+    return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset, this.#at)
+  }
 
   /** Returns the buffer, with space for a record of `size` bytes and its length field. */
   #reserve(size: number): Buffer {
@@ -158,7 +169,11 @@ function putVarlong(to: Uint8Array, at: number, value: number): number {
 
 /** Size of a record without its length field; `dataBytes` are those of key and value. */
 function bodyBytes(
-  timestampDelta: number, offsetDelta: number, dataBytes: number, headers: readonly RecordHeader[]): number {
+  timestampDelta: number,
+  offsetDelta: number,
+  dataBytes: number,
+  headers: readonly RecordHeader[]
+): number {
   if (!Number.isSafeInteger(timestampDelta)) throw new RangeError(`timestamp delta ${timestampDelta} is out of range`)
   const size = 1 + varlongBytes(timestampDelta) + varintBytes(offsetDelta) + dataBytes + headersBytes(headers)
   if (size > 0x7fffffff) throw new RangeError(`a record of ${size} bytes, at most 2^31−1 fit`)
@@ -202,4 +217,6 @@ function varlongBytes(value: number): number {
   return size
 }
 
-function lengthOf(value: Uint8Array | null): number { return value === null ? 0 : value.length }
+function lengthOf(value: Uint8Array | null): number {
+  return value === null ? 0 : value.length
+}

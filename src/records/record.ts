@@ -101,9 +101,13 @@ export class RecordWalker {
   }
 
   /** The batch, or its decompressed records. */
-  get bytes(): Uint8Array { return this.#cursor.bytes }
+  get bytes(): Uint8Array {
+    return this.#cursor.bytes
+  }
 
-  get key(): Uint8Array | null { return this.keyStart < 0 ? null : this.bytes.subarray(this.keyStart, this.keyEnd) }
+  get key(): Uint8Array | null {
+    return this.keyStart < 0 ? null : this.bytes.subarray(this.keyStart, this.keyEnd)
+  }
   get value(): Uint8Array | null {
     return this.valueStart < 0 ? null : this.bytes.subarray(this.valueStart, this.valueEnd)
   }
@@ -116,7 +120,9 @@ export class RecordWalker {
   }
 
   /** A new cursor before the first header. */
-  headerCursor(): RecordCursor { return new RecordCursor(this.bytes, this.#headersStart, this.#cursor.at) }
+  headerCursor(): RecordCursor {
+    return new RecordCursor(this.bytes, this.#headersStart, this.#cursor.at)
+  }
 
   /** Goes to the next record; returns false behind the last one. */
   next(): boolean {

@@ -55,13 +55,19 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
     return invalid(`${bytes.length} bytes are no record batch: its header alone has ${batch.BATCH_HEADER_BYTES}`)
   }
   if (bytes.length > limits.maxMessageBytes) {
-    return fault('MESSAGE_TOO_LARGE',
+    return fault(
+      'MESSAGE_TOO_LARGE',
       `the batch has ${bytes.length} bytes, max.message.bytes is ${limits.maxMessageBytes}`,
-      'send smaller batches, or raise max.message.bytes of the topic')
+      'send smaller batches, or raise max.message.bytes of the topic'
+    )
   }
   if (bytes.length > PRODUCED_BATCH_BYTES_MAX) {
-    return fault('MESSAGE_TOO_LARGE', `the batch has ${bytes.length} bytes: no topic accepts more than ` +
-      `${PRODUCED_BATCH_BYTES_MAX}, whatever its max.message.bytes`, 'send smaller batches')
+    return fault(
+      'MESSAGE_TOO_LARGE',
+      `the batch has ${bytes.length} bytes: no topic accepts more than ` +
+        `${PRODUCED_BATCH_BYTES_MAX}, whatever its max.message.bytes`,
+      'send smaller batches'
+    )
   }
   const notSingle = checkSingleBatch(bytes)
   if (notSingle !== undefined) return notSingle
@@ -114,8 +120,11 @@ function checkProducer(bytes: Uint8Array): Fault | undefined {
 function checkRecords(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   const codec = codecById(batch.codecOf(bytes))
   if (codec === undefined) {
-    return fault('UNSUPPORTED_COMPRESSION_TYPE', `compression type ${batch.codecOf(bytes)}`,
-      'use none, gzip, snappy, lz4 or zstd')
+    return fault(
+      'UNSUPPORTED_COMPRESSION_TYPE',
+      `compression type ${batch.codecOf(bytes)}`,
+      'use none, gzip, snappy, lz4 or zstd'
+    )
   }
   if (codec.id === 0) return walkRecords(bytes, bytes, batch.BATCH_HEADER_BYTES, limits)
   const records = expand(codec, bytes.subarray(batch.BATCH_HEADER_BYTES), limits.expansionBudget)
@@ -138,8 +147,11 @@ function expand(codec: Codec, compressed: Uint8Array, budget: ExpansionBudget): 
     const expansion = `${compressed.length} bytes of ${codec.name} expand to more than ${limit} bytes`
     return limit === PRODUCED_BATCH_BYTES_MAX
       ? fault('MESSAGE_TOO_LARGE', `${expansion}, the limit for any batch`, 'send smaller batches')
-      : fault('THROTTLING_QUOTA_EXCEEDED',
-        `${expansion}, and the broker is busy with other highly compressed batches: nothing was written`, 'retry')
+      : fault(
+          'THROTTLING_QUOTA_EXCEEDED',
+          `${expansion}, and the broker is busy with other highly compressed batches: nothing was written`,
+          'retry'
+        )
   }
 }
 
@@ -155,8 +167,10 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
   const withoutKey: number[] = []
   const recordBytesMax = batch.codecOf(header) === 0 ? Infinity : limits.maxDecompressedRecordBytes
   const badTimes: number[] = []
-  const [minMs, maxMs] = limits.timestampType === 'LogAppendTime' ? [-Infinity, Infinity]
-    : [limits.nowMs - limits.timestampBeforeMaxMs, limits.nowMs + limits.timestampAfterMaxMs]
+  const [minMs, maxMs] =
+    limits.timestampType === 'LogAppendTime'
+      ? [-Infinity, Infinity]
+      : [limits.nowMs - limits.timestampBeforeMaxMs, limits.nowMs + limits.timestampAfterMaxMs]
   let earliest = Infinity
   let latest = -Infinity
   for (let index = 0; index < count; index++) {
@@ -172,18 +186,27 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
   }
   if (cursor.at !== end) return invalid(`${end - cursor.at} bytes follow the last of ${count} records`)
   if (withoutKey.length + badTimes.length === 0) return checkTimestamps(header, earliest, latest, limits)
-  const wrong = badTimes.length > 0 ? checkTimestamps(header, earliest, latest, limits)!
-    : fault('INVALID_RECORD', `${withoutKey.length} of ${count} records have no key, and the topic is compacted ` +
-      '(cleanup.policy): nothing was written', 'give every record a key')
+  const wrong =
+    badTimes.length > 0
+      ? checkTimestamps(header, earliest, latest, limits)!
+      : fault(
+          'INVALID_RECORD',
+          `${withoutKey.length} of ${count} records have no key, and the topic is compacted ` +
+            '(cleanup.policy): nothing was written',
+          'give every record a key'
+        )
   return { ...wrong, records: recordFaults(withoutKey, badTimes) }
 }
 
 function recordFaults(withoutKey: readonly number[], badTimes: readonly number[]) {
-  const named = (indexes: readonly number[], message: string) => (
-    indexes.slice(0, RECORD_FAULTS_MAX).map((index) => ({ index, message })))
-  return [...named(withoutKey, 'a record without a key: the topic is compacted'),
-    ...named(badTimes, 'a timestamp outside the range that the topic accepts')]
-    .sort((a, b) => a.index - b.index).slice(0, RECORD_FAULTS_MAX)
+  const named = (indexes: readonly number[], message: string) =>
+    indexes.slice(0, RECORD_FAULTS_MAX).map((index) => ({ index, message }))
+  return [
+    ...named(withoutKey, 'a record without a key: the topic is compacted'),
+    ...named(badTimes, 'a timestamp outside the range that the topic accepts')
+  ]
+    .sort((a, b) => a.index - b.index)
+    .slice(0, RECORD_FAULTS_MAX)
 }
 
 /** Checks one record and returns its timestamp delta. Adds its index to `withoutKey` when it has no key. */
@@ -208,8 +231,7 @@ function walkRecord(cursor: RecordCursor, index: number, bytesMax: number, witho
   return timestampDelta
 }
 
-function checkTimestamps(
-  header: Uint8Array, earliest: number, latest: number, limits: BatchLimits): Fault | undefined {
+function checkTimestamps(header: Uint8Array, earliest: number, latest: number, limits: BatchLimits): Fault | undefined {
   if (earliest < 0 || !Number.isSafeInteger(latest)) {
     return fault('INVALID_TIMESTAMP', `timestamps from ${earliest} to ${latest}: expected 0 to 2^53−1, or -1 for none`)
   }
@@ -222,12 +244,20 @@ function checkTimestamps(
   if (limits.timestampType === 'LogAppendTime') return undefined
   const { nowMs, timestampBeforeMaxMs, timestampAfterMaxMs } = limits
   if (nowMs - earliest > timestampBeforeMaxMs) {
-    return fault('INVALID_TIMESTAMP', `timestamp ${earliest} is ${nowMs - earliest} ms in the past, ` +
-      `message.timestamp.before.max.ms is ${timestampBeforeMaxMs}`, 'correct the clock of the producer')
+    return fault(
+      'INVALID_TIMESTAMP',
+      `timestamp ${earliest} is ${nowMs - earliest} ms in the past, ` +
+        `message.timestamp.before.max.ms is ${timestampBeforeMaxMs}`,
+      'correct the clock of the producer'
+    )
   }
   if (latest - nowMs > timestampAfterMaxMs) {
-    return fault('INVALID_TIMESTAMP', `timestamp ${latest} is ${latest - nowMs} ms in the future, ` +
-      `message.timestamp.after.max.ms is ${timestampAfterMaxMs}`, 'correct the clock of the producer')
+    return fault(
+      'INVALID_TIMESTAMP',
+      `timestamp ${latest} is ${latest - nowMs} ms in the future, ` +
+        `message.timestamp.after.max.ms is ${timestampAfterMaxMs}`,
+      'correct the clock of the producer'
+    )
   }
   // kafkajs sends the timestamp of the last record instead of the largest one.
   if (isAppendTime || batch.maxTimestamp(header) !== latest) batch.setMaxTimestamp(header, 0, latest)

@@ -38,9 +38,13 @@ export class ErrorResponses {
   }
 
   timedOut(path: string, timeoutMs: number): StatusObject {
-    return statusOfFault(fault('REQUEST_TIMED_OUT',
-      `${path} took longer than ${timeoutMs} ms, the limit of calls without a deadline`,
-      'set a deadline (the grpc-timeout header) that allows more'))
+    return statusOfFault(
+      fault(
+        'REQUEST_TIMED_OUT',
+        `${path} took longer than ${timeoutMs} ms, the limit of calls without a deadline`,
+        'set a deadline (the grpc-timeout header) that allows more'
+      )
+    )
   }
 }
 

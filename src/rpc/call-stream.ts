@@ -66,17 +66,24 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     this.#codec = codec
   }
 
-  get handled(): boolean { return this.#handlers !== undefined }
+  get handled(): boolean {
+    return this.#handlers !== undefined
+  }
   /** This side has sent its end. */
-  get finished(): boolean { return this.#finished }
+  get finished(): boolean {
+    return this.#finished
+  }
 
   send(message: Out, whenSent?: () => void): boolean {
     if (this.#over || this.#sendEnded) return true
     const parts = this.#codec.encode(message)
     const bytes = parts.reduce((sum, part) => sum + part.length, 0)
     if (bytes > this.#transport.maxMessageBytes) {
-      this.#fail(status.RESOURCE_EXHAUSTED, 'OVERSIZE',
-        `a message of ${bytes} bytes is larger than max ${this.#transport.maxMessageBytes} (maxMessageBytes)`)
+      this.#fail(
+        status.RESOURCE_EXHAUSTED,
+        'OVERSIZE',
+        `a message of ${bytes} bytes is larger than max ${this.#transport.maxMessageBytes} (maxMessageBytes)`
+      )
       return true
     }
     const size = bytes + FRAME_BYTES
@@ -129,7 +136,9 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   protected decoded(message: In, bytes: Buffer): void {
     this.#reading = false
     if (this.#over) return
-    this.#call((handlers) => { handlers.message(message) })
+    this.#call((handlers) => {
+      handlers.message(message)
+    })
     if (this.#handlers?.borrows === true) this.#transport.giveBack?.(bytes)
     this.#read()
   }
@@ -152,7 +161,9 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     if (this.#over) return
     this.#over = true
     this.#queue.length = 0
-    this.#call((handlers) => { handlers.close(error) })
+    this.#call((handlers) => {
+      handlers.close(error)
+    })
   }
 
   // ---------------------------------------------------------------------------------------------------------
@@ -194,7 +205,11 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     this.#transport.abort(toPeer, reason)
     // In a microtask, so that a handler that destroys its stream is not called from within itself.
     const error = new NetworkError(code, `${this.#codec.path} was dropped here: ${reason}`)
-    queueMicrotask(() => { this.#call((handlers) => { handlers.close(error) }) })
+    queueMicrotask(() => {
+      this.#call((handlers) => {
+        handlers.close(error)
+      })
+    })
   }
 
   #call(event: (handlers: StreamHandlers<In>) => void): void {

@@ -59,8 +59,9 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
   }
   function* decodeInSteps(bytes: Uint8Array, limits: DecodeLimits): Steps<unknown> {
     try {
-      const message = decodeOrdinary(type, bytes, clamps)
-        ?? (yield* decodeStepwise(type, new WireReader(bytes, clamps), limits)) as Fields
+      const message =
+        decodeOrdinary(type, bytes, clamps) ??
+        ((yield* decodeStepwise(type, new WireReader(bytes, clamps), limits)) as Fields)
       checkEnums?.(message)
       if (isForwarded) received.set(message, bytes)
       return message
@@ -109,11 +110,11 @@ function malformed(type: protobuf.Type, error: unknown): RangeError {
 function* encodeInSlices(encode: Codec['encode'], message: Fields, list: string): Steps<Uint8Array> {
   const items = message[list] as List
   const parts = [encode({ ...message, [list]: [] })]
-  for (let from = 0, count = 1; from < items.length;) {
+  for (let from = 0, count = 1; from < items.length; ) {
     yield
-    const part = encode({ [list]: items.slice(from, from += count) })
+    const part = encode({ [list]: items.slice(from, (from += count)) })
     parts.push(part)
-    count = Math.min(Math.ceil(count * STEP_ENCODED_BYTES / part.length), STEP_ITEMS)
+    count = Math.min(Math.ceil((count * STEP_ENCODED_BYTES) / part.length), STEP_ITEMS)
   }
   const joined = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0))
   let at = 0
@@ -132,15 +133,24 @@ type Check = (message: Fields) => void
 /** Throws RangeError on an unknown enum value anywhere in a message; undefined for a type that has no enum in it. */
 function enumCheck(type: protobuf.Type): Check | undefined {
   const checks = type.fieldsArray.flatMap((field) => fieldCheck(field.resolve()) ?? [])
-  return checks.length === 0 ? undefined : (message) => { for (const check of checks) check(message) }
+  return checks.length === 0
+    ? undefined
+    : (message) => {
+        for (const check of checks) check(message)
+      }
 }
 
 function fieldCheck(field: protobuf.Field): Check | undefined {
   const check = valueCheck(field)
   if (check === undefined) return undefined
   const { name } = field
-  if (field.repeated) return (message) => { for (const item of message[name] as readonly unknown[]) check(item) }
-  return (message) => { check(message[name]) }
+  if (field.repeated)
+    return (message) => {
+      for (const item of message[name] as readonly unknown[]) check(item)
+    }
+  return (message) => {
+    check(message[name])
+  }
 }
 
 function valueCheck(field: protobuf.Field): ((value: unknown) => void) | undefined {
@@ -155,5 +165,10 @@ function valueCheck(field: protobuf.Field): ((value: unknown) => void) | undefin
   }
   if (!(resolvedType instanceof protobuf.Type)) return undefined
   const inner = enumCheck(resolvedType)
-  return inner && ((value) => { if (value !== undefined && value !== null) inner(value as Fields) })
+  return (
+    inner &&
+    ((value) => {
+      if (value !== undefined && value !== null) inner(value as Fields)
+    })
+  )
 }

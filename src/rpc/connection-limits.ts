@@ -43,7 +43,9 @@ export class ConnectionLimits {
   }
 
   /** `peer`: as grpc-js names it. Undefined for a node of the cluster, and after the connection was closed. */
-  find(peer: string): LimitedConnection | undefined { return this.#connections.get(peer) }
+  find(peer: string): LimitedConnection | undefined {
+    return this.#connections.get(peer)
+  }
 
   /** Returns false when it has closed the socket. Nodes with a certificate are exempt: clients cannot lock them out. */
   admit(socket: Socket): boolean {
@@ -113,4 +115,6 @@ export class ConnectionLimits {
   }
 }
 
-export function peerOf({ remoteAddress, remotePort }: Socket): string { return `${remoteAddress}:${remotePort}` }
+export function peerOf({ remoteAddress, remotePort }: Socket): string {
+  return `${remoteAddress}:${remotePort}`
+}

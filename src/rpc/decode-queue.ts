@@ -51,7 +51,9 @@ class Lane {
     this.#waiting.add(waiting)
     this.#countByPeer.set(peer, (this.#countByPeer.get(peer) ?? 0) + 1)
     this.#schedule()
-    return () => { this.#remove(waiting) }
+    return () => {
+      this.#remove(waiting)
+    }
   }
 
   #schedule(): void {
@@ -92,8 +94,14 @@ function inOneStep(method: Method<unknown, unknown>, bytes: Uint8Array): Steps<u
 function advance(steps: Steps<unknown>, events: DecodeEvents): (() => void) | undefined {
   try {
     const step = steps.next()
-    return step.done === true ? () => { events.decoded(step.value) } : undefined
+    return step.done === true
+      ? () => {
+          events.decoded(step.value)
+        }
+      : undefined
   } catch (error) {
-    return () => { events.failed(error) }
+    return () => {
+      events.failed(error)
+    }
   }
 }

@@ -27,17 +27,27 @@ export interface DialOptions {
  * called when the other side may answer.
  */
 export function dialSocket(
-  address: string, { certificates }: DialOptions, take: (bytes: Uint8Array) => void, onReady: () => void): Socket {
+  address: string,
+  { certificates }: DialOptions,
+  take: (bytes: Uint8Array) => void,
+  onReady: () => void
+): Socket {
   const { host, port } = parseAddress(address)!
   const to = {
-    host: bareHost(host), port, onread: {
+    host: bareHost(host),
+    port,
+    onread: {
       buffer: Buffer.allocUnsafeSlow(READ_BYTES),
       callback: (count: number, buffer: Uint8Array) => {
         take(buffer.subarray(0, count))
         return true
-      } } }
-  const socket = certificates === undefined ? connect(to, onReady)
-    : connectTls({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
+      }
+    }
+  }
+  const socket =
+    certificates === undefined
+      ? connect(to, onReady)
+      : connectTls({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
   // A socket with TLS ignores the option `noDelay`. Its acknowledgements would wait up to 40 ms for those of TCP.
   return socket.setNoDelay()
 }
@@ -45,14 +55,22 @@ export function dialSocket(
 /** The certificate of the server must have `host`. TLS forbids to send an IP address as the name of the server. */
 function tlsOptions(host: string, certificates: Certificates): ConnectionOptions {
   return {
-    host, secureContext: certificates.current.context, checkServerIdentity: checkServerCertificate,
-    ...isIP(host) === 0 ? { servername: host } : {} }
+    host,
+    secureContext: certificates.current.context,
+    checkServerIdentity: checkServerCertificate,
+    ...(isIP(host) === 0 ? { servername: host } : {})
+  }
 }
 
 /** Connects on the first call, and again by need. */
 export function dialChannel(address: string, { certificates }: DialOptions, options: ChannelOptions): Channel {
-  return new Channel(address, certificates === undefined ? credentials.createInsecure()
-    : new RenewingCredentials(bareHost(parseAddress(address)!.host), certificates), options)
+  return new Channel(
+    address,
+    certificates === undefined
+      ? credentials.createInsecure()
+      : new RenewingCredentials(bareHost(parseAddress(address)!.host), certificates),
+    options
+  )
 }
 
 /** The credentials that come with gRPC either keep their first certificates, or know no revocation lists. */
@@ -66,22 +84,34 @@ class RenewingCredentials extends ChannelCredentials {
     this.#certificates = certificates
   }
 
-  override _isSecure(): boolean { return true }
+  override _isSecure(): boolean {
+    return true
+  }
 
-  override _equals(other: ChannelCredentials): boolean { return other === this }
+  override _equals(other: ChannelCredentials): boolean {
+    return other === this
+  }
 
   override _createSecureConnector(): experimental.SecureConnector {
     return {
-      connect: (plain) => new Promise((resolve, reject) => {
-        const socket = connectTls(
-          { socket: plain, ALPNProtocols: ['h2'], ...tlsOptions(this.#host, this.#certificates) },
-          () => { resolve({ socket, secure: true }) })
-        socket.on('error', (error: NodeJS.ErrnoException) => {
-          reject(error.code === 'ERR_SSL_WRONG_VERSION_NUMBER' ? new Error('the server answers without TLS') : error)
-        })
-        socket.once('close', () => { reject(new Error('the connection ended during the handshake of TLS')) })
-      }),
-      waitForReady: () => Promise.resolve(), getCallCredentials: () => credentials.createEmpty(), destroy: noop
+      connect: (plain) =>
+        new Promise((resolve, reject) => {
+          const socket = connectTls(
+            { socket: plain, ALPNProtocols: ['h2'], ...tlsOptions(this.#host, this.#certificates) },
+            () => {
+              resolve({ socket, secure: true })
+            }
+          )
+          socket.on('error', (error: NodeJS.ErrnoException) => {
+            reject(error.code === 'ERR_SSL_WRONG_VERSION_NUMBER' ? new Error('the server answers without TLS') : error)
+          })
+          socket.once('close', () => {
+            reject(new Error('the connection ended during the handshake of TLS'))
+          })
+        }),
+      waitForReady: () => Promise.resolve(),
+      getCallCredentials: () => credentials.createEmpty(),
+      destroy: noop
     }
   }
 }

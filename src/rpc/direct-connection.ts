@@ -52,10 +52,16 @@ export class DirectConnection {
   constructor(socket: Socket, lengthMax: number, events: DirectConnectionEvents, opening?: string) {
     this.#socket = socket
     this.#events = events
-    this.#reader = new FrameReader(lengthMax, (kind, payload) => { this.#frame(kind, payload) })
-    this.#stopHeartbeat = every(KEEPALIVE_MS, () => { this.#heartbeat() })
+    this.#reader = new FrameReader(lengthMax, (kind, payload) => {
+      this.#frame(kind, payload)
+    })
+    this.#stopHeartbeat = every(KEEPALIVE_MS, () => {
+      this.#heartbeat()
+    })
     // 'close' always follows, and is handled there.
-    socket.on('error', (error) => { this.#why = error.message })
+    socket.on('error', (error) => {
+      this.#why = error.message
+    })
     socket.once('close', () => {
       this.#stopHeartbeat()
       events.close(this.#why)
@@ -81,7 +87,9 @@ export class DirectConnection {
   }
 
   /** Reads no more from the socket until the next `read`. */
-  hold(): void { this.#held = true }
+  hold(): void {
+    this.#held = true
+  }
 
   /** Drops all further input, but keeps reading in order to see the peer close. */
   discardInput(): void {
@@ -105,7 +113,9 @@ export class DirectConnection {
     const socket = this.#socket
     const length = parts.reduce((sum, part) => sum + part.length, 0)
     const all = [frameHead(kind, length), ...parts]
-    const written = (error?: Error | null) => { if (!error) done?.() }
+    const written = (error?: Error | null) => {
+      if (!error) done?.()
+    }
     if (length <= COPIED_BYTES_MAX) {
       socket.write(Buffer.concat(all), written)
       return
@@ -121,7 +131,9 @@ export class DirectConnection {
   end(): void {
     this.#stopHeartbeat()
     this.#socket.end()
-    const closed = after(LINGER_MS, () => { this.#socket.destroy() })
+    const closed = after(LINGER_MS, () => {
+      this.#socket.destroy()
+    })
     this.#socket.once('close', closed)
   }
 
@@ -134,8 +146,14 @@ export class DirectConnection {
     const events = this.#events
     if (kind === frameKind.alive) events.alive?.()
     else if (kind === frameKind.open) events.open?.(payload.toString())
-    else if (kind === frameKind.message) this.#waiting.push(() => { events.message(payload) })
-    else if (kind === frameKind.end) this.#waiting.push(() => { events.end() })
+    else if (kind === frameKind.message)
+      this.#waiting.push(() => {
+        events.message(payload)
+      })
+    else if (kind === frameKind.end)
+      this.#waiting.push(() => {
+        events.end()
+      })
     else if (kind === frameKind.failure) events.failure(payload)
   }
 

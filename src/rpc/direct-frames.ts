@@ -50,7 +50,7 @@ export class FrameReader {
    * then.
    */
   push(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length;) {
+    for (let at = 0; at < bytes.length; ) {
       if (this.#headBytes < FRAME_HEAD_BYTES) {
         this.#head[this.#headBytes++] = bytes[at++]!
         if (this.#headBytes === FRAME_HEAD_BYTES) this.#begin()
@@ -67,8 +67,8 @@ export class FrameReader {
 
   #begin(): void {
     this.#length = this.#head.readUInt32BE(1)
-    const [lengthMax, setting] = this.#head[0] === frameKind.open ? [OPEN_BYTES_MAX, 'for the first one']
-      : [this.#lengthMax, 'maxMessageBytes']
+    const [lengthMax, setting] =
+      this.#head[0] === frameKind.open ? [OPEN_BYTES_MAX, 'for the first one'] : [this.#lengthMax, 'maxMessageBytes']
     if (this.#length > lengthMax) {
       throw new RangeError(`a message of ${this.#length} bytes is larger than max ${lengthMax} (${setting})`)
     }

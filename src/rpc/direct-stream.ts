@@ -23,10 +23,13 @@ export interface DirectStreamOptions extends Pick<DialOptions, 'certificates'> {
   readonly onClose: () => void
 }
 
-export interface DirectStream<Req, Res> { readonly stream: CallStream<Req, Res>; close(why: string): void }
+export interface DirectStream<Req, Res> {
+  readonly stream: CallStream<Req, Res>
+  close(why: string): void
+}
 
 function openingText(path: string, address: string, authorization: string | undefined): string {
-  return [path, address, ...authorization === undefined ? [] : [authorization]].join(' ')
+  return [path, address, ...(authorization === undefined ? [] : [authorization])].join(' ')
 }
 
 /** False for long credentials, such as most JWTs. */
@@ -36,53 +39,88 @@ export function fitsFirstFrame(path: string, address: string, authorization: str
 
 /** `address` must be valid. */
 export function openDirect<Req, Res>(
-  address: string, method: Method<Req, Res>, options: DirectStreamOptions): DirectStream<Req, Res> {
+  address: string,
+  method: Method<Req, Res>,
+  options: DirectStreamOptions
+): DirectStream<Req, Res> {
   const { path } = method
   /** True while connected without having received a frame. A peer that closes then does not know direct connections. */
   let silent = false
   const socket = dialSocket(
-    address, { certificates: options.certificates }, (bytes) => { connection.take(bytes) }, () => { silent = true })
+    address,
+    { certificates: options.certificates },
+    (bytes) => {
+      connection.take(bytes)
+    },
+    () => {
+      silent = true
+    }
+  )
   const answered = after(options.openTimeoutMs, () => {
     connection.destroy(`${address} did not answer within ${options.openTimeoutMs} ms`)
   })
-  const connection = new DirectConnection(socket, options.maxMessageBytes, {
-    alive: () => {
-      silent = false
-      answered()
+  const connection = new DirectConnection(
+    socket,
+    options.maxMessageBytes,
+    {
+      alive: () => {
+        silent = false
+        answered()
+      },
+      message: (bytes) => {
+        stream.received(bytes)
+      },
+      end: () => {
+        stream.peerEnded()
+        stream.closed(undefined)
+        connection.end()
+      },
+      failure: (bytes) => {
+        const how = statusFromText(bytes.toString())
+        if (how.code === status.UNIMPLEMENTED) options.onUnsupported('refused')
+        stream.closed(streamErrorOfStatus(how, path))
+        connection.end()
+      },
+      close: (why) => {
+        answered()
+        if (silent) options.onUnsupported('silent')
+        options.onClose()
+        stream.closed(new NetworkError('UNAVAILABLE', `${path}: ${address}: ${why}`))
+      }
     },
-    message: (bytes) => { stream.received(bytes) },
-    end: () => {
-      stream.peerEnded()
-      stream.closed(undefined)
-      connection.end()
+    openingText(path, address, options.authorization)
+  )
+  const stream = new CallStream<Req, Res>(
+    {
+      maxMessageBytes: options.maxMessageBytes,
+      windowBytes: INFLIGHT_BYTES_MAX,
+      write: (parts, done) => {
+        connection.send(frameKind.message, parts, done)
+      },
+      read: () => {
+        connection.read()
+      },
+      giveBack: free,
+      finish: () => {
+        connection.send(frameKind.end, [])
+      },
+      abort: () => {
+        silent = false
+        connection.send(frameKind.failure, [])
+        connection.end()
+      },
+      handlerFailed: (error) => {
+        queueMicrotask(() => {
+          throw error
+        })
+      }
     },
-    failure: (bytes) => {
-      const how = statusFromText(bytes.toString())
-      if (how.code === status.UNIMPLEMENTED) options.onUnsupported('refused')
-      stream.closed(streamErrorOfStatus(how, path))
-      connection.end()
-    },
-    close: (why) => {
-      answered()
-      if (silent) options.onUnsupported('silent')
-      options.onClose()
-      stream.closed(new NetworkError('UNAVAILABLE', `${path}: ${address}: ${why}`))
+    {
+      path,
+      encode: (message) => [method.encodeRequest(message)],
+      decode: (bytes) => method.decodeResponse(bytes)
     }
-  }, openingText(path, address, options.authorization))
-  const stream = new CallStream<Req, Res>({
-    maxMessageBytes: options.maxMessageBytes, windowBytes: INFLIGHT_BYTES_MAX,
-    write: (parts, done) => { connection.send(frameKind.message, parts, done) },
-    read: () => { connection.read() },
-    giveBack: free,
-    finish: () => { connection.send(frameKind.end, []) },
-    abort: () => {
-      silent = false
-      connection.send(frameKind.failure, [])
-      connection.end()
-    },
-    handlerFailed: (error) => { queueMicrotask(() => { throw error }) }
-  }, {
-    path, encode: (message) => [method.encodeRequest(message)], decode: (bytes) => method.decodeResponse(bytes) })
+  )
   const close = (why: string) => {
     silent = false
     connection.destroy(why)

@@ -3,16 +3,18 @@
 
 import { protoRoot } from './proto-root.ts'
 
-const HEADERS_TAG = 3 << 3 | 2
-const KEY_TAG = 1 << 3 | 2
-const VALUE_TAG = 2 << 3 | 2
+const HEADERS_TAG = (3 << 3) | 2
+const KEY_TAG = (1 << 3) | 2
+const VALUE_TAG = (2 << 3) | 2
 /** Three tags and three lengths. */
 const HEADER_OVERHEAD_BYTES = 3 * 6
 /** Up to this length a loop copies faster than `set`. */
 const SHORT_BYTES = 64
 
 /** The encoder of `Record` writes these bytes after the other fields. */
-export interface WithEncodedHeaders { readonly encodedHeaders?: Uint8Array }
+export interface WithEncodedHeaders {
+  readonly encodedHeaders?: Uint8Array
+}
 
 const recordType = protoRoot.lookupType('weir.v1.Record').setup()
 const encodeFields = recordType.encode.bind(recordType)
@@ -53,7 +55,9 @@ export class HeaderEncoder {
     if (valueLength >= 0) this.#field(VALUE_TAG, this.#source, valueEnd, valueLength)
   }
 
-  finish(): Uint8Array { return this.#bytes.subarray(0, this.#at) }
+  finish(): Uint8Array {
+    return this.#bytes.subarray(0, this.#at)
+  }
 
   #head(tag: number, length: number): void {
     this.#bytes[this.#at++] = tag

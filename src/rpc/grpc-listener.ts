@@ -1,7 +1,13 @@
 // The server's side of the Network port: handlers on a gRPC server, with the standard health and reflection services.
 
 import {
-  Metadata, Server, ServerCredentials, ServerInterceptingCall, status, type ServerInterceptor, type StatusObject
+  Metadata,
+  Server,
+  ServerCredentials,
+  ServerInterceptingCall,
+  status,
+  type ServerInterceptor,
+  type StatusObject
 } from '@grpc/grpc-js'
 
 import { assert } from '../base/assert.ts'
@@ -45,7 +51,10 @@ export interface ListenerOptions {
 
 /** Rejects with NetworkError. */
 export async function listenGrpc(
-  address: string, handlers: readonly Handler[], options: ListenerOptions): Promise<Listener> {
+  address: string,
+  handlers: readonly Handler[],
+  options: ListenerOptions
+): Promise<Listener> {
   const errors = new ErrorResponses(options.onInternalError)
   const { tls } = options
   const byPath = new Map(handlers.map((handler) => [handler.method.path, handler]))
@@ -59,7 +68,10 @@ export async function listenGrpc(
     'grpc.max_concurrent_streams': options.limits.streams,
     interceptors: [interceptor(byPath, connections, { options, errors, decodeQueue })]
   })
-  for (const { kind, method: { path } } of handlers) {
+  for (const {
+    kind,
+    method: { path }
+  } of handlers) {
     // Never runs: the interceptor takes over the call before.
     const isNew = server.register(path, noop, same, same, kind === 'unary' ? 'unary' : 'bidi')
     assert(isNew, `${path} has two handlers`)
@@ -69,9 +81,23 @@ export async function listenGrpc(
   addReflection(server, [...services, HEALTH_SERVICE], errors)
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure())
   const { maxMessageBytes, maxRequestBytes, direct } = options
-  const sockets = await listenForSockets(address, sharedPort({
-    handlers: byPath, direct, maxMessageBytes, maxRequestBytes, errors, tls, connections, decodeQueue,
-    other: (socket) => { injector.injectConnection(socket) } }), { tls }).catch((error: unknown) => {
+  const sockets = await listenForSockets(
+    address,
+    sharedPort({
+      handlers: byPath,
+      direct,
+      maxMessageBytes,
+      maxRequestBytes,
+      errors,
+      tls,
+      connections,
+      decodeQueue,
+      other: (socket) => {
+        injector.injectConnection(socket)
+      }
+    }),
+    { tls }
+  ).catch((error: unknown) => {
     server.forceShutdown()
     throw error
   })
@@ -109,18 +135,25 @@ interface CallContext extends ListenerContext {
  * writes only one message at a time.
  */
 function interceptor(
-  handlers: ReadonlyMap<string, Handler>, connections: ConnectionLimits,
-  { decodeQueue, errors, options }: ListenerContext): ServerInterceptor {
+  handlers: ReadonlyMap<string, Handler>,
+  connections: ConnectionLimits,
+  { decodeQueue, errors, options }: ListenerContext
+): ServerInterceptor {
   return (method, call) => {
     const handler = handlers.get(method.path)
     const connection = connections.find(call.getPeer())
     if (handler === undefined) return limitPublicCall(call, connection)
-    const boundary = errors.boundary(method.path, (how) => { call.sendStatus(how) })
-    return new TakenOver(call, boundary.guard(() => {
-      const context = { boundary, connection, options, errors, decodeQueue }
-      if (handler.kind === 'unary') runUnary(handler, call, context)
-      else runStream(handler, call, context)
-    }))
+    const boundary = errors.boundary(method.path, (how) => {
+      call.sendStatus(how)
+    })
+    return new TakenOver(
+      call,
+      boundary.guard(() => {
+        const context = { boundary, connection, options, errors, decodeQueue }
+        if (handler.kind === 'unary') runUnary(handler, call, context)
+        else runStream(handler, call, context)
+      })
+    )
   }
 }
 
@@ -139,10 +172,18 @@ class TakenOver extends ServerInterceptingCall {
 
 function startCall(call: ServerCall, boundary: ErrorBoundary, listener: Parameters<ServerCall['start']>[0]): void {
   call.start({
-    onReceiveMetadata: boundary.guard((metadata) => { listener.onReceiveMetadata(metadata) }),
-    onReceiveMessage: boundary.guard((message: Buffer) => { listener.onReceiveMessage(message) }),
-    onReceiveHalfClose: boundary.guard(() => { listener.onReceiveHalfClose() }),
-    onCancel: boundary.guard(() => { listener.onCancel() })
+    onReceiveMetadata: boundary.guard((metadata) => {
+      listener.onReceiveMetadata(metadata)
+    }),
+    onReceiveMessage: boundary.guard((message: Buffer) => {
+      listener.onReceiveMessage(message)
+    }),
+    onReceiveHalfClose: boundary.guard(() => {
+      listener.onReceiveHalfClose()
+    }),
+    onCancel: boundary.guard(() => {
+      listener.onCancel()
+    })
   })
 }
 
@@ -156,19 +197,24 @@ function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | u
   const certificate = () => (context ??= call.getAuthContext()).sslPeerCertificate
   return {
     node: () => nodeOf(tls, () => certificate()?.subjectaltname),
-    certificate: () => certificateUser(certificate(), tls?.principalMapping) }
+    certificate: () => certificateUser(certificate(), tls?.principalMapping)
+  }
 }
 
 /** Reads the request only once the caller has authenticated. */
 function runUnary(
-  handler: Handler & { readonly kind: 'unary' }, call: ServerCall,
-  { boundary, connection, decodeQueue, errors, options }: CallContext): void {
+  handler: Handler & { readonly kind: 'unary' },
+  call: ServerCall,
+  { boundary, connection, decodeQueue, errors, options }: CallContext
+): void {
   const method = handler.method as unknown as Method<unknown, unknown>
   const { path } = method
   let caller: IncomingCall | undefined
   let request: Buffer | undefined
   let deadline: Timer | undefined
-  const stopAlarm = () => { if (deadline !== undefined) boundary.cancel(deadline) }
+  const stopAlarm = () => {
+    if (deadline !== undefined) boundary.cancel(deadline)
+  }
   let open = true
   let withdraw = noop
   const reply = ({ response, refused }: Answer) => {
@@ -176,7 +222,10 @@ function runUnary(
     open = false
     stopAlarm()
     caller?.answered()
-    if (refused === null) call.sendMessage(response, () => { call.sendStatus({ code: status.OK, details: 'OK' }) })
+    if (refused === null)
+      call.sendMessage(response, () => {
+        call.sendStatus({ code: status.OK, details: 'OK' })
+      })
     else call.sendStatus(refused)
   }
   const rejectMessageCount = () => {
@@ -194,10 +243,17 @@ function runUnary(
         })
       }
       if (caller.node === undefined || handler.authenticate === undefined) return call.startRead()
-      boundary.spawn(handler.authenticate(caller).then(() => {
-        connection?.authenticated()
-        call.startRead()
-      }, (error: unknown) => { reply({ refused: errors.of(error, path) }) }))
+      boundary.spawn(
+        handler.authenticate(caller).then(
+          () => {
+            connection?.authenticated()
+            call.startRead()
+          },
+          (error: unknown) => {
+            reply({ refused: errors.of(error, path) })
+          }
+        )
+      )
     },
     onReceiveMessage: (message: Buffer) => {
       if (request !== undefined) return rejectMessageCount()
@@ -209,8 +265,13 @@ function runUnary(
       if (!open || caller === undefined) return
       const isLarge = request.length > LARGE_REQUEST_BYTES
       withdraw = decodeQueue.decode(caller.peer, method, request, {
-        decoded: (message) => { boundary.spawn(answer(handler, message, isLarge, caller!, errors).then(reply)) },
-        failed: boundary.guard((error) => { reply({ refused: errors.ofDecoding(error, path) }) }) })
+        decoded: (message) => {
+          boundary.spawn(answer(handler, message, isLarge, caller!, errors).then(reply))
+        },
+        failed: boundary.guard((error) => {
+          reply({ refused: errors.ofDecoding(error, path) })
+        })
+      })
     },
     onCancel: () => {
       stopAlarm()
@@ -220,11 +281,18 @@ function runUnary(
   })
 }
 
-interface Answer { readonly response?: Buffer; readonly refused: StatusObject | null }
+interface Answer {
+  readonly response?: Buffer
+  readonly refused: StatusObject | null
+}
 
 async function answer(
-  handler: Handler & { readonly kind: 'unary' }, request: unknown, isLarge: boolean, caller: IncomingCall,
-  errors: ErrorResponses): Promise<Answer> {
+  handler: Handler & { readonly kind: 'unary' },
+  request: unknown,
+  isLarge: boolean,
+  caller: IncomingCall,
+  errors: ErrorResponses
+): Promise<Answer> {
   const method = handler.method as unknown as Method<unknown, unknown>
   const run = handler.run as unknown as (request: unknown, caller: IncomingCall) => Promise<unknown>
   try {
@@ -240,22 +308,35 @@ async function answer(
 // ---- streams ----------------------------------------------------------------------------------------------
 
 function runStream(
-  handler: StreamHandler, call: ServerCall, { boundary, connection, decodeQueue, errors, options }: CallContext): void {
+  handler: StreamHandler,
+  call: ServerCall,
+  { boundary, connection, decodeQueue, errors, options }: CallContext
+): void {
   const { maxMessageBytes, tls } = options
   const { path } = handler.method
   const caller = new IncomingCall(call, identityOf(call, tls))
   const stream = new IncomingStream(handler, caller, errors, {
-    maxMessageBytes, decodeQueue,
+    maxMessageBytes,
+    decodeQueue,
     windowBytes: INFLIGHT_BYTES_MAX,
-    write: ([bytes], done) => { call.sendMessage(asBuffer(bytes!), done) },
-    read: () => { call.startRead() },
-    // A gRPC server cannot half-close, so this ends the call for both sides.
-    finish: () => { call.sendStatus({ code: status.OK, details: 'OK' }) },
-    abort: (code, reason) => {
-      call.sendStatus(code === status.INVALID_ARGUMENT ? errors.malformed(reason, path)
-        : { code, details: statusDetails(reason) })
+    write: ([bytes], done) => {
+      call.sendMessage(asBuffer(bytes!), done)
     },
-    refuse: (how) => { call.sendStatus(how) }
+    read: () => {
+      call.startRead()
+    },
+    // A gRPC server cannot half-close, so this ends the call for both sides.
+    finish: () => {
+      call.sendStatus({ code: status.OK, details: 'OK' })
+    },
+    abort: (code, reason) => {
+      call.sendStatus(
+        code === status.INVALID_ARGUMENT ? errors.malformed(reason, path) : { code, details: statusDetails(reason) }
+      )
+    },
+    refuse: (how) => {
+      call.sendStatus(how)
+    }
   })
   startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
@@ -264,11 +345,17 @@ function runStream(
       call.sendMetadata(new Metadata())
       stream.run(connection)
     },
-    onReceiveMessage: (message: Buffer) => { stream.received(message) },
+    onReceiveMessage: (message: Buffer) => {
+      stream.received(message)
+    },
     onReceiveHalfClose: () => {
       // When a Node.js client cancels, an end arrives right before the reset. Delay the end, so that the reset wins.
-      boundary.soon(() => { stream.peerEnded() })
+      boundary.soon(() => {
+        stream.peerEnded()
+      })
     },
-    onCancel: () => { stream.gone(`${caller.peer} cancelled the stream, or its connection broke`) }
+    onCancel: () => {
+      stream.gone(`${caller.peer} cancelled the stream, or its connection broke`)
+    }
   })
 }

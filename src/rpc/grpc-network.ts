@@ -20,7 +20,11 @@ const MESSAGE_BYTES = STORED_BATCH_BYTES_MAX + SLACK_BYTES
 const RESPONSE_WINDOW_BYTES = 16 * 1024 * 1024
 
 const NO_LIMITS: ListenerLimits = {
-  connections: Infinity, connectionsPerAddress: Infinity, streams: 2 ** 32 - 1, onClosed: () => {} }
+  connections: Infinity,
+  connectionsPerAddress: Infinity,
+  streams: 2 ** 32 - 1,
+  onClosed: () => {}
+}
 
 export interface GrpcNetworkOptions {
   /** Largest message sent, and accepted in answers. Default 136 MiB. */
@@ -57,11 +61,21 @@ export function grpcNetwork(options: GrpcNetworkOptions = {}): Network {
       // Clients start faster without the server's side.
       const { listenGrpc } = await import('./grpc-listener.ts')
       return listenGrpc(address, handlers, {
-        maxMessageBytes, maxRequestBytes, onInternalError, direct, tls: tls?.accept,
-        limits: options.limits ?? NO_LIMITS })
+        maxMessageBytes,
+        maxRequestBytes,
+        onInternalError,
+        direct,
+        tls: tls?.accept,
+        limits: options.limits ?? NO_LIMITS
+      })
     },
-    dial: (address: string) => new GrpcPeer(address, {
-      maxMessageBytes, windowBytes: RESPONSE_WINDOW_BYTES, direct, certificates: tls?.dial,
-      authorization: tls?.authorization })
+    dial: (address: string) =>
+      new GrpcPeer(address, {
+        maxMessageBytes,
+        windowBytes: RESPONSE_WINDOW_BYTES,
+        direct,
+        certificates: tls?.dial,
+        authorization: tls?.authorization
+      })
   }
 }

@@ -47,14 +47,18 @@ export class GrpcPeer implements Peer {
     this.#options = options
   }
 
-  call<Req, Res>(
-    method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res> {
+  call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res> {
     assert(timeoutMs > 0, () => `timeoutMs=${timeoutMs}: expected more than 0`)
     const bytes = asBuffer(method.encodeRequest(request))
     const { maxMessageBytes } = this.#options
     if (bytes.length > maxMessageBytes) {
-      return Promise.reject(new NetworkError('OVERSIZE', `${method.path}: a request of ${bytes.length} bytes is ` +
-        `larger than max ${maxMessageBytes} (maxMessageBytes): send less at a time`))
+      return Promise.reject(
+        new NetworkError(
+          'OVERSIZE',
+          `${method.path}: a request of ${bytes.length} bytes is ` +
+            `larger than max ${maxMessageBytes} (maxMessageBytes): send less at a time`
+        )
+      )
     }
     return new Promise((resolve, reject) => {
       const authorization = this.#authorization(method.path)
@@ -94,8 +98,12 @@ export class GrpcPeer implements Peer {
     }
     const authorization = this.#authorization(method.path)
     if (authorization instanceof NetworkError) return failedStream(codec, authorization)
-    const mayBeDirect = !this.#wantsHttp2 && !this.#closed && parseAddress(this.address) !== undefined
-      && !this.#refusedDirect.has(method.path) && fitsFirstFrame(method.path, this.address, authorization)
+    const mayBeDirect =
+      !this.#wantsHttp2 &&
+      !this.#closed &&
+      parseAddress(this.address) !== undefined &&
+      !this.#refusedDirect.has(method.path) &&
+      fitsFirstFrame(method.path, this.address, authorization)
     if (mayBeDirect && this.#options.direct.has(method.path)) return this.#openDirect(method, authorization)
     this.#wantsHttp2 = false
     const call = this.#start(method.path, Infinity)
@@ -106,7 +114,9 @@ export class GrpcPeer implements Peer {
     })
     call.start(newMetadata(authorization), {
       onReceiveMetadata: answered,
-      onReceiveMessage: (message: Buffer) => { stream.received(message) },
+      onReceiveMessage: (message: Buffer) => {
+        stream.received(message)
+      },
       onReceiveStatus: (ended) => {
         answered()
         this.#calls.delete(call)
@@ -130,13 +140,18 @@ export class GrpcPeer implements Peer {
   #openDirect<Req, Res>(method: Method<Req, Res>, authorization: string | undefined): MessageStream<Req, Res> {
     const { certificates, maxMessageBytes } = this.#options
     const direct = openDirect(this.address, method, {
-      authorization, certificates, maxMessageBytes,
+      authorization,
+      certificates,
+      maxMessageBytes,
       openTimeoutMs: OPEN_TIMEOUT_MS,
       onUnsupported: (how) => {
         if (how === 'refused') this.#refusedDirect.add(method.path)
         else this.#wantsHttp2 = true
       },
-      onClose: () => { this.#direct.delete(direct) } })
+      onClose: () => {
+        this.#direct.delete(direct)
+      }
+    })
     this.#direct.add(direct)
     return direct.stream
   }
@@ -171,33 +186,42 @@ function newMetadata(authorization: string | undefined): Metadata {
 /** A stream that closes with `error` once its caller has set the handlers. */
 function failedStream<Req, Res>(codec: StreamCodec<Req, Res>, error: NetworkError): MessageStream<Req, Res> {
   const stream = new CallStream(CLOSED_TRANSPORT, codec)
-  queueMicrotask(() => { stream.closed(error) })
+  queueMicrotask(() => {
+    stream.closed(error)
+  })
   return stream
 }
 
 function openChannel(address: string, { certificates, maxMessageBytes, windowBytes }: PeerOptions): Channel {
-  return dialChannel(address, { certificates }, {
-    // Peers share no connection, so that a closed or stuck one affects only its own peer.
-    'grpc.use_local_subchannel_pool': 1,
-    'grpc.initial_reconnect_backoff_ms': BACKOFF_MS,
-    'grpc.max_reconnect_backoff_ms': BACKOFF_MS_MAX,
-    'grpc.dns_min_time_between_resolutions_ms': RESOLVE_AGAIN_MS,
-    'grpc.keepalive_time_ms': KEEPALIVE_MS,
-    'grpc.keepalive_timeout_ms': KEEPALIVE_MS,
-    'grpc.max_send_message_length': -1,
-    'grpc.max_receive_message_length': maxMessageBytes,
-    'grpc-node.flow_control_window': windowBytes,
-    // Callers retry by themselves. Without a retry buffer, a write is done as soon as the transport accepted it.
-    'grpc.enable_retries': 0,
-    'grpc.per_rpc_retry_buffer_size': 0,
-    'grpc.service_config_disable_resolution': 1,
-    'grpc.enable_http_proxy': 0
-  })
+  return dialChannel(
+    address,
+    { certificates },
+    {
+      // Peers share no connection, so that a closed or stuck one affects only its own peer.
+      'grpc.use_local_subchannel_pool': 1,
+      'grpc.initial_reconnect_backoff_ms': BACKOFF_MS,
+      'grpc.max_reconnect_backoff_ms': BACKOFF_MS_MAX,
+      'grpc.dns_min_time_between_resolutions_ms': RESOLVE_AGAIN_MS,
+      'grpc.keepalive_time_ms': KEEPALIVE_MS,
+      'grpc.keepalive_timeout_ms': KEEPALIVE_MS,
+      'grpc.max_send_message_length': -1,
+      'grpc.max_receive_message_length': maxMessageBytes,
+      'grpc-node.flow_control_window': windowBytes,
+      // Callers retry by themselves. Without a retry buffer, a write is done as soon as the transport accepted it.
+      'grpc.enable_retries': 0,
+      'grpc.per_rpc_retry_buffer_size': 0,
+      'grpc.service_config_disable_resolution': 1,
+      'grpc.enable_http_proxy': 0
+    }
+  )
 }
 
 /** The result of `call`. Throws the error that it rejects with. A node that forwards decodes in several turns. */
 function answer<Req, Res>(
-  method: Method<Req, Res>, response: Buffer | undefined, ended: StatusObject, isForwarded: boolean
+  method: Method<Req, Res>,
+  response: Buffer | undefined,
+  ended: StatusObject,
+  isForwarded: boolean
 ): Res | Promise<Res> {
   if (ended.code !== status.OK) throw errorOfStatus(ended, method.path)
   if (response === undefined) throw new NetworkError('UNAVAILABLE', `${method.path}: ended without a response`)
@@ -219,22 +243,42 @@ function transportOf(call: Call, maxMessageBytes: number): StreamTransport {
     // gRPC's client keeps only one message in flight anyway.
     windowBytes: 1,
     write: ([bytes], done) => {
-      call.sendMessageWithContext({ callback: (error) => { if (!error) done() } }, asBuffer(bytes!))
+      call.sendMessageWithContext(
+        {
+          callback: (error) => {
+            if (!error) done()
+          }
+        },
+        asBuffer(bytes!)
+      )
     },
-    read: () => { call.startRead() },
-    finish: () => { call.halfClose() },
-    abort: (code, reason) => { call.cancelWithStatus(code, reason) },
+    read: () => {
+      call.startRead()
+    },
+    finish: () => {
+      call.halfClose()
+    },
+    abort: (code, reason) => {
+      call.cancelWithStatus(code, reason)
+    },
     handlerFailed: rethrow
   }
 }
 
 /** Transport of a stream that could not be opened. */
 const CLOSED_TRANSPORT: StreamTransport = {
-  maxMessageBytes: Infinity, windowBytes: 0, write: () => {}, read: () => {}, finish: () => {}, abort: () => {},
+  maxMessageBytes: Infinity,
+  windowBytes: 0,
+  write: () => {},
+  read: () => {},
+  finish: () => {},
+  abort: () => {},
   handlerFailed: rethrow
 }
 
 /** Throws outside of gRPC's callbacks, which would swallow the error. */
 function rethrow(error: unknown): void {
-  queueMicrotask(() => { throw error })
+  queueMicrotask(() => {
+    throw error
+  })
 }

@@ -138,8 +138,10 @@ export function statusFromText(text: string): StatusObject {
 export function statusOfFault(fault: Fault): StatusObject {
   const { hint, leader } = fault
   const sent: Fault = {
-    code: fault.code, message: statusDetails(fault.message),
-    ...(hint === undefined ? {} : { hint: statusDetails(hint) }), ...(leader === undefined ? {} : { leader })
+    code: fault.code,
+    message: statusDetails(fault.message),
+    ...(hint === undefined ? {} : { hint: statusDetails(hint) }),
+    ...(leader === undefined ? {} : { leader })
   }
   const metadata = new Metadata()
   metadata.set(TRAILER, ascii(JSON.stringify(sent)))
@@ -157,8 +159,10 @@ export function errorOfStatus(from: StatusObject, path: string): WeirError | Net
     return weirError('UNSUPPORTED_VERSION', text, 'the server is older, or of another kind, than this client expects')
   }
   const code = NETWORK_CODE[from.code] ?? 'UNAVAILABLE'
-  return new NetworkError(code,
-    code === 'OVERSIZE' ? `${text}: send less at a time, or raise max.request.bytes of the server` : text)
+  return new NetworkError(
+    code,
+    code === 'OVERSIZE' ? `${text}: send less at a time, or raise max.request.bytes of the server` : text
+  )
 }
 
 /**
@@ -187,7 +191,8 @@ function parseFault(json: string): Fault | undefined {
   const { code, message, hint, leader } = parseObject(json) ?? {}
   if (typeof code !== 'number' || typeof message !== 'string') return undefined
   return {
-    code, message,
+    code,
+    message,
     ...(typeof hint === 'string' ? { hint } : {}),
     ...(isLeader(leader) ? { leader } : {})
   }
@@ -201,7 +206,7 @@ function parseObject(json: string): Record<string, unknown> | undefined {
     if (!(error instanceof SyntaxError)) throw error
     return undefined
   }
-  return typeof parsed === 'object' && parsed !== null ? parsed as Record<string, unknown> : undefined
+  return typeof parsed === 'object' && parsed !== null ? (parsed as Record<string, unknown>) : undefined
 }
 
 function isLeader(value: unknown): value is LeaderHint {

@@ -14,7 +14,9 @@ const SERVING = 1
 const NOT_SERVING = 2
 const SERVICE_UNKNOWN = 3
 
-interface Request { readonly service: string }
+interface Request {
+  readonly service: string
+}
 type Watcher = ServerWritableStream<Request, object>
 
 const messages = new protobuf.Root()
@@ -37,7 +39,9 @@ export function addHealth(server: Pick<Server, 'register'>, services: readonly s
   }
   const watch = (call: Watcher) => {
     if (known.includes(call.request.service)) watchers.add(call)
-    call.on('cancelled', () => { watchers.delete(call) })
+    call.on('cancelled', () => {
+      watchers.delete(call)
+    })
     call.write(watchers.has(call) ? statusOf(call.request.service) : { status: SERVICE_UNKNOWN })
   }
   const decode = codecOf(messages.lookupType('Request')).decode as (bytes: Buffer) => Request

@@ -41,8 +41,11 @@ export class IncomingCall implements Caller {
 
   /** `defaultMs`: the time left for a call whose client set no deadline. */
   constructor(
-    call: Pick<ServerInterceptingCallInterface, 'getPeer' | 'getHost' | 'getDeadline'>, identity: Identity,
-    defaultMs = Infinity, metadata?: Metadata) {
+    call: Pick<ServerInterceptingCallInterface, 'getPeer' | 'getHost' | 'getDeadline'>,
+    identity: Identity,
+    defaultMs = Infinity,
+    metadata?: Metadata
+  ) {
     this.#identity = identity
     if (metadata !== undefined) this.takeAuthorization(metadata)
     this.#metadata = metadata
@@ -53,10 +56,16 @@ export class IncomingCall implements Caller {
     this.timeoutMs = leftMs === Infinity ? defaultMs : leftMs
   }
 
-  get node(): string | undefined { return this.#node ??= this.#identity.node() }
-  get certificate(): string | undefined { return this.#identity.certificate() }
+  get node(): string | undefined {
+    return (this.#node ??= this.#identity.node())
+  }
+  get certificate(): string | undefined {
+    return this.#identity.certificate()
+  }
 
-  takeAuthorization(metadata: Metadata): void { this.authorization = metadata.get('authorization')[0]?.toString() }
+  takeAuthorization(metadata: Metadata): void {
+    this.authorization = metadata.get('authorization')[0]?.toString()
+  }
 
   get forwarded(): ForwardedCaller | undefined {
     return this.#metadata === undefined ? undefined : readForwardedCaller(this.#metadata)

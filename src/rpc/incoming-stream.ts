@@ -28,8 +28,7 @@ export class IncomingStream extends CallStream<unknown, unknown> {
   readonly #decodeQueue: DecodeQueue
   #withdraw = noop
 
-  constructor(
-    handler: StreamHandler, caller: IncomingCall, errors: ErrorResponses, transport: IncomingTransport) {
+  constructor(handler: StreamHandler, caller: IncomingCall, errors: ErrorResponses, transport: IncomingTransport) {
     const method = handler.method as unknown as Method<unknown, unknown>
     const { path } = method
     const fail = (error: unknown) => {
@@ -38,9 +37,14 @@ export class IncomingStream extends CallStream<unknown, unknown> {
         this.closed(new NetworkError('CANCELLED', `${path} failed here: ${String(error)}`, error))
       })
     }
-    super({ ...transport, handlerFailed: fail }, {
-      path, encode: transport.encode ?? ((message) => [method.encodeResponse(message)]),
-      decode: (bytes) => method.decodeRequest(bytes) })
+    super(
+      { ...transport, handlerFailed: fail },
+      {
+        path,
+        encode: transport.encode ?? ((message) => [method.encodeResponse(message)]),
+        decode: (bytes) => method.decodeRequest(bytes)
+      }
+    )
     this.#handler = handler
     this.#caller = caller
     this.#fail = fail
@@ -50,7 +54,13 @@ export class IncomingStream extends CallStream<unknown, unknown> {
   override received(bytes: Buffer): void {
     const method = this.#handler.method as unknown as Method<unknown, unknown>
     const withdraw = this.#decodeQueue.decode(this.#caller.peer, method, bytes, {
-      decoded: (message) => { this.decoded(message, bytes) }, failed: (error) => { this.decodingFailed(error) } })
+      decoded: (message) => {
+        this.decoded(message, bytes)
+      },
+      failed: (error) => {
+        this.decodingFailed(error)
+      }
+    })
     // A message that was decoded at once may have led to the next one, which waits.
     if (withdraw !== noop) this.#withdraw = withdraw
   }

@@ -12,12 +12,16 @@ export interface ListenerLimitConfig {
 }
 
 export function listenerLimits(
-  config: ListenerLimitConfig, ports: { readonly clock: Clock; readonly logger: Logger }
+  config: ListenerLimitConfig,
+  ports: { readonly clock: Clock; readonly logger: Logger }
 ): Pick<GrpcNetworkOptions, 'maxRequestBytes' | 'limits'> {
   return {
     maxRequestBytes: config['max.request.bytes'],
     limits: {
-      connections: config['grpc.max.connections'], connectionsPerAddress: config['grpc.max.connections.per.ip'],
-      streams: config['grpc.max.concurrent.streams'], onClosed: refusalLog(ports) }
+      connections: config['grpc.max.connections'],
+      connectionsPerAddress: config['grpc.max.connections.per.ip'],
+      streams: config['grpc.max.concurrent.streams'],
+      onClosed: refusalLog(ports)
+    }
   }
 }

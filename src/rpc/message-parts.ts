@@ -22,8 +22,10 @@ export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bu
     ...codec,
     encode: (message) => {
       const fields = message as Fields
-      const bytes = (fields[items] as readonly Fields[])
-        .reduce((sum, one) => sum + ((one[bulk] as Uint8Array | undefined)?.length ?? 0), 0)
+      const bytes = (fields[items] as readonly Fields[]).reduce(
+        (sum, one) => sum + ((one[bulk] as Uint8Array | undefined)?.length ?? 0),
+        0
+      )
       return bytes < BULK_BYTES ? codec.encode(message) : Buffer.concat(parts(fields))
     }
   }
@@ -40,12 +42,15 @@ export function partsEncoder(type: protobuf.Type, items: string, bulk: string): 
   const bulkField = itemType.fields[bulk]!
   const whole = codecOf(type)
   const item = codecOf(itemType)
-  const head = (field: protobuf.Field, length: number) => (
-    protobuf.Writer.create().uint32((field.id << 3) | LENGTH_DELIMITED).uint32(length).finish())
+  const head = (field: protobuf.Field, length: number) =>
+    protobuf.Writer.create()
+      .uint32((field.id << 3) | LENGTH_DELIMITED)
+      .uint32(length)
+      .finish()
   return (message) => {
     const parts = [whole.encode({ ...message, [items]: [] })]
     for (const one of message[items] as readonly Fields[]) {
-      const data = one[bulk] as Uint8Array | undefined ?? NOTHING
+      const data = (one[bulk] as Uint8Array | undefined) ?? NOTHING
       const hasData = data.length > 0
       const rest = item.encode(hasData ? { ...one, [bulk]: NOTHING } : one)
       const dataHead = hasData ? head(bulkField, data.length) : NOTHING

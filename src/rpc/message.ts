@@ -6,19 +6,26 @@
 
 type Leaf = string | number | boolean | null | undefined
 
-export type Message<Generated> =
-  Generated extends Leaf ? Generated
-    : Generated extends Uint8Array ? Uint8Array
-      : Generated extends readonly (infer Item)[] ? readonly Message<Item>[]
-        : Fields<Generated>
+export type Message<Generated> = Generated extends Leaf
+  ? Generated
+  : Generated extends Uint8Array
+    ? Uint8Array
+    : Generated extends readonly (infer Item)[]
+      ? readonly Message<Item>[]
+      : Fields<Generated>
 
-type Fields<Generated> = keyof Generated extends never ? Empty : {
-  readonly [Key in keyof Generated as true extends IsOneofName<Generated[Key]> ? never : Key]:
-    undefined extends Generated[Key] ? Message<Generated[Key]> | undefined : Message<Generated[Key]>
-}
+type Fields<Generated> = keyof Generated extends never
+  ? Empty
+  : {
+      readonly [Key in keyof Generated as true extends IsOneofName<Generated[Key]>
+        ? never
+        : Key]: undefined extends Generated[Key] ? Message<Generated[Key]> | undefined : Message<Generated[Key]>
+    }
 
 /** The type `{}` would accept anything. */
-interface Empty { readonly [field: string]: never }
+interface Empty {
+  readonly [field: string]: never
+}
 
 /**
  * The generated types have a field for the name of each oneof, a union of field names. Our codec does not produce it.

@@ -11,7 +11,10 @@ type SenderOf<Req> = (request: Req) => number | undefined
 
 /** Lets nobody but nodes of this `kind` call `handlers`. */
 export function forNodesOnly<Req>(
-  kind: Kind, senderOf: SenderOf<Req>, handlers: readonly Handler[]): readonly Handler[] {
+  kind: Kind,
+  senderOf: SenderOf<Req>,
+  handlers: readonly Handler[]
+): readonly Handler[] {
   /** Without a request, checks only the kind of node. */
   const fault = (request: Req | undefined, { node }: Caller): string | undefined => {
     if (node === undefined) return undefined
@@ -27,17 +30,24 @@ export function forNodesOnly<Req>(
   }
   return handlers.map((handler): Handler => {
     if (handler.kind === 'stream') {
-      return { ...handler, run: (stream: MessageStream<never, never>, caller: Caller) => {
-        const wrong = fault(undefined, caller)
-        if (wrong !== undefined) return rejectUnread(stream, wrong)
-        handler.run(caller.node === undefined ? stream : checked(stream, (message) => fault(message, caller)), caller)
-      } }
+      return {
+        ...handler,
+        run: (stream: MessageStream<never, never>, caller: Caller) => {
+          const wrong = fault(undefined, caller)
+          if (wrong !== undefined) return rejectUnread(stream, wrong)
+          handler.run(caller.node === undefined ? stream : checked(stream, (message) => fault(message, caller)), caller)
+        }
+      }
     }
-    return { ...handler, authenticate, run: async (request: never, caller: Caller) => {
-      const wrong = fault(request, caller)
-      if (wrong !== undefined) throw weirError('CLUSTER_AUTHORIZATION_FAILED', wrong)
-      return handler.run(request, caller)
-    } }
+    return {
+      ...handler,
+      authenticate,
+      run: async (request: never, caller: Caller) => {
+        const wrong = fault(request, caller)
+        if (wrong !== undefined) throw weirError('CLUSTER_AUTHORIZATION_FAILED', wrong)
+        return handler.run(request, caller)
+      }
+    }
   })
 }
 
@@ -49,19 +59,32 @@ function rejectUnread(stream: MessageStream<never, never>, reason: string): void
 
 /** The same stream, which ends at the first message with a fault. */
 function checked<Out, In>(
-  stream: MessageStream<Out, In>, fault: (message: In) => string | undefined): MessageStream<Out, In> {
+  stream: MessageStream<Out, In>,
+  fault: (message: In) => string | undefined
+): MessageStream<Out, In> {
   return {
     send: (message, whenSent) => stream.send(message, whenSent),
-    end: () => { stream.end() },
-    destroy: (reason) => { stream.destroy(reason) },
-    pause: () => { stream.pause() },
-    resume: () => { stream.resume() },
+    end: () => {
+      stream.end()
+    },
+    destroy: (reason) => {
+      stream.destroy(reason)
+    },
+    pause: () => {
+      stream.pause()
+    },
+    resume: () => {
+      stream.resume()
+    },
     handle: (handlers) => {
-      stream.handle({ ...handlers, message: (message) => {
-        const wrong = fault(message)
-        if (wrong === undefined) handlers.message(message)
-        else stream.destroy(wrong)
-      } })
+      stream.handle({
+        ...handlers,
+        message: (message) => {
+          const wrong = fault(message)
+          if (wrong === undefined) handlers.message(message)
+          else stream.destroy(wrong)
+        }
+      })
     }
   }
 }

@@ -9,8 +9,15 @@ import protobuf from 'protobufjs'
 import { assert } from '../base/assert.ts'
 
 export const PROTO_FILES = [
-  'data.proto', 'groups.proto', 'admin.proto', 'transactions.proto', 'node.proto', 'link.proto',
-  'replica.proto', 'raft.proto']
+  'data.proto',
+  'groups.proto',
+  'admin.proto',
+  'transactions.proto',
+  'node.proto',
+  'link.proto',
+  'replica.proto',
+  'raft.proto'
+]
 
 /** proto/ is in the root of the package: two directories above the sources, three or four above the compiled files. */
 const found = ['../../proto', '../../../proto', '../../../../proto']

@@ -25,15 +25,22 @@ const PACKAGE = 'weir.v1'
 
 /** Messages with large data: their repeated field, and the field of its items that holds the data. */
 const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
-  ProduceRequest: ['partitions', 'batch'], FetchStreamResponse: ['partitions', 'batches'],
-  ReplicaResponse: ['partitions', 'batches'] }
+  ProduceRequest: ['partitions', 'batch'],
+  FetchStreamResponse: ['partitions', 'batches'],
+  ReplicaResponse: ['partitions', 'batches']
+}
 
 /**
  * Requests in which clients may send any int64 as offset or timestamp. It is read as the nearest safe integer, and
  * answered like any offset or time that is not in the log. All other messages with such a value are refused.
  */
 const CLAMPED: ReadonlySet<string> = new Set([
-  'ProduceRequest', 'FetchRequest', 'FetchStreamRequest', 'ListOffsetsRequest', 'TrimPartitionRequest'])
+  'ProduceRequest',
+  'FetchRequest',
+  'FetchStreamRequest',
+  'ListOffsetsRequest',
+  'TrimPartitionRequest'
+])
 
 /** Services whose requests a node may pass on to a coordinator or to the active controller. */
 const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Groups', 'Transactions'])
@@ -53,16 +60,28 @@ function codec(type: protobuf.Type | null, isForwarded: boolean): Codec {
 
 /** Method name in camelCase -> Method, with the types of the generated definition. */
 type MethodsOf<Definition> = {
-  readonly [Name in keyof Definition as string extends Name ? never : Uncapitalize<Name & string>]:
-    Definition[Name] extends MethodDefinition<infer _In, infer _Out, infer Request, infer Response>
-      ? Method<Message<Request>, Message<Response>> : never
+  readonly [Name in keyof Definition as string extends Name
+    ? never
+    : Uncapitalize<Name & string>]: Definition[Name] extends MethodDefinition<
+    infer _In,
+    infer _Out,
+    infer Request,
+    infer Response
+  >
+    ? Method<Message<Request>, Message<Response>>
+    : never
 }
 
 function methodsOf<Definition>(name: string): MethodsOf<Definition> {
   const service = root.lookupService(`${PACKAGE}.${name}`)
-  return Object.freeze(Object.fromEntries(service.methodsArray.map((rpc) => (
-    [rpc.name[0]!.toLowerCase() + rpc.name.slice(1), methodOf(rpc.resolve() as protobuf.Method)])
-  ))) as MethodsOf<Definition>
+  return Object.freeze(
+    Object.fromEntries(
+      service.methodsArray.map((rpc) => [
+        rpc.name[0]!.toLowerCase() + rpc.name.slice(1),
+        methodOf(rpc.resolve() as protobuf.Method)
+      ])
+    )
+  ) as MethodsOf<Definition>
 }
 
 function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
@@ -84,7 +103,8 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
     inSteps: {
       decodeRequest: (bytes: Uint8Array) => request.decodeInSteps(bytes, REQUEST_LIMITS),
       encodeResponse: response.encodeInSteps,
-      decodeResponse: (bytes: Uint8Array) => response.decodeInSteps(bytes, NO_LIMITS) }
+      decodeResponse: (bytes: Uint8Array) => response.decodeInSteps(bytes, NO_LIMITS)
+    }
   })
 }
 
@@ -103,5 +123,5 @@ const partsOf = (name: string) => partsEncoder(root.lookupType(`${PACKAGE}.${nam
 
 /** Encode responses as parts, without copying their data. */
 export const replicaResponseParts: (response: ReplicaResponse) => readonly Uint8Array[] = partsOf('ReplicaResponse')
-export const fetchResponseParts: (response: FetchStreamResponse) => readonly Uint8Array[] = (
-  partsOf('FetchStreamResponse'))
+export const fetchResponseParts: (response: FetchStreamResponse) => readonly Uint8Array[] =
+  partsOf('FetchStreamResponse')

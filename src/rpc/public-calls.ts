@@ -18,7 +18,9 @@ interface SizeLimits {
 }
 
 export function limitPublicCall(
-  call: ServerInterceptingCallInterface, connection: LimitedConnection | undefined): ServerInterceptingCall {
+  call: ServerInterceptingCallInterface,
+  connection: LimitedConnection | undefined
+): ServerInterceptingCall {
   const limits = call as unknown as SizeLimits
   limits.maxReceiveMessageSize = REQUEST_BYTES_MAX
   limits.decoder.maxReadMessageLength = REQUEST_BYTES_MAX
@@ -32,13 +34,16 @@ export function limitPublicCall(
           if (!isCounted) {
             return call.sendStatus({
               code: status.RESOURCE_EXHAUSTED,
-              details: `a connection may have at most ${CALLS_MAX} health and reflection calls in progress` })
+              details: `a connection may have at most ${CALLS_MAX} health and reflection calls in progress`
+            })
           }
           connection.publicCalls++
           proceed(metadata)
         },
         // grpc-js reports the end of every call in this way.
-        onCancel: () => { if (isCounted) connection.publicCalls-- }
+        onCancel: () => {
+          if (isCounted) connection.publicCalls--
+        }
       })
     }
   })

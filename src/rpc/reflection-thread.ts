@@ -23,7 +23,7 @@ let thread: CalledThread | undefined
 export async function reflect(request: ReflectionRequest): Promise<ReflectionAnswer> {
   if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
   // A view would take the whole buffer that it is part of to the thread.
-  return await thread.call('reflect', { ...request, bytes: new Uint8Array(request.bytes) }) as ReflectionAnswer
+  return (await thread.call('reflect', { ...request, bytes: new Uint8Array(request.bytes) })) as ReflectionAnswer
 }
 
 /** One version of the service, as the library registers it with a server. */
@@ -48,8 +48,13 @@ async function answer({ bytes, path, services }: ReflectionRequest): Promise<Ref
   // The library's handler writes one response for each request, at once.
   let response: unknown
   handle({
-    on: (event: string, listener: (value: unknown) => void) => { if (event === 'data') listener(request) },
-    write: (message: unknown) => { response = message } })
+    on: (event: string, listener: (value: unknown) => void) => {
+      if (event === 'data') listener(request)
+    },
+    write: (message: unknown) => {
+      response = message
+    }
+  })
   return { response: new Uint8Array(definition.responseSerialize(response)) }
 }
 
@@ -71,7 +76,9 @@ async function load(services: readonly string[]): Promise<ReadonlyMap<string, Ve
   return versions
 }
 
-interface FieldShape { typeName?: string | null }
+interface FieldShape {
+  typeName?: string | null
+}
 interface MessageShape {
   name?: string | null
   readonly field?: FieldShape[] | null
@@ -85,8 +92,10 @@ interface MessageShape {
 async function withMapEntries(definitions: PackageDefinition): Promise<PackageDefinition> {
   const { FileDescriptorProto } = (await import('protobufjs/ext/descriptor.js')).default
   // Every message has the same list of files, and reflection needs nothing else.
-  const message = Object.values(definitions)
-    .find((one) => 'fileDescriptorProtos' in one) as MessageTypeDefinition<object, object>
+  const message = Object.values(definitions).find((one) => 'fileDescriptorProtos' in one) as MessageTypeDefinition<
+    object,
+    object
+  >
   const fileDescriptorProtos = message.fileDescriptorProtos.map((bytes) => {
     const file = FileDescriptorProto.decode(bytes) as { readonly messageType?: MessageShape[] | null }
     for (const { field, nestedType } of file.messageType ?? []) {

@@ -17,20 +17,38 @@ type Bytes = ServerDuplexStream<Buffer, Buffer>
 
 /** Describes `services` (full names) and the types that they use. */
 export function addReflection(
-  server: Pick<Server, 'register'>, services: readonly string[], errors: ErrorResponses): void {
+  server: Pick<Server, 'register'>,
+  services: readonly string[],
+  errors: ErrorResponses
+): void {
   for (const path of METHODS) {
-    server.register(path, (stream: Bytes) => { serve(stream, path, services, errors) }, same, same, 'bidi')
+    server.register(
+      path,
+      (stream: Bytes) => {
+        serve(stream, path, services, errors)
+      },
+      same,
+      same,
+      'bidi'
+    )
   }
 }
 
-function same(bytes: Buffer): Buffer { return bytes }
+function same(bytes: Buffer): Buffer {
+  return bytes
+}
 
 function serve(stream: Bytes, path: string, services: readonly string[], errors: ErrorResponses): void {
-  const boundary = errors.boundary(path, (how) => { stream.emit('error', how) })
+  const boundary = errors.boundary(path, (how) => {
+    stream.emit('error', how)
+  })
   const order = new SerialQueue()
   const answer = async (bytes: Buffer) => {
     const result = await reflect({ services, path, bytes })
-    if ('response' in result) stream.write(asBuffer(result.response), () => { stream.resume() })
+    if ('response' in result)
+      stream.write(asBuffer(result.response), () => {
+        stream.resume()
+      })
     else stream.emit('error', malformed(result.malformed))
   }
   // A caller that went away needs no response.
@@ -40,7 +58,13 @@ function serve(stream: Bytes, path: string, services: readonly string[], errors:
     stream.pause()
     boundary.spawn(order.run(() => answer(bytes)))
   })
-  stream.on('end', () => { boundary.spawn(order.idle().then(() => { stream.end() })) })
+  stream.on('end', () => {
+    boundary.spawn(
+      order.idle().then(() => {
+        stream.end()
+      })
+    )
+  })
 }
 
 function malformed(reason: string) {

@@ -40,19 +40,24 @@ type Listening = Pick<SocketListener, 'listening'>
 /** Accepts the connections of a listener. Once that is closed, open connections can start no stream. */
 export function sharedPort(needs: SharedPortNeeds): (socket: Socket, listener: Listening) => void {
   return (socket, listener) => {
-    const drop = () => { socket.destroy() }
+    const drop = () => {
+      socket.destroy()
+    }
     socket.setTimeout(FIRST_BYTE_MS, drop)
     socket.on('error', drop)
     if (!needs.connections.admit(socket)) return
     const boundary = needs.errors.boundary('connection', drop)
-    socket.once('readable', boundary.guard(() => {
-      const first = socket.read() as Buffer | null
-      if (first === null || !listener.listening) return drop()
-      socket.setTimeout(0, drop)
-      socket.unshift(first)
-      if (first[0] === frameKind.open) serve(socket, listener, needs, boundary)
-      else needs.other(socket)
-    }))
+    socket.once(
+      'readable',
+      boundary.guard(() => {
+        const first = socket.read() as Buffer | null
+        if (first === null || !listener.listening) return drop()
+        socket.setTimeout(0, drop)
+        socket.unshift(first)
+        if (first[0] === frameKind.open) serve(socket, listener, needs, boundary)
+        else needs.other(socket)
+      })
+    )
   }
 }
 
@@ -68,19 +73,30 @@ function serve(socket: Socket, listener: Listening, needs: SharedPortNeeds, boun
       if (listener.listening) stream = open(text, socket, connection, needs)
       else connection.destroy('this server is closed')
     },
-    message: (bytes) => { stream?.received(bytes) },
-    end: () => { stream?.peerEnded() },
+    message: (bytes) => {
+      stream?.received(bytes)
+    },
+    end: () => {
+      stream?.peerEnded()
+    },
     failure: () => {
       stream?.gone('the client dropped the stream', 'CANCELLED')
       connection.end()
     },
-    oversize: (why) => { refuse(connection, { code: status.RESOURCE_EXHAUSTED, details: why }) },
-    close: boundary.guard((why) => { stream?.gone(why) })
+    oversize: (why) => {
+      refuse(connection, { code: status.RESOURCE_EXHAUSTED, details: why })
+    },
+    close: boundary.guard((why) => {
+      stream?.gone(why)
+    })
   })
-  socket.on('data', boundary.guard((bytes: Buffer) => {
-    connection.take(bytes)
-    free(bytes)
-  }))
+  socket.on(
+    'data',
+    boundary.guard((bytes: Buffer) => {
+      connection.take(bytes)
+      free(bytes)
+    })
+  )
 }
 
 function refuse(connection: DirectConnection, how: PartialStatus): void {
@@ -94,7 +110,11 @@ function refuse(connection: DirectConnection, how: PartialStatus): void {
  * `authorization`. Returns undefined when it refused.
  */
 function open(
-  text: string, socket: Socket, connection: DirectConnection, needs: SharedPortNeeds): IncomingStream | undefined {
+  text: string,
+  socket: Socket,
+  connection: DirectConnection,
+  needs: SharedPortNeeds
+): IncomingStream | undefined {
   const { maxMessageBytes, direct, errors, handlers } = needs
   const [path = '', dialled = '', ...authorization] = text.split(' ')
   const handler = handlers.get(path)
@@ -103,17 +123,32 @@ function open(
     refuse(connection, { code: status.UNIMPLEMENTED, details: `${path} is not served on direct connections` })
     return undefined
   }
-  const caller = new IncomingCall({
-    getPeer: () => `${socket.remoteAddress}:${socket.remotePort}`, getHost: () => dialled,
-    getDeadline: () => Infinity
-  }, { node: () => nodeOf(needs.tls, () => verifiedNames(socket)), certificate: () => verifiedName(socket, needs.tls) })
+  const caller = new IncomingCall(
+    {
+      getPeer: () => `${socket.remoteAddress}:${socket.remotePort}`,
+      getHost: () => dialled,
+      getDeadline: () => Infinity
+    },
+    { node: () => nodeOf(needs.tls, () => verifiedNames(socket)), certificate: () => verifiedName(socket, needs.tls) }
+  )
   if (authorization.length > 0) caller.authorization = authorization.join(' ')
   const stream = new IncomingStream(handler, caller, errors, {
-    encode: encode as (message: unknown) => readonly Uint8Array[], decodeQueue: needs.decodeQueue,
-    maxMessageBytes, windowBytes: INFLIGHT_BYTES_MAX, refuse: (how) => { refuse(connection, how) },
-    write: (parts, done) => { connection.send(frameKind.message, parts, done) },
-    read: () => { connection.read() },
-    finish: () => { connection.send(frameKind.end, []) },
+    encode: encode as (message: unknown) => readonly Uint8Array[],
+    decodeQueue: needs.decodeQueue,
+    maxMessageBytes,
+    windowBytes: INFLIGHT_BYTES_MAX,
+    refuse: (how) => {
+      refuse(connection, how)
+    },
+    write: (parts, done) => {
+      connection.send(frameKind.message, parts, done)
+    },
+    read: () => {
+      connection.read()
+    },
+    finish: () => {
+      connection.send(frameKind.end, [])
+    },
     abort: (code, details) => {
       refuse(connection, code === status.INVALID_ARGUMENT ? errors.malformed(details, path) : { code, details })
     }

@@ -4,13 +4,23 @@ import { errorName, isRetriable, WeirError, type Fault } from '../base/error-cod
 import type { Status } from './messages.ts'
 
 export const okStatus: Status = Object.freeze({
-  code: 0, name: 'NONE', message: '', hint: '', leader: null, retriable: false })
+  code: 0,
+  name: 'NONE',
+  message: '',
+  hint: '',
+  leader: null,
+  retriable: false
+})
 
 export function statusOf(fault: Fault | undefined): Status {
   if (fault === undefined) return okStatus
   return {
-    code: fault.code, name: errorName(fault.code), message: fault.message, hint: fault.hint ?? '',
-    leader: fault.leader === undefined ? null : { ...fault.leader }, retriable: isRetriable(fault.code)
+    code: fault.code,
+    name: errorName(fault.code),
+    message: fault.message,
+    hint: fault.hint ?? '',
+    leader: fault.leader === undefined ? null : { ...fault.leader },
+    retriable: isRetriable(fault.code)
   }
 }
 
@@ -18,7 +28,8 @@ export function statusOf(fault: Fault | undefined): Status {
 export function faultOf(status: Status | null | undefined): Fault | undefined {
   if (status === null || status === undefined || status.code === 0) return undefined
   return {
-    code: status.code, message: status.message,
+    code: status.code,
+    message: status.message,
     ...(status.hint === '' ? {} : { hint: status.hint }),
     ...(status.leader === null ? {} : { leader: { ...status.leader } })
   }

@@ -9,7 +9,10 @@ import type { WireReader } from './wire-reader.ts'
 /** Most elements of a request: items of repeated fields, unknown fields, and further occurrences of singular fields. */
 export const ELEMENTS_MAX = 500_000
 
-export interface DecodeLimits { readonly elements: number; readonly stringBytes: number }
+export interface DecodeLimits {
+  readonly elements: number
+  readonly stringBytes: number
+}
 /** A string is decoded, and perhaps repeated in the response, in one piece. No valid name is nearly as long. */
 export const REQUEST_LIMITS: DecodeLimits = { elements: ELEMENTS_MAX, stringBytes: 4 * 1024 * 1024 }
 export const NO_LIMITS: DecodeLimits = { elements: Infinity, stringBytes: Infinity }
@@ -41,7 +44,10 @@ interface FieldPlan {
 
 type ScalarMethod = 'bool' | 'bytes' | 'double' | 'int32' | 'int64' | 'stringVerify'
 
-interface MessagePlan { readonly type: protobuf.Type; readonly byId: readonly (FieldPlan | undefined)[] }
+interface MessagePlan {
+  readonly type: protobuf.Type
+  readonly byId: readonly (FieldPlan | undefined)[]
+}
 
 /** A message, or a packed list of numbers, whose end has not been reached yet. */
 interface Open {
@@ -64,10 +70,17 @@ function planOf(type: protobuf.Type): MessagePlan {
     const { id, name, partOf, repeated, resolvedType } = field.resolve()
     const scalar = resolvedType instanceof protobuf.Enum ? 'int32' : field.type
     byId[id] = {
-      name, isRepeated: repeated, excludes: partOf?.oneof.filter((other) => other !== name) ?? [],
+      name,
+      isRepeated: repeated,
+      excludes: partOf?.oneof.filter((other) => other !== name) ?? [],
       wireType: (protobuf.types.basic as Record<string, number>)[scalar] ?? LENGTH_DELIMITED,
-      content: resolvedType instanceof protobuf.Type ? planOf(resolvedType)
-        : scalar === 'string' ? 'stringVerify' : scalar as ScalarMethod }
+      content:
+        resolvedType instanceof protobuf.Type
+          ? planOf(resolvedType)
+          : scalar === 'string'
+            ? 'stringVerify'
+            : (scalar as ScalarMethod)
+    }
   }
   plans.set(type, { type, byId })
   return { type, byId }
@@ -77,7 +90,10 @@ const NO_FIELDS = {} as protobuf.Message
 
 /** Throws on malformed bytes, and beyond `limits`. The elements of nested messages count too. */
 export function* decodeStepwise(
-  type: protobuf.Type, reader: WireReader, limits: DecodeLimits): Generator<void, unknown> {
+  type: protobuf.Type,
+  reader: WireReader,
+  limits: DecodeLimits
+): Generator<void, unknown> {
   const message = type.toObject(NO_FIELDS, CONVERSION)
   const root = { plan: planOf(type), message, end: reader.len, packed: undefined, seen: 0 }
   const decoder = new Decoder(reader, root, limits.stringBytes)

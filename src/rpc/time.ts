@@ -18,13 +18,17 @@ export function timeLeft(deadline: Date | number): number {
 /** Calls `fire` once after `delayMs`, unless the function returned was called before. Keeps the process alive. */
 export function after(delayMs: number, fire: () => void): () => void {
   const timer = setTimeout(fire, Math.min(Math.max(delayMs, 0), TIMEOUT_MS_MAX))
-  return () => { clearTimeout(timer) }
+  return () => {
+    clearTimeout(timer)
+  }
 }
 
 /** Calls `fire` every `periodMs` until the function returned is called. */
 export function every(periodMs: number, fire: () => void): () => void {
   const timer = setInterval(fire, periodMs)
-  return () => { clearInterval(timer) }
+  return () => {
+    clearInterval(timer)
+  }
 }
 
 /** Calls `run` after the I/O events that are ready now. */
@@ -34,4 +38,9 @@ export function soon(run: () => void): void {
 
 /** `after` and `soon` in the form of the port. */
 export const TIMERS: Timers = {
-  after: (delayMs, fire) => ({ id: after(delayMs, fire) }), cancel: ({ id }) => { (id as () => void)() }, soon }
+  after: (delayMs, fire) => ({ id: after(delayMs, fire) }),
+  cancel: ({ id }) => {
+    ;(id as () => void)()
+  },
+  soon
+}

@@ -17,11 +17,19 @@ export function partitionMetadata(partition: number, state: PartitionState): Par
   return { partition, leader, leaderEpoch, partitionEpoch, replicas, isr }
 }
 
-export function topicMetadata(topic: {
-  readonly id: string; readonly name: string; readonly partitions: readonly PartitionState[]
-}, internal: boolean): TopicMetadata {
+export function topicMetadata(
+  topic: {
+    readonly id: string
+    readonly name: string
+    readonly partitions: readonly PartitionState[]
+  },
+  internal: boolean
+): TopicMetadata {
   return {
-    status: okStatus, name: topic.name, topicId: topic.id, internal,
+    status: okStatus,
+    name: topic.name,
+    topicId: topic.id,
+    internal,
     partitions: topic.partitions.map((state, index) => partitionMetadata(index, state))
   }
 }

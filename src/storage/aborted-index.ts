@@ -26,16 +26,21 @@ export function encodeAborted(entries: readonly AbortedTransaction[]): Uint8Arra
 }
 
 /** `problem` says what is wrong with the file. The entries are then those before it. */
-export function decodeAborted(bytes: Uint8Array):
-  { readonly entries: readonly AbortedTransaction[]; readonly problem: string | undefined } {
+export function decodeAborted(bytes: Uint8Array): {
+  readonly entries: readonly AbortedTransaction[]
+  readonly problem: string | undefined
+} {
   const reader = new ByteReader(bytes)
   const entries: AbortedTransaction[] = []
   while (reader.remaining > 0 && reader.fault === undefined) {
     const version = reader.int16()
     if (version !== VERSION) reader.fail(`version ${version}, only ${VERSION} is supported`)
     const entry = {
-      producerId: reader.int64(), firstOffset: reader.int64(), lastOffset: reader.int64(),
-      lastStableOffset: reader.int64() }
+      producerId: reader.int64(),
+      firstOffset: reader.int64(),
+      lastOffset: reader.int64(),
+      lastStableOffset: reader.int64()
+    }
     if (reader.fault === undefined) entries.push(entry)
   }
   return { entries, problem: reader.fault }

@@ -9,7 +9,14 @@
 
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import {
-  BATCH_HEADER_BYTES, BATCH_MAGIC, baseOffset, batchBytes, lastOffset, lastOffsetDelta, magic, maxTimestamp,
+  BATCH_HEADER_BYTES,
+  BATCH_MAGIC,
+  baseOffset,
+  batchBytes,
+  lastOffset,
+  lastOffsetDelta,
+  magic,
+  maxTimestamp,
   offsetWithin
 } from '../records/batch.ts'
 import { RELATIVE_OFFSET_MAX } from './index-format.ts'
@@ -57,18 +64,34 @@ export function headerFault(bytes: Uint8Array, at: number, left: number): string
 }
 
 /** The offset from which a batch continues its segment. The first one may begin before the segment does. */
-export function offsetInSegment(bytes: Uint8Array, at: number, { nextOffset, segmentBase }: {
-  readonly nextOffset: number; readonly segmentBase: number }): number {
+export function offsetInSegment(
+  bytes: Uint8Array,
+  at: number,
+  {
+    nextOffset,
+    segmentBase
+  }: {
+    readonly nextOffset: number
+    readonly segmentBase: number
+  }
+): number {
   return nextOffset === segmentBase ? offsetWithin(bytes, at, segmentBase) : baseOffset(bytes, at)
 }
 
 /** What is wrong with the offsets of a batch that follows `nextOffset` in the segment of `segmentBase`. */
-export function offsetFault(bytes: Uint8Array, at: number, place: {
-  readonly nextOffset: number; readonly segmentBase: number }): string | undefined {
+export function offsetFault(
+  bytes: Uint8Array,
+  at: number,
+  place: {
+    readonly nextOffset: number
+    readonly segmentBase: number
+  }
+): string | undefined {
   const first = offsetInSegment(bytes, at, place)
   if (first < place.nextOffset) return `base offset ${first} where ${place.nextOffset} or more must follow`
   const relative = lastOffset(bytes, at) - place.segmentBase
-  return relative <= RELATIVE_OFFSET_MAX ? undefined
+  return relative <= RELATIVE_OFFSET_MAX
+    ? undefined
     : `last offset ${lastOffset(bytes, at)} is more than 2^31−1 behind the segment's base ${place.segmentBase}`
 }
 

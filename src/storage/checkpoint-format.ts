@@ -39,7 +39,11 @@ function decodeNumber(text: string | undefined, max: number): number | undefined
 
 // ---- recovery-point-offset-checkpoint, log-start-offset-checkpoint, replication-offset-checkpoint -------
 
-export interface OffsetEntry { readonly topic: string; readonly partition: number; readonly offset: number }
+export interface OffsetEntry {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
 
 export function encodeOffsets(entries: Iterable<OffsetEntry>): string {
   return encodeLines(Array.from(entries, ({ topic, partition, offset }) => `${topic} ${partition} ${offset}`))
@@ -69,7 +73,10 @@ export function decodeOffsets(text: string): Result<readonly OffsetEntry[]> {
 
 export const EPOCH_FILE = 'leader-epoch-checkpoint'
 
-export interface EpochStart { readonly epoch: number; readonly startOffset: number }
+export interface EpochStart {
+  readonly epoch: number
+  readonly startOffset: number
+}
 
 export function encodeEpochs(entries: readonly EpochStart[]): string {
   return encodeLines(entries.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`))
@@ -84,8 +91,10 @@ export function decodeEpochs(text: string): Result<readonly EpochStart[]> {
     const epoch = decodeNumber(epochText, 0x7fffffff)
     const startOffset = decodeNumber(offsetText, Number.MAX_SAFE_INTEGER)
     const last = entries.at(-1)
-    const rises = epoch !== undefined && startOffset !== undefined
-      && (last === undefined || (epoch > last.epoch && startOffset > last.startOffset))
+    const rises =
+      epoch !== undefined &&
+      startOffset !== undefined &&
+      (last === undefined || (epoch > last.epoch && startOffset > last.startOffset))
     if (!rises) return garbled(index + 3, lines.value[index]!.join(' '), '"epoch offset", both above the line before')
     entries.push({ epoch, startOffset })
   }

@@ -28,20 +28,25 @@ export const CLEANED_SUFFIX = '.cleaned'
 export const TEMPORARY_SUFFIX = '.tmp'
 
 const KINDS = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, SNAPSHOT_SUFFIX] as const
-export type OffsetFileSuffix = typeof KINDS[number]
+export type OffsetFileSuffix = (typeof KINDS)[number]
 
 const OFFSET_DIGITS = 20
 const OFFSET_FILE = /^(\d{20})(\.[a-z]+)$/
 const NAME_LENGTH_MAX = 255
 
-export interface OffsetFile { readonly offset: number; readonly suffix: OffsetFileSuffix }
+export interface OffsetFile {
+  readonly offset: number
+  readonly suffix: OffsetFileSuffix
+}
 
 /** `00000000000000000042.log` for (42, '.log'). */
 export function offsetFileName(offset: number, suffix: OffsetFileSuffix): string {
   return offsetDigits(offset) + suffix
 }
 
-function offsetDigits(offset: number): string { return String(offset).padStart(OFFSET_DIGITS, '0') }
+function offsetDigits(offset: number): string {
+  return String(offset).padStart(OFFSET_DIGITS, '0')
+}
 
 /** The offset and kind of a file name; undefined for every other name, also for `….log.deleted`. */
 export function parseOffsetFileName(name: string): OffsetFile | undefined {
@@ -80,8 +85,13 @@ export function unfinishedReplacements(names: readonly string[]): readonly Repla
     if (range === undefined) return []
     const replaced = names.filter((name) => {
       const found = parseOffsetFileName(name)
-      return found !== undefined && found.suffix !== SNAPSHOT_SUFFIX && found.suffix !== TXN_INDEX_SUFFIX
-        && found.offset >= range.from && found.offset < range.to
+      return (
+        found !== undefined &&
+        found.suffix !== SNAPSHOT_SUFFIX &&
+        found.suffix !== TXN_INDEX_SUFFIX &&
+        found.offset >= range.from &&
+        found.offset < range.to
+      )
     })
     return [{ file, target: offsetFileName(range.from, LOG_SUFFIX), replaced }]
   })
@@ -122,5 +132,5 @@ export function parsePartitionDir(name: string): PartitionDir | undefined {
   const inUse = PARTITION_DIR.exec(suffixed?.[1] ?? name)
   const partition = Number(inUse?.[2])
   if (inUse?.[1] === undefined || partition > 0x7fffffff) return undefined
-  return { topic: inUse[1], partition, suffix: suffixed === null ? undefined : suffixed[2] as DirSuffix }
+  return { topic: inUse[1], partition, suffix: suffixed === null ? undefined : (suffixed[2] as DirSuffix) }
 }

@@ -8,7 +8,10 @@ export const OFFSET_ENTRY_BYTES = 8
 export const TIME_ENTRY_BYTES = 12
 
 /** .index: the last offset of a batch, and the position in the .log file at which it begins. */
-export interface OffsetEntry { readonly relativeOffset: number; readonly position: number }
+export interface OffsetEntry {
+  readonly relativeOffset: number
+  readonly position: number
+}
 
 export function writeOffsetEntry(into: Uint8Array, relativeOffset: number, position: number): void {
   writeInt32(into, relativeOffset, 0)
@@ -21,7 +24,10 @@ export function readOffsetEntry(bytes: Uint8Array, entry: number): OffsetEntry {
 }
 
 /** .timeindex: a timestamp above those of all records before it, and the last offset of its batch. */
-export interface TimeEntry { readonly timestamp: number; readonly relativeOffset: number }
+export interface TimeEntry {
+  readonly timestamp: number
+  readonly relativeOffset: number
+}
 
 export function writeTimeEntry(into: Uint8Array, timestamp: number, relativeOffset: number): void {
   writeInt64(into, timestamp, 0)

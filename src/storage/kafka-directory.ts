@@ -20,9 +20,11 @@ const WEIR_ONLY_FILES: ReadonlySet<string> = new Set([RESERVE_FILE, LOG_SUMMARIE
 export async function rejectKafkaDirectory(disk: Disk, dir: string): Promise<void> {
   const evidence = await findKafkaFile(disk, dir)
   if (evidence === undefined) return
-  throw weirError('KAFKA_STORAGE_ERROR',
+  throw weirError(
+    'KAFKA_STORAGE_ERROR',
     `data.dir ${dir} is a data directory of Apache Kafka, which wrote ${evidence}; nothing in it was changed`,
-    'give this node an empty data.dir; to migrate, copy the records from the running Kafka cluster with a client')
+    'give this node an empty data.dir; to migrate, copy the records from the running Kafka cluster with a client'
+  )
 }
 
 async function findKafkaFile(disk: Disk, dir: string): Promise<string | undefined> {
@@ -32,7 +34,9 @@ async function findKafkaFile(disk: Disk, dir: string): Promise<string | undefine
   if (names.some(isWrittenByWeir)) return undefined
   if (names.includes(BOOTSTRAP_FILE)) return BOOTSTRAP_FILE
   if (!names.includes(IDENTITY_FILE)) return undefined
-  return JAVA_DATE_COMMENT.test(await readSmallFile(disk, `${dir}/${IDENTITY_FILE}`) ?? '') ? IDENTITY_FILE : undefined
+  return JAVA_DATE_COMMENT.test((await readSmallFile(disk, `${dir}/${IDENTITY_FILE}`)) ?? '')
+    ? IDENTITY_FILE
+    : undefined
 }
 
 function isWrittenByWeir(name: string): boolean {

@@ -10,10 +10,19 @@ import type { EpochStart } from './checkpoint-format.ts'
 const VERSION = 1
 const CRC_BYTES = 4
 const SEGMENT_FIELDS = [
-  'baseOffset', 'nextOffset', 'sizeBytes', 'indexBytes', 'timeIndexBytes', 'bytesSinceIndexEntry', 'firstTimestamp',
-  'largestTimestamp', 'offsetOfLargestTimestamp', 'emptiedTimestamp'] as const
+  'baseOffset',
+  'nextOffset',
+  'sizeBytes',
+  'indexBytes',
+  'timeIndexBytes',
+  'bytesSinceIndexEntry',
+  'firstTimestamp',
+  'largestTimestamp',
+  'offsetOfLargestTimestamp',
+  'emptiedTimestamp'
+] as const
 
-export type SegmentSummary = Readonly<Record<typeof SEGMENT_FIELDS[number], number>>
+export type SegmentSummary = Readonly<Record<(typeof SEGMENT_FIELDS)[number], number>>
 
 export interface LogSummary {
   readonly topicId: string
@@ -66,7 +75,9 @@ export function decodeSummaries(bytes: Uint8Array, brokerEpoch: number): Map<str
       topicId: reader.string(),
       segments: list(() => Object.fromEntries(SEGMENT_FIELDS.map((key) => [key, reader.int64()])) as SegmentSummary),
       epochs: list(() => ({ epoch: reader.int32(), startOffset: reader.int64() })),
-      producers: reader.bytes(reader.int32()), aborted: reader.bytes(reader.int32()) })
+      producers: reader.bytes(reader.int32()),
+      aborted: reader.bytes(reader.int32())
+    })
   }
   return reader.fault ?? logs
 }

@@ -40,7 +40,11 @@ export function decodeSnapshot(bytes: Uint8Array): MetadataSnapshot & { readonly
   }
   if (readInt32(bytes, 0) !== MAGIC || readInt32(bytes, 4) !== VERSION) return damaged(`is not of version ${VERSION}`)
   const dataBytes = readInt64(bytes, 24)
-  const problem = data.length !== dataBytes ? `holds ${data.length} of ${dataBytes} data bytes`
-    : readUint32(bytes, 32) === crc32c(data) ? undefined : 'has damaged data'
+  const problem =
+    data.length !== dataBytes
+      ? `holds ${data.length} of ${dataBytes} data bytes`
+      : readUint32(bytes, 32) === crc32c(data)
+        ? undefined
+        : 'has damaged data'
   return { index: readInt64(bytes, 8), term: readInt64(bytes, 16), data, problem }
 }

@@ -50,8 +50,10 @@ export function encodeProducers(entries: readonly ProducerEntry[]): Uint8Array {
 }
 
 /** `problem` says what is wrong with the file. The entries are then those that could be read. */
-export function decodeProducers(bytes: Uint8Array):
-  { readonly entries: readonly ProducerEntry[]; readonly problem: string | undefined } {
+export function decodeProducers(bytes: Uint8Array): {
+  readonly entries: readonly ProducerEntry[]
+  readonly problem: string | undefined
+} {
   const reader = new ByteReader(bytes)
   const version = reader.int16()
   const crc = reader.uint32()
@@ -61,9 +63,15 @@ export function decodeProducers(bytes: Uint8Array):
   const count = reader.count(reader.int32(), ENTRY_BYTES)
   while (entries.length < count) {
     const entry = {
-      producerId: reader.int64(), producerEpoch: reader.int16(), lastSequence: reader.int32(),
-      lastOffset: reader.int64(), offsetDelta: reader.int32(), timestamp: reader.int64(),
-      coordinatorEpoch: reader.int32(), currentTxnFirstOffset: reader.int64() }
+      producerId: reader.int64(),
+      producerEpoch: reader.int16(),
+      lastSequence: reader.int32(),
+      lastOffset: reader.int64(),
+      offsetDelta: reader.int32(),
+      timestamp: reader.int64(),
+      coordinatorEpoch: reader.int32(),
+      currentTxnFirstOffset: reader.int64()
+    }
     if (reader.fault !== undefined) break
     entries.push(entry)
   }

@@ -14,7 +14,9 @@ export function parseProperties(text: string): readonly (readonly [key: string, 
 }
 
 export function encodeProperties(properties: Readonly<Record<string, string | number>>): string {
-  return Object.entries(properties).map(([key, value]) => `${key}=${value}\n`).join('')
+  return Object.entries(properties)
+    .map(([key, value]) => `${key}=${value}\n`)
+    .join('')
 }
 
 /** `topicId`: 32 hex digits. */

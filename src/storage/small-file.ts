@@ -15,7 +15,10 @@ const decoder = new TextDecoder()
  * it resolves. `parts` are written one after the other. One writer of a path at a time. Rejects with DiskError.
  */
 export async function writeSmallFile(
-  disk: Disk, path: string, ...parts: readonly (string | Uint8Array)[]): Promise<void> {
+  disk: Disk,
+  path: string,
+  ...parts: readonly (string | Uint8Array)[]
+): Promise<void> {
   const temporary = path + TEMPORARY_SUFFIX
   const file = await disk.open(temporary, { create: true })
   try {
@@ -53,7 +56,10 @@ export async function createSmallFile(disk: Disk, path: string, text: string): P
 
 /** Resolves with the whole file, or undefined when there is none. Rejects with DiskError, EFBIG above `bytesMax`. */
 export async function readSmallBytes(
-  disk: Disk, path: string, bytesMax = READ_BYTES_MAX): Promise<Uint8Array | undefined> {
+  disk: Disk,
+  path: string,
+  bytesMax = READ_BYTES_MAX
+): Promise<Uint8Array | undefined> {
   let file: DiskFile
   try {
     file = disk.openNow(path)

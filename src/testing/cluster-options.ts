@@ -1,7 +1,15 @@
 // The options of `startCluster`, and their validation.
 
 import { NEW_TOPIC } from '../client/admin/admin-arguments.ts'
-import { applyRule, CHECKED_ON_USE, dictionaryOf, INTEGER, listOf, STRING, tuning } from '../client/arguments/argument-rules.ts'
+import {
+  applyRule,
+  CHECKED_ON_USE,
+  dictionaryOf,
+  INTEGER,
+  listOf,
+  STRING,
+  tuning
+} from '../client/arguments/argument-rules.ts'
 import { shape } from '../client/arguments/argument-shape.ts'
 import type { NewTopic } from '../client/types.ts'
 
@@ -26,21 +34,31 @@ export interface ClusterOptions {
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
 }
 
-const CLUSTER_OPTIONS = shape<ClusterOptions>({
-  controllers: INTEGER,
-  brokers: INTEGER,
-  directory: STRING,
-  topics: listOf(NEW_TOPIC),
-  racks: listOf(STRING),
-  brokerConfig: dictionaryOf(CHECKED_ON_USE),
-  controllerConfig: dictionaryOf(CHECKED_ON_USE),
-  logLevel: tuning(CHECKED_ON_USE)
-}, {
-  aliases: {
-    numBrokers: 'brokers', brokerCount: 'brokers', numControllers: 'controllers', controllerCount: 'controllers',
-    dir: 'directory', data: 'directory', dataDir: 'directory', config: 'brokerConfig', configs: 'brokerConfig'
+const CLUSTER_OPTIONS = shape<ClusterOptions>(
+  {
+    controllers: INTEGER,
+    brokers: INTEGER,
+    directory: STRING,
+    topics: listOf(NEW_TOPIC),
+    racks: listOf(STRING),
+    brokerConfig: dictionaryOf(CHECKED_ON_USE),
+    controllerConfig: dictionaryOf(CHECKED_ON_USE),
+    logLevel: tuning(CHECKED_ON_USE)
+  },
+  {
+    aliases: {
+      numBrokers: 'brokers',
+      brokerCount: 'brokers',
+      numControllers: 'controllers',
+      controllerCount: 'controllers',
+      dir: 'directory',
+      data: 'directory',
+      dataDir: 'directory',
+      config: 'brokerConfig',
+      configs: 'brokerConfig'
+    }
   }
-})
+)
 
 /** Throws INVALID_REQUEST. */
 export function checkClusterOptions(options: ClusterOptions): void {

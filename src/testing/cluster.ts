@@ -51,7 +51,11 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   checkClusterOptions(options)
   const stored = options.directory === undefined ? undefined : storedClusterId(options.directory)
   const shape: Shape = {
-    clusterId: stored ?? `test-${systemRandom().id().slice(0, 12)}`, options, nodes: [], used: true }
+    clusterId: stored ?? `test-${systemRandom().id().slice(0, 12)}`,
+    options,
+    nodes: [],
+    used: true
+  }
   for (let id = 1; id <= (options.controllers ?? 3); id++) shape.nodes.push(new TestNode('controller', id, shape))
   for (let id = 1; id <= (options.brokers ?? 3); id++) shape.nodes.push(new TestNode('broker', id, shape))
   const forget = remindToClose(() => {
@@ -91,10 +95,16 @@ class RunningCluster implements Cluster {
     return (this.brokers.length > 0 ? this.brokers : this.controllers).map(({ address }) => address)
   }
 
-  get kafkaBootstrap(): readonly string[] { return this.brokers.map(({ kafkaAddress }) => kafkaAddress) }
+  get kafkaBootstrap(): readonly string[] {
+    return this.brokers.map(({ kafkaAddress }) => kafkaAddress)
+  }
 
-  broker(id: number): TestNode { return find(this.brokers, id) }
-  controller(id: number): TestNode { return find(this.controllers, id) }
+  broker(id: number): TestNode {
+    return find(this.brokers, id)
+  }
+  controller(id: number): TestNode {
+    return find(this.controllers, id)
+  }
 
   async connect(): Promise<Weir> {
     const weir = await connect({ bootstrap: this.bootstrap })
@@ -109,8 +119,10 @@ class RunningCluster implements Cluster {
     await this.#until(`${topic}-${partition} has a leader`, async (weir) => {
       const { partitions } = await weir.admin.describeTopic(topic)
       if (partitions[partition] === undefined) {
-        throw weirError('UNKNOWN_TOPIC_OR_PARTITION',
-          `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`)
+        throw weirError(
+          'UNKNOWN_TOPIC_OR_PARTITION',
+          `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`
+        )
       }
       leader = partitions[partition].leader
       return leader !== -1
@@ -137,10 +149,12 @@ class RunningCluster implements Cluster {
   async createTopics(topics: readonly NewTopic[]): Promise<void> {
     if (topics.length === 0) return
     const weir = await this.connect()
-    await Promise.all(topics.map(async (topic) => {
-      await weir.admin.createTopic({ ...topic, ifNotExists: true })
-      await weir.admin.waitForTopic(topic.name, READY_TIMEOUT_MS)
-    }))
+    await Promise.all(
+      topics.map(async (topic) => {
+        await weir.admin.createTopic({ ...topic, ifNotExists: true })
+        await weir.admin.waitForTopic(topic.name, READY_TIMEOUT_MS)
+      })
+    )
     await weir.close()
   }
 
@@ -159,8 +173,11 @@ class RunningCluster implements Cluster {
       }
       if (clock.monotonicMs() > startedMs + READY_TIMEOUT_MS) {
         const states = [...this.controllers, ...this.brokers].map((node) => `${node.kind} ${node.id} ${node.detail}`)
-        throw weirError('REQUEST_TIMED_OUT', `after ${READY_TIMEOUT_MS} ms it is not so that ${what}: `
-          + states.join(', '), "start the cluster with logLevel: 'info' to see why")
+        throw weirError(
+          'REQUEST_TIMED_OUT',
+          `after ${READY_TIMEOUT_MS} ms it is not so that ${what}: ` + states.join(', '),
+          "start the cluster with logLevel: 'info' to see why"
+        )
       }
       await sleep(timers, POLL_MS)
     }
@@ -169,7 +186,8 @@ class RunningCluster implements Cluster {
   /** The cluster's own client. A connection that failed is tried anew the next time. */
   #client(): Promise<Weir> {
     this.#own ??= connect({
-      bootstrap: [...this.controllers, ...this.brokers].map(({ address }) => address), timeoutMs: CALL_TIMEOUT_MS
+      bootstrap: [...this.controllers, ...this.brokers].map(({ address }) => address),
+      timeoutMs: CALL_TIMEOUT_MS
     }).catch((error: unknown) => {
       this.#own = undefined
       throw error
@@ -190,7 +208,9 @@ class RunningCluster implements Cluster {
     await this.#ports.release()
   }
 
-  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
 }
 
 function find(nodes: readonly TestNode[], id: number): TestNode {

@@ -12,10 +12,28 @@ class Directory {
 }
 type Entry = MemoryFile | Directory
 
-export type DiskOperation = 'open' | 'create' | 'list' | 'exists' | 'identityOf' | 'makeDir' | 'rename' | 'remove'
-  | 'syncDir' | 'space' | 'lock' | 'read' | 'write' | 'sync' | 'truncate'
+export type DiskOperation =
+  | 'open'
+  | 'create'
+  | 'list'
+  | 'exists'
+  | 'identityOf'
+  | 'makeDir'
+  | 'rename'
+  | 'remove'
+  | 'syncDir'
+  | 'space'
+  | 'lock'
+  | 'read'
+  | 'write'
+  | 'sync'
+  | 'truncate'
 
-interface Fault { readonly op: DiskOperation; readonly path: RegExp; readonly code: string }
+interface Fault {
+  readonly op: DiskOperation
+  readonly path: RegExp
+  readonly code: string
+}
 
 /** A file as `view` shows it. */
 export interface FileView {
@@ -43,7 +61,11 @@ export class MemoryDisk implements Disk {
   #life = 0
 
   constructor(options: MemoryDiskOptions = {}) {
-    this.#defer = options.defer ?? ((done) => { setImmediate(done) })
+    this.#defer =
+      options.defer ??
+      ((done) => {
+        setImmediate(done)
+      })
   }
 
   // ---- the port -----------------------------------------------------------------------------------------
@@ -132,7 +154,9 @@ export class MemoryDisk implements Disk {
     const directory = this.#directory(dir, 'sync directory')
     const entries = new Map(directory.live)
     const life = this.#life
-    await this.#later(() => { if (life === this.#life) directory.durable = entries })
+    await this.#later(() => {
+      if (life === this.#life) directory.durable = entries
+    })
   }
 
   space(dir: string): Promise<DiskSpace> {
@@ -143,7 +167,9 @@ export class MemoryDisk implements Disk {
     })
   }
 
-  openFilesMax(): number { return this.#openFilesMax }
+  openFilesMax(): number {
+    return this.#openFilesMax
+  }
 
   lock(path: string): Promise<DiskLock> {
     return promised(() => {
@@ -182,19 +208,27 @@ export class MemoryDisk implements Disk {
   }
 
   /** The next `op` on a path that `path` matches fails with `code` (EIO, ENOSPC …), once. Calls add up. */
-  failNext(op: DiskOperation, path: RegExp, code: string): void { this.#faults.push({ op, path, code }) }
+  failNext(op: DiskOperation, path: RegExp, code: string): void {
+    this.#faults.push({ op, path, code })
+  }
 
   /** From now on writes fail with ENOSPC, after what still fits, rather than let all files exceed `bytes`. */
-  setCapacity(bytes: number): void { this.#capacity = bytes }
+  setCapacity(bytes: number): void {
+    this.#capacity = bytes
+  }
 
   /** Sets the result of `openFilesMax`. The limit is not enforced. */
-  setOpenFilesMax(files: number): void { this.#openFilesMax = files }
+  setOpenFilesMax(files: number): void {
+    this.#openFilesMax = files
+  }
 
   /** All files, sorted by path. */
   view(): readonly FileView[] {
     const files: FileView[] = []
-    walk(this.#root, '', true, (path, file, durable) => { files.push({ path, size: file.size, durable }) })
-    return files.sort((a, b) => a.path < b.path ? -1 : 1)
+    walk(this.#root, '', true, (path, file, durable) => {
+      files.push({ path, size: file.size, durable })
+    })
+    return files.sort((a, b) => (a.path < b.path ? -1 : 1))
   }
 
   /** The content of a file now; throws DiskError ENOENT. */
@@ -253,13 +287,19 @@ export class MemoryDisk implements Disk {
       sync: async () => {
         enter('sync')
         const mark = file.mark()
-        await this.#later(() => { if (life === this.#life) file.settle(mark) })
+        await this.#later(() => {
+          if (life === this.#life) file.settle(mark)
+        })
       },
-      truncate: (size) => promised(() => {
-        enter('truncate')
-        file.truncate(size)
-      }),
-      close: () => promised(() => { closed = true })
+      truncate: (size) =>
+        promised(() => {
+          enter('truncate')
+          file.truncate(size)
+        }),
+      close: () =>
+        promised(() => {
+          closed = true
+        })
     }
   }
 
@@ -278,7 +318,9 @@ export class MemoryDisk implements Disk {
 
   #used(): number {
     let bytes = 0
-    walk(this.#root, '', true, (_path, file) => { bytes += file.size })
+    walk(this.#root, '', true, (_path, file) => {
+      bytes += file.size
+    })
     return bytes
   }
 
@@ -329,7 +371,9 @@ export class MemoryDisk implements Disk {
   }
 }
 
-function parts(path: string): string[] { return path.split('/').filter((name) => name !== '' && name !== '.') }
+function parts(path: string): string[] {
+  return path.split('/').filter((name) => name !== '' && name !== '.')
+}
 
 function losePowerIn(directory: Directory): void {
   directory.live.clear()
@@ -340,8 +384,12 @@ function losePowerIn(directory: Directory): void {
   }
 }
 
-function walk(directory: Directory, prefix: string, durable: boolean,
-  visit: (path: string, file: MemoryFile, durable: boolean) => void): void {
+function walk(
+  directory: Directory,
+  prefix: string,
+  durable: boolean,
+  visit: (path: string, file: MemoryFile, durable: boolean) => void
+): void {
   for (const [name, entry] of directory.live) {
     const path = `${prefix}/${name}`
     const kept = durable && directory.durable.get(name) === entry

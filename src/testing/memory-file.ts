@@ -20,14 +20,18 @@ export class MemoryFile {
   #settled = 0
   #lastMark = 0
 
-  get size(): number { return this.#size }
+  get size(): number {
+    return this.#size
+  }
   /** Every byte, and the length, would survive a power loss. */
-  get isDurable(): boolean { return this.#undo.length === 0 }
+  get isDurable(): boolean {
+    return this.#undo.length === 0
+  }
 
   /** Bytes read: fewer than `into.length` at end of file only. */
   read(into: Uint8Array, position: number): number {
     const length = Math.max(0, Math.min(into.length, this.#size - position))
-    for (let done = 0; done < length;) {
+    for (let done = 0; done < length; ) {
       const at = (position + done) % CHUNK_BYTES
       const chunk = this.#chunks[Math.floor((position + done) / CHUNK_BYTES)]!
       const part = chunk.subarray(at, at + length - done)
@@ -94,7 +98,7 @@ export class MemoryFile {
 
   #put(bytes: Uint8Array, position: number): void {
     if (position + bytes.length > this.#size) this.#resize(position + bytes.length)
-    for (let done = 0; done < bytes.length;) {
+    for (let done = 0; done < bytes.length; ) {
       const at = (position + done) % CHUNK_BYTES
       const chunk = this.#chunks[Math.floor((position + done) / CHUNK_BYTES)]!
       const part = bytes.subarray(done, done + chunk.length - at)

@@ -34,14 +34,17 @@ export interface MemoryStoresOptions {
 export function memoryStores({ defer = setImmediate }: MemoryStoresOptions = {}): MemoryStores {
   const stores = new Map<string, Content>()
   return {
-    open: (path) => promised(() => {
-      const content = stores.get(path) ?? new Content()
-      stores.set(path, content)
-      if (content.handle !== undefined) throw failure('EBUSY', path, 'open the store: it is open already')
-      if (content.isFull) throw failure('ENOSPC', path, 'open the store')
-      return new MemoryStore(content, path, defer)
-    }),
-    losePower: (path) => { stores.get(path)?.losePower() },
+    open: (path) =>
+      promised(() => {
+        const content = stores.get(path) ?? new Content()
+        stores.set(path, content)
+        if (content.handle !== undefined) throw failure('EBUSY', path, 'open the store: it is open already')
+        if (content.isFull) throw failure('ENOSPC', path, 'open the store')
+        return new MemoryStore(content, path, defer)
+      }),
+    losePower: (path) => {
+      stores.get(path)?.losePower()
+    },
     wipe: (path) => {
       const content = stores.get(path)
       if (content !== undefined) content.handle = undefined
@@ -54,7 +57,9 @@ export function memoryStores({ defer = setImmediate }: MemoryStoresOptions = {})
     durable: (path, key) => stores.get(path)?.durable(key),
     copy: (path) => {
       const entries = stores.get(path)?.copy() ?? []
-      return () => { stores.set(path, new Content(entries)) }
+      return () => {
+        stores.set(path, new Content(entries))
+      }
     },
     failNextWrite: (path, code) => {
       const content = stores.get(path) ?? new Content()
@@ -69,7 +74,10 @@ export function memoryStores({ defer = setImmediate }: MemoryStoresOptions = {})
   }
 }
 
-interface Undo { readonly key: Uint8Array; readonly old: Uint8Array | undefined }
+interface Undo {
+  readonly key: Uint8Array
+  readonly old: Uint8Array | undefined
+}
 
 /** The content of one store: entries sorted by key, and how to undo the changes that are not durable. */
 class Content {
@@ -81,9 +89,13 @@ class Content {
   /** Changes made durable so far. */
   #settled = 0
 
-  constructor(entries: readonly KvEntry[] = []) { this.#entries = [...entries] }
+  constructor(entries: readonly KvEntry[] = []) {
+    this.#entries = [...entries]
+  }
 
-  copy(): readonly KvEntry[] { return [...this.#entries] }
+  copy(): readonly KvEntry[] {
+    return [...this.#entries]
+  }
 
   durable(key: Uint8Array): Uint8Array | undefined {
     const changed = this.#undo.find((undo) => compare(undo.key, key) === 0)
@@ -108,7 +120,9 @@ class Content {
     return this.#entries.slice(first, Math.min(this.#firstNotBelow(to), first + limit))
   }
 
-  mark(): number { return this.#settled + this.#undo.length }
+  mark(): number {
+    return this.#settled + this.#undo.length
+  }
 
   settle(mark: number): void {
     if (mark <= this.#settled) return
@@ -176,7 +190,9 @@ class MemoryStore implements KeyValueStore {
     content.apply(batch)
     if (durability === 'lazy') return
     const mark = content.mark()
-    await new Promise<void>((resolve) => { this.#defer(resolve) })
+    await new Promise<void>((resolve) => {
+      this.#defer(resolve)
+    })
     // After a kill or a power loss in the meantime the batch must not become durable.
     if (content.handle === this) content.settle(mark)
   }
@@ -190,7 +206,9 @@ class MemoryStore implements KeyValueStore {
   }
 
   /** Always undefined: `wipe` closes the handle instead. */
-  lostFile(): Promise<undefined> { return Promise.resolve(undefined) }
+  lostFile(): Promise<undefined> {
+    return Promise.resolve(undefined)
+  }
 
   close(): Promise<void> {
     if (this.#content.handle === this) this.#content.handle = undefined
@@ -203,7 +221,9 @@ class MemoryStore implements KeyValueStore {
 }
 
 /** Unsigned, byte by byte; a prefix comes first. */
-function compare(a: Uint8Array, b: Uint8Array): number { return Buffer.compare(a, b) }
+function compare(a: Uint8Array, b: Uint8Array): number {
+  return Buffer.compare(a, b)
+}
 
 function failure(code: string, path: string, tried: string): DiskError {
   return new DiskError(code, path, `${path}: cannot ${tried}: ${code}`)

@@ -5,9 +5,24 @@
 import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import {
-  DiskError, NetworkError, type Caller, type Connection, type ConnectionHandlers, type Disk, type DiskFile,
-  type ForwardedCaller, type Handler, type KeyValueStore, type Listener, type MessageStream, type Method, type Network,
-  type Peer, type Ports, type Tcp, type Timer
+  DiskError,
+  NetworkError,
+  type Caller,
+  type Connection,
+  type ConnectionHandlers,
+  type Disk,
+  type DiskFile,
+  type ForwardedCaller,
+  type Handler,
+  type KeyValueStore,
+  type Listener,
+  type MessageStream,
+  type Method,
+  type Network,
+  type Peer,
+  type Ports,
+  type Tcp,
+  type Timer
 } from '../ports.ts'
 
 export interface NodeControl {
@@ -36,15 +51,23 @@ class FaultState {
   guard<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       promise.then(
-        (value) => { if (!this.crashed) resolve(value) },
-        (error: unknown) => { if (!this.crashed) reject(error) })
+        (value) => {
+          if (!this.crashed) resolve(value)
+        },
+        (error: unknown) => {
+          if (!this.crashed) reject(error)
+        }
+      )
     })
   }
 }
 
 /** `onUse` is called with everything that a client asks of the node. */
 export function nodePorts(
-  base: Ports, onDeath: (reason: string, cause?: unknown) => void, onUse: () => void): NodeControl {
+  base: Ports,
+  onDeath: (reason: string, cause?: unknown) => void,
+  onUse: () => void
+): NodeControl {
   const faults = new FaultState(onUse)
   const timers = new Set<Timer>()
   const ports: Ports = {
@@ -62,7 +85,11 @@ export function nodePorts(
       cancel: (timer) => {
         if (timers.delete(timer)) base.timers.cancel(timer)
       },
-      soon: (run) => { base.timers.soon(() => { if (!faults.crashed) run() }) }
+      soon: (run) => {
+        base.timers.soon(() => {
+          if (!faults.crashed) run()
+        })
+      }
     },
     disk: guardedDisk(base.disk, faults),
     openKeyValueStore: async (path) => guardedStore(await faults.guard(base.openKeyValueStore(path)), faults),
@@ -78,10 +105,16 @@ export function nodePorts(
       faults.crashed = true
       for (const timer of timers) base.timers.cancel(timer)
       timers.clear()
-      await Promise.all([...faults.onCrash].map(async (release) => { await release() }))
+      await Promise.all(
+        [...faults.onCrash].map(async (release) => {
+          await release()
+        })
+      )
       faults.onCrash.clear()
     },
-    isolate: () => { faults.isolated = true },
+    isolate: () => {
+      faults.isolated = true
+    },
     heal: () => {
       faults.isolated = false
       for (const reset of [...faults.onHeal]) reset()
@@ -106,9 +139,12 @@ function guardedDisk(disk: Disk, faults: FaultState): Disk {
     list: (dir) => guard(disk.list(dir)),
     exists: (path) => guard(disk.exists(path)),
     identityOf: (path) => guard(disk.identityOf(path)),
-    ...disk.modifiedMs === undefined ? {} : {
-      modifiedMs: (path) => guard(disk.modifiedMs!(path)),
-      setModifiedMs: (path, ms) => guard(disk.setModifiedMs!(path, ms)) },
+    ...(disk.modifiedMs === undefined
+      ? {}
+      : {
+          modifiedMs: (path) => guard(disk.modifiedMs!(path)),
+          setModifiedMs: (path, ms) => guard(disk.setModifiedMs!(path, ms))
+        }),
     makeDir: (dir) => guard(disk.makeDir(dir)),
     rename: (from, to) => guard(disk.rename(from, to)),
     remove: (path) => guard(disk.remove(path)),
@@ -180,7 +216,8 @@ function guardedTcp(tcp: Tcp, faults: FaultState): Tcp {
   return {
     listen: async (address, accept, protection) => {
       const listener = await faults.guard(
-        tcp.listen(address, (connection) => guardedConnection(connection, accept, faults), protection))
+        tcp.listen(address, (connection) => guardedConnection(connection, accept, faults), protection)
+      )
       const close = () => listener.close()
       faults.onCrash.add(close)
       return {
@@ -195,9 +232,13 @@ function guardedTcp(tcp: Tcp, faults: FaultState): Tcp {
 }
 
 function guardedConnection(
-  connection: Connection, accept: (connection: Connection) => ConnectionHandlers, faults: FaultState
+  connection: Connection,
+  accept: (connection: Connection) => ConnectionHandlers,
+  faults: FaultState
 ): ConnectionHandlers {
-  const reset = () => { connection.destroy() }
+  const reset = () => {
+    connection.destroy()
+  }
   const live = () => {
     if (faults.isolated) faults.onHeal.add(reset)
     return !faults.crashed && !faults.isolated
@@ -205,14 +246,18 @@ function guardedConnection(
   const handlers = accept({
     ...connection,
     write: (parts, whenSent) => !live() || connection.write(parts, whenSent),
-    end: () => { if (live()) connection.end() }
+    end: () => {
+      if (live()) connection.end()
+    }
   })
   return {
     data: (bytes) => {
       faults.onUse()
       if (live()) handlers.data(bytes)
     },
-    drain: () => { if (live()) handlers.drain() },
+    drain: () => {
+      if (live()) handlers.drain()
+    },
     close: () => {
       faults.onHeal.delete(reset)
       if (!faults.crashed) handlers.close()
@@ -226,12 +271,18 @@ function guardedNetwork(network: Network, faults: FaultState): Network {
   return {
     listen: async (address, handlers) => {
       const listener = await faults.guard(
-        network.listen(address, handlers.map((handler) => guardedHandler(handler, faults))))
+        network.listen(
+          address,
+          handlers.map((handler) => guardedHandler(handler, faults))
+        )
+      )
       const close = () => listener.close(0)
       faults.onCrash.add(close)
       const wrapped: Listener = {
         address: listener.address,
-        setServing: (serving) => { listener.setServing(serving) },
+        setServing: (serving) => {
+          listener.setServing(serving)
+        },
         close: (graceMs) => {
           faults.onCrash.delete(close)
           return faults.guard(listener.close(graceMs))
@@ -244,12 +295,13 @@ function guardedNetwork(network: Network, faults: FaultState): Network {
 }
 
 function guardedPeer(peer: Peer, faults: FaultState): Peer {
-  const close = () => { peer.close() }
+  const close = () => {
+    peer.close()
+  }
   faults.onCrash.add(close)
   return {
     address: peer.address,
-    call: async <Req, Res>(
-      method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller) => {
+    call: async <Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller) => {
       if (faults.isolated) return unanswered<Res>(faults, timeoutMs)
       const response = await faults.guard(peer.call(method, request, timeoutMs, forwarded))
       return faults.isolated ? unanswered<Res>(faults, timeoutMs) : response
@@ -271,9 +323,15 @@ function unanswered<T>(faults: FaultState, timeoutMs: number): Promise<T> {
       faults.onCrash.delete(stop)
       if (!faults.crashed) reject(new NetworkError(code, `isolated: ${code}`))
     }
-    const timer = setTimeout(() => { end('TIMEOUT') }, timeoutMs)
-    const reset = () => { end('UNAVAILABLE') }
-    const stop = () => { clearTimeout(timer) }
+    const timer = setTimeout(() => {
+      end('TIMEOUT')
+    }, timeoutMs)
+    const reset = () => {
+      end('UNAVAILABLE')
+    }
+    const stop = () => {
+      clearTimeout(timer)
+    }
     faults.onHeal.add(reset)
     faults.onCrash.add(stop)
   })
@@ -309,9 +367,14 @@ async function lostResponse(faults: FaultState, caller: Caller): Promise<never> 
 }
 
 function guardedStream<Out, In>(
-  inner: MessageStream<Out, In>, faults: FaultState, onMessage: () => void = noop): MessageStream<Out, In> {
+  inner: MessageStream<Out, In>,
+  faults: FaultState,
+  onMessage: () => void = noop
+): MessageStream<Out, In> {
   // A stream that lost a message must not continue after the isolation, so it is reset.
-  const reset = () => { inner.destroy('the network was cut') }
+  const reset = () => {
+    inner.destroy('the network was cut')
+  }
   const cut = () => {
     if (!faults.isolated) return false
     faults.onHeal.add(reset)
@@ -322,9 +385,15 @@ function guardedStream<Out, In>(
     end: () => {
       if (!faults.crashed && !cut()) inner.end()
     },
-    destroy: (reason) => { inner.destroy(reason) },
-    pause: () => { inner.pause() },
-    resume: () => { inner.resume() },
+    destroy: (reason) => {
+      inner.destroy(reason)
+    },
+    pause: () => {
+      inner.pause()
+    },
+    resume: () => {
+      inner.resume()
+    },
     handle: (handlers) => {
       const live = () => !faults.crashed && !cut()
       inner.handle({
@@ -333,8 +402,12 @@ function guardedStream<Out, In>(
           onMessage()
           if (live()) handlers.message(message)
         },
-        drain: () => { if (live()) handlers.drain?.() },
-        end: () => { if (live()) handlers.end?.() },
+        drain: () => {
+          if (live()) handlers.drain?.()
+        },
+        end: () => {
+          if (live()) handlers.end?.()
+        },
         close: (error) => {
           faults.onHeal.delete(reset)
           if (!faults.crashed) handlers.close(error)

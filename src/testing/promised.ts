@@ -2,5 +2,7 @@
 
 /** Runs `work` now and resolves with its result; an exception becomes a rejection. */
 export function promised<T>(work: () => T): Promise<T> {
-  return new Promise((resolve) => { resolve(work()) })
+  return new Promise((resolve) => {
+    resolve(work())
+  })
 }

@@ -15,9 +15,13 @@ export function remindToClose(takeUse: () => boolean, idleMs = IDLE_MS): () => v
   const timer = setInterval(() => {
     if (takeUse()) return
     clearInterval(timer)
-    writeError(`weir: a test cluster is idle and keeps this process alive until its close() is called; `
-      + `startCluster was called ${caller}\n`)
+    writeError(
+      `weir: a test cluster is idle and keeps this process alive until its close() is called; ` +
+        `startCluster was called ${caller}\n`
+    )
   }, idleMs)
   timer.unref()
-  return () => { clearInterval(timer) }
+  return () => {
+    clearInterval(timer)
+  }
 }

@@ -8,7 +8,8 @@ import { IDENTITY_FILE, parseProperties } from '../storage/properties.ts'
 /** The cluster.id in the data of any node below `directory`; undefined when there is none. */
 export function storedClusterId(directory: string): string | undefined {
   if (!existsSync(directory)) return undefined
-  const files = readdirSync(directory).map((node) => join(directory, node, IDENTITY_FILE)).filter(existsSync)
-  return files.flatMap((file) => parseProperties(readFileSync(file, 'utf8')))
-    .find(([key]) => key === 'cluster.id')?.[1]
+  const files = readdirSync(directory)
+    .map((node) => join(directory, node, IDENTITY_FILE))
+    .filter(existsSync)
+  return files.flatMap((file) => parseProperties(readFileSync(file, 'utf8'))).find(([key]) => key === 'cluster.id')?.[1]
 }

@@ -77,10 +77,14 @@ export class TestNode {
     this.#data = root === undefined ? memoryData(`${this.directory}/meta`) : DISK_DATA
   }
 
-  get state(): NodeState { return this.#state }
+  get state(): NodeState {
+    return this.#state
+  }
 
   /** The node's disk. Only read it while the node runs. */
-  get disk(): Disk { return this.#data.disk }
+  get disk(): Disk {
+    return this.#data.disk
+  }
 
   /** A broker that serves, or a running controller. */
   get isActive(): boolean {
@@ -103,21 +107,37 @@ export class TestNode {
     if (this.#shape.options.directory !== undefined) mkdirSync(this.directory, { recursive: true })
     this.#state = 'running'
     const logger = createLogger({
-      level: this.#shape.options.logLevel ?? 'silent', destination: { write: writeError } })
+      level: this.#shape.options.logLevel ?? 'silent',
+      destination: { write: writeError }
+    })
     const clock = systemClock()
     const tls = nodeTls(program.config, { clock, logger })
     const metrics = createMetrics()
     const onInternalError = internalErrorReporter({ clock, logger, metrics }, readEnv())
-    const control = nodePorts({
-      clock, timers: systemTimers(), random: systemRandom(), disk: this.#data.disk,
-      openKeyValueStore: this.#data.openKeyValueStore, metrics, onInternalError,
-      network: grpcNetwork({ ...listenerLimits(program.config, { clock, logger }), tls, onInternalError }),
-      tcp: systemTcp(tls?.accept), logger,
-      die: () => { /* nodePorts calls the one below */ }
-    }, (reason, cause) => {
-      this.#failure = `${reason}${cause instanceof Error ? `: ${cause.message}` : ''}`
-      void this.kill()
-    }, () => { this.#shape.used = true })
+    const control = nodePorts(
+      {
+        clock,
+        timers: systemTimers(),
+        random: systemRandom(),
+        disk: this.#data.disk,
+        openKeyValueStore: this.#data.openKeyValueStore,
+        metrics,
+        onInternalError,
+        network: grpcNetwork({ ...listenerLimits(program.config, { clock, logger }), tls, onInternalError }),
+        tcp: systemTcp(tls?.accept),
+        logger,
+        die: () => {
+          /* nodePorts calls the one below */
+        }
+      },
+      (reason, cause) => {
+        this.#failure = `${reason}${cause instanceof Error ? `: ${cause.message}` : ''}`
+        void this.kill()
+      },
+      () => {
+        this.#shape.used = true
+      }
+    )
     try {
       this.#run = { control, server: await program.start(control.ports) }
     } catch (error) {
@@ -135,13 +155,22 @@ export class TestNode {
     const { clusterId, nodes, options } = this.#shape
     const controllers = nodes.filter(({ kind }) => kind === 'controller')
     const flags = {
-      'node.id': String(this.id), 'cluster.id': clusterId, 'listen': this.address, 'data.dir': this.directory,
-      'controllers': controllers.map(({ id, address }) => `${id}@${address}`).join(',') }
+      'node.id': String(this.id),
+      'cluster.id': clusterId,
+      listen: this.address,
+      'data.dir': this.directory,
+      controllers: controllers.map(({ id, address }) => `${id}@${address}`).join(',')
+    }
     if (this.kind === 'broker') {
       const config = loadConfig(BROKER_KEYS, 'broker', {
         flags: {
-          ...flags, 'kafka.listen': this.kafkaAddress, 'rack': options.racks?.[this.id - 1] ?? '',
-          ...LOCAL_GROUPS, ...options.brokerConfig } })
+          ...flags,
+          'kafka.listen': this.kafkaAddress,
+          rack: options.racks?.[this.id - 1] ?? '',
+          ...LOCAL_GROUPS,
+          ...options.brokerConfig
+        }
+      })
       return { config, start: (ports) => startBroker(config, ports, { findLocalHost }) }
     }
     const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags: { ...flags, ...options.controllerConfig } })
@@ -183,15 +212,20 @@ export class TestNode {
   }
 
   /** Cuts it off every other node and client, silently, until `heal`. */
-  isolate(): void { this.#run?.control.isolate() }
-  heal(): void { this.#run?.control.heal() }
+  isolate(): void {
+    this.#run?.control.isolate()
+  }
+  heal(): void {
+    this.#run?.control.heal()
+  }
 }
 
 function memoryData(storePath: string): Data {
   const disk = new MemoryDisk()
   const stores = memoryStores()
   return {
-    disk, openKeyValueStore: stores.open,
+    disk,
+    openKeyValueStore: stores.open,
     losePower: () => {
       disk.losePower()
       stores.losePower(storePath)

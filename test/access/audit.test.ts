@@ -22,8 +22,8 @@ describe('the audit log', () => {
   let time: FakeTime
   let logger: FakeLogger
   let audit: Audit
-  const linesOf = (outcome: string) => (
-    logger.lines.map(({ fields }) => fields).filter((one) => one?.['audit'] === outcome))
+  const linesOf = (outcome: string) =>
+    logger.lines.map(({ fields }) => fields).filter((one) => one?.['audit'] === outcome)
 
   beforeEach(() => {
     time = new FakeTime()
@@ -35,9 +35,16 @@ describe('the audit log', () => {
     const set = [{ mechanism: 'M', salt: Buffer.from('hush') }]
     audit.record(alice, { ...change, request: { remove: [], set, partition: 0 } })
     audit.record(NODE, change)
-    expect(logger.lines.map(({ fields }) => fields)).to.deep.equal([{
-      audit: 'changed', user: 'User:alice', from: '10.0.0.1', method: 'AlterUsers', resource: 'USER:bob',
-      request: '{"set":[{"mechanism":"M"}],"partition":0}' }])
+    expect(logger.lines.map(({ fields }) => fields)).to.deep.equal([
+      {
+        audit: 'changed',
+        user: 'User:alice',
+        from: '10.0.0.1',
+        method: 'AlterUsers',
+        resource: 'USER:bob',
+        request: '{"set":[{"mechanism":"M"}],"partition":0}'
+      }
+    ])
     expect(logger.texts('info')).to.deep.equal(['audit'])
   })
 
@@ -49,8 +56,9 @@ describe('the audit log', () => {
       audit.record(alice, change)
     }
     for (let count = 0; count < 500; count++) logEach()
-    expect(['refused', 'failed', 'unknown', 'changed'].map((outcome) => linesOf(outcome).length))
-      .to.deep.equal([100, 100, 500, 500])
+    expect(['refused', 'failed', 'unknown', 'changed'].map((outcome) => linesOf(outcome).length)).to.deep.equal([
+      100, 100, 500, 500
+    ])
     expect(logger.texts('warn')).to.have.length(700)
     await time.advance(10_000)
     audit.loginRefused(alice, 'wrong password')
@@ -69,9 +77,16 @@ describe('the audit log', () => {
   it('goes through a huge rejected request over several turns, and counts all of it', async () => {
     const controller = { latestImage: EMPTY_IMAGE, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
     let recorded = 0
-    const access = { ...openAccess(audit), audit: () => { recorded++ } }
+    const access = {
+      ...openAccess(audit),
+      audit: () => {
+        recorded++
+      }
+    }
     const handle = new AdminAudit(controller as unknown as ActiveController, access, time).audited(
-      methods.admin.deleteTopics.path, () => Promise.reject(new WeirError(fault('INVALID_REQUEST', 'too many'))))
+      methods.admin.deleteTopics.path,
+      () => Promise.reject(new WeirError(fault('INVALID_REQUEST', 'too many')))
+    )
     const handled = handle({ names: new Array<string>(20_000).fill('a') }, { principal: alice } as Caller).catch(noop)
     await new Promise(setImmediate)
     expect(recorded).to.be.within(1, 1_000)
@@ -85,7 +100,9 @@ describe('the audit log', () => {
       const latestImage = { ...EMPTY_IMAGE, requests: new Map(hasRequest ? [['r', {}]] : []) }
       const controller = { latestImage, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
       const handle = new AdminAudit(controller as unknown as ActiveController, openAccess(audit), time).audited(
-        methods.admin.drainBroker.path, () => (error === undefined ? Promise.resolve({}) : Promise.reject(error)))
+        methods.admin.drainBroker.path,
+        () => (error === undefined ? Promise.resolve({}) : Promise.reject(error))
+      )
       return () => handle({ id: 1, requestId: 'r' }, { principal: alice } as Caller).catch(noop)
     }
     await drainOn(false, new WeirError(lost))()
@@ -93,7 +110,9 @@ describe('the audit log', () => {
     const drainOnNext = drainOn(true)
     await drainOnNext()
     await drainOnNext()
-    expect(logger.lines.map(({ fields }) => [fields?.['audit'], fields?.['repeated']]))
-      .to.deep.equal([['unknown', undefined], ['changed', true]])
+    expect(logger.lines.map(({ fields }) => [fields?.['audit'], fields?.['repeated']])).to.deep.equal([
+      ['unknown', undefined],
+      ['changed', true]
+    ])
   })
 })

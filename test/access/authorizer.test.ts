@@ -15,18 +15,36 @@ describe('an authorizer', () => {
   let authorizer: Authorizer
 
   function set(...given: readonly Partial<Acl>[]): void {
-    acls = new Map(given.map((one) => {
-      const acl: Acl = {
-        resourceType: 'TOPIC', resourceName: 'orders', patternType: 'LITERAL', principal: 'User:alice', host: '*',
-        operation: 'READ', permission: 'ALLOW', ...one }
-      return [aclKey(acl), acl]
-    }))
+    acls = new Map(
+      given.map((one) => {
+        const acl: Acl = {
+          resourceType: 'TOPIC',
+          resourceName: 'orders',
+          patternType: 'LITERAL',
+          principal: 'User:alice',
+          host: '*',
+          operation: 'READ',
+          permission: 'ALLOW',
+          ...one
+        }
+        return [aclKey(acl), acl]
+      })
+    )
   }
 
-  const start = (allowsUnnamed = false) => new Authorizer({
-    acls: () => acls, hasMetadata: () => true, superUsers: new Set(['User:root, "the" ✓ admin']), allowsUnnamed,
-    onChange: () => { /* see audit.test.ts */ },
-    onRefused: (who, operation, resource) => { refused.push(`${who.name} ${operation} ${resource}`) } })
+  const start = (allowsUnnamed = false) =>
+    new Authorizer({
+      acls: () => acls,
+      hasMetadata: () => true,
+      superUsers: new Set(['User:root, "the" ✓ admin']),
+      allowsUnnamed,
+      onChange: () => {
+        /* see audit.test.ts */
+      },
+      onRefused: (who, operation, resource) => {
+        refused.push(`${who.name} ${operation} ${resource}`)
+      }
+    })
 
   beforeEach(() => {
     set()
@@ -34,26 +52,34 @@ describe('an authorizer', () => {
     authorizer = start()
   })
 
-  const may = (operation: Acl['operation'], name = 'orders', who = alice) => (
-    authorizer.decide(who, operation, 'TOPIC', name).isAllowed)
+  const may = (operation: Acl['operation'], name = 'orders', who = alice) =>
+    authorizer.decide(who, operation, 'TOPIC', name).isAllowed
 
   it('refuses what no ACL allows, except to super users and nodes', () => {
     expect(may('READ')).to.equal(false)
     expect(may('READ', 'orders', userPrincipal('root, "the" ✓ admin', '::1'))).to.equal(true)
     expect(may('READ', 'orders', NODE)).to.equal(true)
     expect(authorizer.fault(alice, 'fetch', 'orders')).to.deep.include({
-      code: ErrorCode.TOPIC_AUTHORIZATION_FAILED, message: 'user "alice" may not READ topic "orders"' })
+      code: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+      message: 'user "alice" may not READ topic "orders"'
+    })
     expect(refused).to.deep.equal(['alice READ TOPIC:orders'])
   })
 
   it('allows what an ACL names, all names, or a prefix of the name does', () => {
     for (const [acl, other] of [
-      [{}, 'orders2'], [{ resourceName: '*' }, undefined], [{ resourceName: 'ord', patternType: 'PREFIXED' }, 'or'],
-      [{ principal: 'User:*' }, 'x'], [{ operation: 'ALL' }, 'x']] as const) {
+      [{}, 'orders2'],
+      [{ resourceName: '*' }, undefined],
+      [{ resourceName: 'ord', patternType: 'PREFIXED' }, 'or'],
+      [{ principal: 'User:*' }, 'x'],
+      [{ operation: 'ALL' }, 'x']
+    ] as const) {
       set(acl)
       authorizer.refresh()
-      expect([may('READ'), other === undefined ? false : may('READ', other)], JSON.stringify(acl))
-        .to.deep.equal([true, false])
+      expect([may('READ'), other === undefined ? false : may('READ', other)], JSON.stringify(acl)).to.deep.equal([
+        true,
+        false
+      ])
     }
     set({ resourceName: 'a*', patternType: 'LITERAL' })
     authorizer.refresh()
@@ -63,8 +89,7 @@ describe('an authorizer', () => {
   it('takes DENY before ALLOW, and only for what it names', () => {
     set({ operation: 'ALL', resourceName: '*' }, { permission: 'DENY', operation: 'WRITE' })
     authorizer.refresh()
-    expect([may('READ'), may('WRITE'), may('DESCRIBE'), may('WRITE', 'other')])
-      .to.deep.equal([true, false, true, true])
+    expect([may('READ'), may('WRITE'), may('DESCRIBE'), may('WRITE', 'other')]).to.deep.equal([true, false, true, true])
   })
 
   it('implies DESCRIBE with what makes no sense without it', () => {
@@ -80,20 +105,29 @@ describe('an authorizer', () => {
 
   it('matches a host however the ACL spells its address', () => {
     for (const [host, peer] of [
-      ['fd00:0:0:0:0:0:0:100', '[fd00::100]:5'], ['FD00::0100', 'fd00::100'], ['fe80::1', '[fe80::1%eth0]:5'],
-      ['::ffff:10.0.0.1', '10.0.0.1:5'], ['::ffff:a00:1', '[::ffff:10.0.0.1]:5']] as const) {
+      ['fd00:0:0:0:0:0:0:100', '[fd00::100]:5'],
+      ['FD00::0100', 'fd00::100'],
+      ['fe80::1', '[fe80::1%eth0]:5'],
+      ['::ffff:10.0.0.1', '10.0.0.1:5'],
+      ['::ffff:a00:1', '[::ffff:10.0.0.1]:5']
+    ] as const) {
       set({ host })
       authorizer.refresh()
-      expect([peer, '[fd00::101]:5'].map((from) => may('READ', 'orders', userPrincipal('alice', from))), host)
-        .to.deep.equal([true, false])
+      expect(
+        [peer, '[fd00::101]:5'].map((from) => may('READ', 'orders', userPrincipal('alice', from))),
+        host
+      ).to.deep.equal([true, false])
     }
   })
 
   it('knows from where somebody sends', () => {
     set({ host: '10.0.0.1' })
     authorizer.refresh()
-    expect(['10.0.0.1:5000', '::ffff:10.0.0.1', '10.0.0.2', '[10::1]:5'].map((peer) => (
-      may('READ', 'orders', userPrincipal('alice', peer))))).to.deep.equal([true, true, false, false])
+    expect(
+      ['10.0.0.1:5000', '::ffff:10.0.0.1', '10.0.0.2', '[10::1]:5'].map((peer) =>
+        may('READ', 'orders', userPrincipal('alice', peer))
+      )
+    ).to.deep.equal([true, true, false, false])
     expect(['[fe80::1]:5', 'fe80::1', '1.2.3.4'].map(hostOf)).to.deep.equal(['fe80::1', 'fe80::1', '1.2.3.4'])
   })
 
@@ -114,7 +148,9 @@ describe('an authorizer', () => {
 
   it('tells others when ACLs change, and forgets what it remembered', () => {
     let changes = 0
-    const unwatch = authorizer.watch(() => { changes++ })
+    const unwatch = authorizer.watch(() => {
+      changes++
+    })
     expect(authorizer.may(alice, 'fetch', 'orders')).to.equal(false)
     set({})
     expect(authorizer.may(alice, 'fetch', 'orders')).to.equal(true)
@@ -124,8 +160,9 @@ describe('an authorizer', () => {
   })
 
   it('tells clients what they may do by the numbers of Kafka', () => {
-    expect(['TOPIC', 'GROUP', 'CLUSTER'].map((type) => OPEN_ACCESS.operations(alice, type as 'TOPIC')))
-      .to.deep.equal([0b1101_1111_1000, 0b1101_0100_1000, 0b1_1111_1010_0000])
+    expect(['TOPIC', 'GROUP', 'CLUSTER'].map((type) => OPEN_ACCESS.operations(alice, type as 'TOPIC'))).to.deep.equal([
+      0b1101_1111_1000, 0b1101_0100_1000, 0b1_1111_1010_0000
+    ])
     set({})
     expect(authorizer.operations(alice, 'TOPIC', 'orders')).to.equal(0b1_0000_1000)
   })
@@ -133,25 +170,39 @@ describe('an authorizer', () => {
 
 describe('an ACL', () => {
   const given = {
-    resourceType: 'TOPIC', resourceName: 'a,"b" ✓', patternType: 'LITERAL', principal: 'User:CN=x, O="y"', host: '*',
-    operation: 'READ', permission: 'ALLOW' }
+    resourceType: 'TOPIC',
+    resourceName: 'a,"b" ✓',
+    patternType: 'LITERAL',
+    principal: 'User:CN=x, O="y"',
+    host: '*',
+    operation: 'READ',
+    permission: 'ALLOW'
+  }
 
   it('is refused with a name that does not exist', () => {
     expect(aclOf(given).ok).to.equal(true)
     for (const wrong of [
-      { resourceType: 'TOPICS' }, { resourceType: '__proto__' }, { patternType: 'MATCH' }, { operation: '' },
-      { permission: 'allow' }, { principal: 'alice' }, { resourceName: '' }, { host: '' },
-      { resourceType: 'CLUSTER' }, { resourceName: 'x'.repeat(2_000) }]) {
+      { resourceType: 'TOPICS' },
+      { resourceType: '__proto__' },
+      { patternType: 'MATCH' },
+      { operation: '' },
+      { permission: 'allow' },
+      { principal: 'alice' },
+      { resourceName: '' },
+      { host: '' },
+      { resourceType: 'CLUSTER' },
+      { resourceName: 'x'.repeat(2_000) }
+    ]) {
       expect(aclOf({ ...given, ...wrong }).ok, JSON.stringify(wrong).slice(0, 100)).to.equal(false)
     }
   })
 
   it('matches a filter by its fields, or all that concern a name', () => {
-    const acl = (resourceName: string, patternType: Acl['patternType'] = 'LITERAL') => (
-      { ...given, resourceName, patternType }) as Acl
+    const acl = (resourceName: string, patternType: Acl['patternType'] = 'LITERAL') =>
+      ({ ...given, resourceName, patternType }) as Acl
     const all = [acl('orders'), acl('*'), acl('ord', 'PREFIXED'), acl('x'), acl('orders2', 'PREFIXED')]
-    const matching = (filter: Parameters<typeof matchesAcl>[0]) => (
-      all.filter((one) => matchesAcl(filter, one)).map(({ resourceName }) => resourceName))
+    const matching = (filter: Parameters<typeof matchesAcl>[0]) =>
+      all.filter((one) => matchesAcl(filter, one)).map(({ resourceName }) => resourceName)
     expect(matching({ resourceName: 'orders', patternType: 'MATCH' })).to.deep.equal(['orders', '*', 'ord'])
     expect(matching({ resourceName: 'orders' })).to.deep.equal(['orders'])
     expect(matching({ patternType: 'PREFIXED' })).to.deep.equal(['ord', 'orders2'])

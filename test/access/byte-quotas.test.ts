@@ -33,10 +33,17 @@ const PARTITIONS = [0, 1, 2, 3]
 const MIB = 2 ** 20
 const FORM_BATCHES = 1
 const IDLE_CONNECTION = {
-  principal: ANONYMOUS, peer: '10.0.0.1', dialled: 'h', pause: noop, resume: noop, end: noop, destroy: noop }
+  principal: ANONYMOUS,
+  peer: '10.0.0.1',
+  dialled: 'h',
+  pause: noop,
+  resume: noop,
+  end: noop,
+  destroy: noop
+}
 
-const batchOf = (bytes: number) => (
-  buildBatch([{ key: null, value: Buffer.alloc(bytes), headers: [], timestamp: 1 }], {}))
+const batchOf = (bytes: number) =>
+  buildBatch([{ key: null, value: Buffer.alloc(bytes), headers: [], timestamp: 1 }], {})
 const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total + one, 0)
 const bytesIn = (results: readonly FetchResult[]) => sum(results.map(({ batches }) => batches.length))
 
@@ -45,61 +52,104 @@ async function startBroker(batchBytes: number) {
   const time = new FakeTime()
   const broker = await start(time, fakeData(time))
   await broker.apply(
-    ...brokers(1), ...topic(TOPIC_ID, 'in', ...PARTITIONS.map(() => [1])), ...topic('2'.repeat(32), 'out', [1]))
+    ...brokers(1),
+    ...topic(TOPIC_ID, 'in', ...PARTITIONS.map(() => [1])),
+    ...topic('2'.repeat(32), 'out', [1])
+  )
   for (const index of PARTITIONS) {
     const { leader } = broker.replicas.partition(TOPIC_ID, index)!
     for (let bytes = 0; bytes < 2e6; bytes += batchBytes) leader!.append(batchOf(batchBytes))
   }
   await time.advance(100)
-  const rates = new Map([['producer_byte_rate', String(RATE)], ['consumer_byte_rate', String(RATE)]])
+  const rates = new Map([
+    ['producer_byte_rate', String(RATE)],
+    ['consumer_byte_rate', String(RATE)]
+  ])
   let limits = new Map([[quotaKey({ user: null }), rates]])
   const needs = {
-    ...broker.ports, quotas: new Quotas(time, () => limits), replicas: broker.replicas, image: broker.image,
-    joinTransaction: () => Promise.resolve(undefined), fetchBytesMax: 8 * MIB, fetchWaitMsMax: 1_000,
-    produceBytesMax: 16 * MIB, controllerId: () => 1, brokerId: 1,
-    sessions: new FetchSessions(time, broker.ports.random) }
+    ...broker.ports,
+    quotas: new Quotas(time, () => limits),
+    replicas: broker.replicas,
+    image: broker.image,
+    joinTransaction: () => Promise.resolve(undefined),
+    fetchBytesMax: 8 * MIB,
+    fetchWaitMsMax: 1_000,
+    produceBytesMax: 16 * MIB,
+    controllerId: () => 1,
+    brokerId: 1,
+    sessions: new FetchSessions(time, broker.ports.random)
+  }
   let accept!: (connection: Connection) => ConnectionHandlers
   const listener = new KafkaListener({
-    ...needs, dispatch: new Dispatch([produceHandler(needs), fetchHandler(needs)], needs), isRevoked: () => false,
+    ...needs,
+    dispatch: new Dispatch([produceHandler(needs), fetchHandler(needs)], needs),
+    isRevoked: () => false,
     limits: {
-      requestBytes: 16 * MIB, saslBytes: 16 * MIB, connections: 1_000, connectionsPerAddress: 1_000, idleMs: 600_000 },
-    tcp: { listen: (address, given) => {
-      accept = given
-      return Promise.resolve({ address, close: () => Promise.resolve() })
-    } } })
+      requestBytes: 16 * MIB,
+      saslBytes: 16 * MIB,
+      connections: 1_000,
+      connectionsPerAddress: 1_000,
+      idleMs: 600_000
+    },
+    tcp: {
+      listen: (address, given) => {
+        accept = given
+        return Promise.resolve({ address, close: () => Promise.resolve() })
+      }
+    }
+  })
   await listener.listen('h:1')
   listener.serve()
   const handlers = dataService(needs)
-  const runOf = (method: unknown) => handlers.find((one) => one.method === method)!.run as
-    (first: unknown, caller: unknown) => unknown
+  const runOf = (method: unknown) =>
+    handlers.find((one) => one.method === method)!.run as (first: unknown, caller: unknown) => unknown
   const caller = { principal: ANONYMOUS, signal: new AbortController().signal, timeoutMs: Infinity }
   return {
-    time, [Symbol.asyncDispose]: broker.stop,
-    removeQuotas: () => { limits = new Map() },
+    time,
+    [Symbol.asyncDispose]: broker.stop,
+    removeQuotas: () => {
+      limits = new Map()
+    },
     written: () => broker.replicas.partition('2'.repeat(32), 0)!.log.logEndOffset * batchBytes,
-    produceRequest: (timeoutMs = 0) => (
-      { acks: 1, timeoutMs, partitions: [{ topic: 'out', partition: 0, batch: batchOf(batchBytes) }] }),
+    produceRequest: (timeoutMs = 0) => ({
+      acks: 1,
+      timeoutMs,
+      partitions: [{ topic: 'out', partition: 0, batch: batchOf(batchBytes) }]
+    }),
     connect: () => connectKafka(accept),
     /** Sends a Produce request for each value of `acks` and disconnects at once. */
     produceAndDisconnect: (acksOfEach: readonly number[]) => {
       const connection = accept({ ...IDLE_CONNECTION, write: () => true })
       const topicData = [{ name: 'out', partitionData: [{ index: 0, records: batchOf(batchBytes) }] }]
-      const frameOf = (acks: number) => writeRequest(produce, { version: 9, correlationId: 1, clientId: 'app' },
-        { transactionalId: null, acks, timeoutMs: 30_000, topicData })
+      const frameOf = (acks: number) =>
+        writeRequest(
+          produce,
+          { version: 9, correlationId: 1, clientId: 'app' },
+          { transactionalId: null, acks, timeoutMs: 30_000, topicData }
+        )
       connection.data(Buffer.concat(acksOfEach.flatMap(frameOf)))
       connection.close()
     },
     stopListener: () => listener.close(RUN_MS),
-    call: <Req, Res>(method: Method<Req, Res>, request: Req, signal = caller.signal) => (
-      runOf(method)(request, { ...caller, signal }) as Promise<Res>),
+    call: <Req, Res>(method: Method<Req, Res>, request: Req, signal = caller.signal) =>
+      runOf(method)(request, { ...caller, signal }) as Promise<Res>,
     open: <Req, Res>(method: Method<Req, Res>, receive: (response: Res) => void) => {
       let stream!: StreamHandlers<Req>
-      runOf(method)({
-        handle: (given: StreamHandlers<Req>) => { stream = given }, pause: noop, resume: noop, end: noop,
-        send: (response: Res) => {
-          receive(response)
-          return true
-        } }, caller)
+      runOf(method)(
+        {
+          handle: (given: StreamHandlers<Req>) => {
+            stream = given
+          },
+          pause: noop,
+          resume: noop,
+          end: noop,
+          send: (response: Res) => {
+            receive(response)
+            return true
+          }
+        },
+        caller
+      )
       return stream
     }
   }
@@ -114,23 +164,37 @@ function connectKafka(accept: (connection: Connection) => ConnectionHandlers) {
     write: (parts) => {
       waiting.shift()!(Buffer.concat(parts).subarray(4))
       return true
-    } })
-  return <Req extends Shape, Res extends Shape>(api: Api<Req, Res>, version: number, request: Sent<Req>) => (
+    }
+  })
+  return <Req extends Shape, Res extends Shape>(api: Api<Req, Res>, version: number, request: Sent<Req>) =>
     new Promise<Received<Res>>((resolve) => {
-      waiting.push((frame) => { resolve(readResponse(api, version, frame).response) })
+      waiting.push((frame) => {
+        resolve(readResponse(api, version, frame).response)
+      })
       connection.data(Buffer.concat(writeRequest(api, { version, correlationId: 1, clientId: 'app' }, request)))
-    }))
+    })
 }
 
-const kafkaProduce = (broker: Broker, send = broker.connect()) => send(produce, 9, {
-  transactionalId: null, acks: 1, timeoutMs: 30_000,
-  topicData: [{ name: 'out', partitionData: [{ index: 0, records: broker.produceRequest().partitions[0]!.batch }] }] })
+const kafkaProduce = (broker: Broker, send = broker.connect()) =>
+  send(produce, 9, {
+    transactionalId: null,
+    acks: 1,
+    timeoutMs: 30_000,
+    topicData: [{ name: 'out', partitionData: [{ index: 0, records: broker.produceRequest().partitions[0]!.batch }] }]
+  })
 
 async function fetchPartitions(send: ReturnType<Broker['connect']>, order: readonly number[]) {
   const { responses } = await send(fetch, 12, {
-    maxWaitMs: 500, minBytes: 1, maxBytes: 50 * MIB, sessionEpoch: -1, forgottenTopicsData: [], rackId: '',
-    topics: [{ topic: 'in', partitions: order.map((partition) => (
-      { partition, fetchOffset: 0, partitionMaxBytes: MIB })) }] })
+    maxWaitMs: 500,
+    minBytes: 1,
+    maxBytes: 50 * MIB,
+    sessionEpoch: -1,
+    forgottenTopicsData: [],
+    rackId: '',
+    topics: [
+      { topic: 'in', partitions: order.map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes: MIB })) }
+    ]
+  })
   return responses[0]!.partitions
 }
 
@@ -141,7 +205,9 @@ async function kafkaFetch(send: ReturnType<Broker['connect']>): Promise<number> 
 const FROM_START = PARTITIONS.map((partition) => ({ topic: 'in', partition, offset: 0, maxBytes: 0 }))
 
 function subscribe(broker: Broker, receive: (results: readonly FetchResult[]) => void) {
-  const stream = broker.open(methods.data.fetchStream, ({ partitions }) => { receive(partitions) })
+  const stream = broker.open(methods.data.fetchStream, ({ partitions }) => {
+    receive(partitions)
+  })
   stream.message({ open: { form: FORM_BATCHES, creditBytes: 32 * MIB } })
   for (const [subscription, partition] of FROM_START.entries()) {
     stream.message({ subscribe: { subscription, partition } })
@@ -157,20 +223,35 @@ const CLIENTS: Readonly<Record<string, (broker: Broker, got: (bytes: number) => 
   },
   'a Kafka consumer that reconnects for each request': (broker, got) => () => kafkaFetch(broker.connect()).then(got),
   'gRPC Fetch': (broker, got) => async () => {
-    got(bytesIn((await broker.call(methods.data.fetch,
-      { maxWaitMs: 500, minBytes: 1, maxBytes: 0, form: FORM_BATCHES, partitions: FROM_START })).partitions))
+    got(
+      bytesIn(
+        (
+          await broker.call(methods.data.fetch, {
+            maxWaitMs: 500,
+            minBytes: 1,
+            maxBytes: 0,
+            form: FORM_BATCHES,
+            partitions: FROM_START
+          })
+        ).partitions
+      )
+    )
   },
-  'a fetch stream': (broker, got) => () => new Promise(() => {
-    subscribe(broker, (results) => { got(bytesIn(results)) })
-  }),
-  'a new fetch stream for each message': (broker, got) => () => new Promise<void>((resolve) => {
-    const stream = subscribe(broker, (results) => {
-      if (bytesIn(results) === 0) return
-      got(bytesIn(results))
-      stream.close(undefined)
-      resolve()
-    })
-  }),
+  'a fetch stream': (broker, got) => () =>
+    new Promise(() => {
+      subscribe(broker, (results) => {
+        got(bytesIn(results))
+      })
+    }),
+  'a new fetch stream for each message': (broker, got) => () =>
+    new Promise<void>((resolve) => {
+      const stream = subscribe(broker, (results) => {
+        if (bytesIn(results) === 0) return
+        got(bytesIn(results))
+        stream.close(undefined)
+        resolve()
+      })
+    }),
   'a Kafka producer that pipelines': (broker) => {
     const send = broker.connect()
     return () => Promise.all(Array.from({ length: 5 }, () => kafkaProduce(broker, send)))
@@ -180,9 +261,10 @@ const CLIENTS: Readonly<Record<string, (broker: Broker, got: (bytes: number) => 
     void broker.call(methods.data.produce, broker.produceRequest())
     return Promise.resolve()
   },
-  'a new produce stream for each request': (broker) => () => new Promise((resolve) => {
-    broker.open(methods.data.produceStream, resolve).message(broker.produceRequest())
-  })
+  'a new produce stream for each request': (broker) => () =>
+    new Promise((resolve) => {
+      broker.open(methods.data.produceStream, resolve).message(broker.produceRequest())
+    })
 }
 
 /** Bytes that `copies` of a client read or write within `RUN_MS`. */
@@ -191,9 +273,19 @@ async function transferred(name: string, batchBytes: number, copies: number): Pr
   let received = 0
   let isOver = false
   const repeat = (request: () => Promise<unknown>) => {
-    if (!isOver) void request().then(() => broker.time.after(PAUSE_MS, () => { repeat(request) }))
+    if (!isOver)
+      void request().then(() =>
+        broker.time.after(PAUSE_MS, () => {
+          repeat(request)
+        })
+      )
   }
-  for (let copy = 0; copy < copies; copy++) repeat(CLIENTS[name]!(broker, (bytes) => { received += bytes }))
+  for (let copy = 0; copy < copies; copy++)
+    repeat(
+      CLIENTS[name]!(broker, (bytes) => {
+        received += bytes
+      })
+    )
   await broker.time.advance(RUN_MS)
   isOver = true
   return received + broker.written()
@@ -203,16 +295,22 @@ async function transferred(name: string, batchBytes: number, copies: number): Pr
 const BUSY_PRODUCERS: typeof CLIENTS = {
   'a Kafka producer': (broker, got) => {
     const send = broker.connect()
-    return () => kafkaProduce(broker, send).then(() => { got(50_000) })
+    return () =>
+      kafkaProduce(broker, send).then(() => {
+        got(50_000)
+      })
   },
   'gRPC Produce': (broker, got) => async () => {
     const { partitions } = await broker.call(methods.data.produce, broker.produceRequest())
     if (partitions[0]!.baseOffset >= 0) got(50_000)
   },
-  'a produce stream': (broker, got) => () => new Promise(() => {
-    const stream = broker.open(methods.data.produceStream, () => { got(50_000) })
-    for (let count = 0; count < 100; count++) stream.message(broker.produceRequest())
-  })
+  'a produce stream': (broker, got) => () =>
+    new Promise(() => {
+      const stream = broker.open(methods.data.produceStream, () => {
+        got(50_000)
+      })
+      for (let count = 0; count < 100; count++) stream.message(broker.produceRequest())
+    })
 }
 
 describe('a quota of 100 kB/s', () => {
@@ -227,16 +325,28 @@ describe('a quota of 100 kB/s', () => {
   }
 
   const consumers = ['a Kafka consumer', 'gRPC Fetch', 'a fetch stream']
-  for (const [kind, names] of [['producers', Object.keys(BUSY_PRODUCERS)], ['consumers', consumers]] as const) {
+  for (const [kind, names] of [
+    ['producers', Object.keys(BUSY_PRODUCERS)],
+    ['consumers', consumers]
+  ] as const) {
     it(`is shared fairly by the ${kind} of a user, on any listener`, async () => {
       await using broker = await startBroker(50_000)
       const clients = [...names, ...names].map((name) => ({ name, bytes: 0 }))
       let isOver = false
       const repeat = (request: () => Promise<unknown>) => {
-        if (!isOver) void request().then(() => broker.time.after(1, () => { repeat(request) }))
+        if (!isOver)
+          void request().then(() =>
+            broker.time.after(1, () => {
+              repeat(request)
+            })
+          )
       }
       for (const client of clients) {
-        repeat({ ...CLIENTS, ...BUSY_PRODUCERS }[client.name]!(broker, (bytes) => { client.bytes += bytes }))
+        repeat(
+          { ...CLIENTS, ...BUSY_PRODUCERS }[client.name]!(broker, (bytes) => {
+            client.bytes += bytes
+          })
+        )
       }
       await broker.time.advance(RUN_MS)
       isOver = true
@@ -273,9 +383,14 @@ describe('a quota of 100 kB/s', () => {
   it('is reported to a Kafka producer with the whole time to wait', async () => {
     await using broker = await startBroker(1e6)
     const { batch } = broker.produceRequest().partitions[0]!
-    const { throttleTimeMs } = await broker.time.result(broker.connect()(produce, 9, {
-      transactionalId: null, acks: 1, timeoutMs: 30_000,
-      topicData: [{ name: 'in', partitionData: PARTITIONS.map((index) => ({ index, records: batch })) }] }))
+    const { throttleTimeMs } = await broker.time.result(
+      broker.connect()(produce, 9, {
+        transactionalId: null,
+        acks: 1,
+        timeoutMs: 30_000,
+        topicData: [{ name: 'in', partitionData: PARTITIONS.map((index) => ({ index, records: batch })) }]
+      })
+    )
     expect(throttleTimeMs).to.be.within(39_000, 39_100)
   })
 
@@ -285,8 +400,9 @@ describe('a quota of 100 kB/s', () => {
     expect(await time.result(kafkaFetch(broker.connect()))).to.be.above(2e6)
     expect(await time.result(kafkaFetch(broker.connect()), 10)).to.equal(0)
     const startMs = time.monotonicMs()
-    const { partitions } = await time.result(broker.call(
-      methods.data.fetch, { maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, partitions: FROM_START }))
+    const { partitions } = await time.result(
+      broker.call(methods.data.fetch, { maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, partitions: FROM_START })
+    )
     expect(partitions[0]).to.deep.include({ records: [], nextOffset: 0, highWatermark: 1 })
     expect(time.monotonicMs() - startMs).to.be.within(10_000, 10_010)
   })

@@ -23,9 +23,13 @@ const BY_NAME: Readonly<Record<string, number>> = { Fetch: 12, OffsetCommit: 8, 
 type AnyMethod = Method<unknown, unknown>
 
 /** By `Service/Method`. */
-export const METHODS = new Map(Object.values(methods).flatMap((service) => (
-  Object.values(service as Readonly<Record<string, AnyMethod>>).map((method) => (
-    [method.path.slice(method.path.lastIndexOf('.') + 1), method] as const)))))
+export const METHODS = new Map(
+  Object.values(methods).flatMap((service) =>
+    Object.values(service as Readonly<Record<string, AnyMethod>>).map(
+      (method) => [method.path.slice(method.path.lastIndexOf('.') + 1), method] as const
+    )
+  )
+)
 
 export class Callers {
   readonly #cluster: LocalCluster
@@ -73,7 +77,8 @@ export class Callers {
     const peer = this.dialGrpc(user, (/^(BrokerLink|Raft)/.test(request) ? controllers : brokers)[0]!.grpc)
     const method = METHODS.get(request)!
     try {
-      return await (method.kind === 'stream' ? firstResponse(peer, method, sample)
+      return await (method.kind === 'stream'
+        ? firstResponse(peer, method, sample)
         : peer.call(method, sample.messages[0], TIMEOUT_MS))
     } finally {
       peer.close()
@@ -84,7 +89,12 @@ export class Callers {
 function firstResponse(peer: Peer, method: AnyMethod, { messages }: Sample): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const stream = peer.open(method)
-    stream.handle({ message: resolve, close: (error) => { reject(error ?? new Error('the stream ended')) } })
+    stream.handle({
+      message: resolve,
+      close: (error) => {
+        reject(error ?? new Error('the stream ended'))
+      }
+    })
     for (const message of messages) stream.send(message)
   })
 }
@@ -92,6 +102,7 @@ function firstResponse(peer: Peer, method: AnyMethod, { messages }: Sample): Pro
 /** Every error code in a response, including zeros. */
 export function codesIn(value: unknown): unknown[] {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return []
-  return Object.entries(value).flatMap(([name, inner]: [string, unknown]) => (
-    ['errorCode', 'partitionErrorCode', 'code'].includes(name) ? [inner] : codesIn(inner)))
+  return Object.entries(value).flatMap(([name, inner]: [string, unknown]) =>
+    ['errorCode', 'partitionErrorCode', 'code'].includes(name) ? [inner] : codesIn(inner)
+  )
 }

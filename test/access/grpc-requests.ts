@@ -15,76 +15,139 @@ export interface Sample {
 const partition = { topic: 'secret', partition: 0 }
 const record = { key: null, value: Buffer.from('v'), headers: [], timestamp: 0, offset: 0 }
 const produce = {
-  acks: -1, timeoutMs: 1_000, partitions: [{ ...partition, records: { records: [record], compression: '' } }] }
+  acks: -1,
+  timeoutMs: 1_000,
+  partitions: [{ ...partition, records: { records: [record], compression: '' } }]
+}
 const transaction = { transactionalId: 'covert', producerId: 0, producerEpoch: 0 }
 const produceInTransaction = {
-  ...produce, transaction,
-  partitions: [{ ...partition, baseSequence: 0, records: { records: [record], compression: '' } }] }
+  ...produce,
+  transaction,
+  partitions: [{ ...partition, baseSequence: 0, records: { records: [record], compression: '' } }]
+}
 const commit = { group: 'hidden', memberId: '', partitions: [{ ...partition, offset: 0, metadata: '' }] }
 const topicConfig = { scope: 0, name: 'secret' }
 const clusterConfig = { scope: 1, name: '' }
 const acl = {
-  resourceType: '', resourceName: '', patternType: '', principal: '', host: '', operation: '', permission: '' }
+  resourceType: '',
+  resourceName: '',
+  patternType: '',
+  principal: '',
+  host: '',
+  operation: '',
+  permission: ''
+}
 const change = { requestId: '' }
 const of = (...messages: readonly unknown[]): Sample => ({ messages })
 const list = (message: unknown): Sample => ({ messages: [message], isList: true })
 
 /** By method, or by action and method where a method needs different things for different resources. */
 export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
-  'Data/Produce': of(produce), 'Data/ProduceStream': of(produce),
+  'Data/Produce': of(produce),
+  'Data/ProduceStream': of(produce),
   'addPartitionsToTransaction Data/Produce': of(produceInTransaction),
   'addPartitionsToTransaction Data/ProduceStream': of(produceInTransaction),
   'Data/Fetch': of({
-    maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, partitions: [{ ...partition, offset: 0, maxBytes: 0 }] }),
-  'Data/FetchStream': of({ open: { form: 0, creditBytes: 100_000 } },
-    { subscribe: { subscription: 1, partition: { ...partition, offset: 0, maxBytes: 0 } } }),
+    maxWaitMs: 0,
+    minBytes: 0,
+    maxBytes: 0,
+    form: 0,
+    partitions: [{ ...partition, offset: 0, maxBytes: 0 }]
+  }),
+  'Data/FetchStream': of(
+    { open: { form: 0, creditBytes: 100_000 } },
+    { subscribe: { subscription: 1, partition: { ...partition, offset: 0, maxBytes: 0 } } }
+  ),
   'Data/ListOffsets': of({ partitions: [{ ...partition, timestamp: -1 }] }),
   'Data/DescribeLag': of({ partitions: [{ ...partition, offset: 0 }] }),
   'Data/GetMetadata': list({ topics: [] }),
   'Data/TrimPartition': of({ ...partition, beforeOffset: 0 }),
-  'Data/DescribeProducers': of(partition), 'Data/DescribeLogDir': of({}), 'Data/DescribeStaticConfig': of({}),
-  'Groups/Join': of({ join: {
-    group: 'hidden-join', topics: [], topicRegex: 'x.*', memberId: '', partitions: [], instanceId: '', rack: '',
-    rebalanceTimeoutMs: 0, clientId: '' } }),
-  'Groups/CommitOffsets': of(commit), 'commitInTransaction Groups/CommitOffsets': of({ ...commit, transaction }),
+  'Data/DescribeProducers': of(partition),
+  'Data/DescribeLogDir': of({}),
+  'Data/DescribeStaticConfig': of({}),
+  'Groups/Join': of({
+    join: {
+      group: 'hidden-join',
+      topics: [],
+      topicRegex: 'x.*',
+      memberId: '',
+      partitions: [],
+      instanceId: '',
+      rack: '',
+      rebalanceTimeoutMs: 0,
+      clientId: ''
+    }
+  }),
+  'Groups/CommitOffsets': of(commit),
+  'commitInTransaction Groups/CommitOffsets': of({ ...commit, transaction }),
   'Groups/FetchOffsets': of({ group: 'hidden', partitions: [partition] }),
-  'Groups/ListGroups': list({}), 'Groups/DescribeGroups': of({ groups: ['hidden'] }),
+  'Groups/ListGroups': list({}),
+  'Groups/DescribeGroups': of({ groups: ['hidden'] }),
   'Groups/ResetOffsets': of({ group: 'hidden', partitions: [partition], offset: 0, execute: true }),
   'Groups/DeleteGroups': of({ groups: ['hidden-gone'] }),
   'Transactions/InitProducerId': of({ transactionalId: '', timeoutMs: 0 }),
   'useTransaction Transactions/InitProducerId': of({ transactionalId: 'covert', timeoutMs: 0 }),
   'Transactions/EndTransaction': of({ transaction, commit: false }),
-  'Transactions/AbortTransaction': of({ transactionalId: 'covert' }), 'Transactions/ListTransactions': list({}),
+  'Transactions/AbortTransaction': of({ transactionalId: 'covert' }),
+  'Transactions/ListTransactions': list({}),
   'Transactions/AbortHangingTransaction': of({ topic: 'secret', partition: 0, producerId: 0 }),
   'Transactions/DescribeTransactions': of({ transactionalIds: ['covert'] }),
   'Admin/CreateTopics': of({
     topics: [{ name: 'secret-new', partitions: 1, replicationFactor: 1, configs: [], assignment: [] }],
-    validateOnly: true, ...change }),
+    validateOnly: true,
+    ...change
+  }),
   'Admin/DeleteTopics': of({ names: ['secret-gone'], ...change }),
   'Admin/AddPartitions': of({ topics: [{ name: 'secret', total: 2, assignment: [] }], validateOnly: true, ...change }),
-  'Admin/DescribeTopics': of({ names: ['secret'] }), 'Admin/ListTopics': list({}),
+  'Admin/DescribeTopics': of({ names: ['secret'] }),
+  'Admin/ListTopics': list({}),
   'Admin/ListPartitions': list({ topics: [], onlyUnhealthy: false }),
   'describeTopicConfigs Admin/DescribeConfigs': of({ resources: [topicConfig] }),
   'describeClusterConfigs Admin/DescribeConfigs': of({ resources: [clusterConfig] }),
   'alterTopicConfigs Admin/AlterConfigs': of({
-    resources: [{ resource: topicConfig, set: [], unset: [] }], validateOnly: true, ...change }),
+    resources: [{ resource: topicConfig, set: [], unset: [] }],
+    validateOnly: true,
+    ...change
+  }),
   'alterClusterConfigs Admin/AlterConfigs': of({
-    resources: [{ resource: clusterConfig, set: [], unset: [] }], validateOnly: true, ...change }),
-  'Admin/DescribeCluster': of({}), 'Admin/DescribeQuorum': of({}), 'Admin/ListMoves': of({ topics: [] }),
+    resources: [{ resource: clusterConfig, set: [], unset: [] }],
+    validateOnly: true,
+    ...change
+  }),
+  'Admin/DescribeCluster': of({}),
+  'Admin/DescribeQuorum': of({}),
+  'Admin/ListMoves': of({ topics: [] }),
   'Node/DescribeNode': of({}),
   'Admin/MovePartitions': of({ partitions: [{ topic: 'secret', partition: 99, replicas: [1] }], ...change }),
   'Admin/ElectLeaders': of({ partitions: [{ topic: 'secret', partition: 99 }], unclean: false, ...change }),
-  'Admin/DrainBroker': of({ id: 99, ...change }), 'Admin/ResumeBroker': of({ id: 99, ...change }),
-  'Admin/DecommissionBroker': of({ id: 99, ...change }), 'Admin/TransferLeadership': of({ to: 99 }),
-  'Admin/AlterUsers': of({ users: [], ...change }), 'Admin/ListUsers': of({}),
-  'Admin/CreateAcls': of({ acls: [], ...change }), 'Admin/DeleteAcls': of({ filters: [], ...change }),
+  'Admin/DrainBroker': of({ id: 99, ...change }),
+  'Admin/ResumeBroker': of({ id: 99, ...change }),
+  'Admin/DecommissionBroker': of({ id: 99, ...change }),
+  'Admin/TransferLeadership': of({ to: 99 }),
+  'Admin/AlterUsers': of({ users: [], ...change }),
+  'Admin/ListUsers': of({}),
+  'Admin/CreateAcls': of({ acls: [], ...change }),
+  'Admin/DeleteAcls': of({ filters: [], ...change }),
   'Admin/DescribeAcls': of({ filter: acl }),
   'Admin/ExplainAccess': of({
-    principal: 'User:a', host: '', operation: 'READ', resourceType: 'TOPIC', resourceName: 'secret' }),
-  'Admin/AlterQuotas': of({ quotas: [], validateOnly: true, ...change }), 'Admin/DescribeQuotas': of({}),
+    principal: 'User:a',
+    host: '',
+    operation: 'READ',
+    resourceType: 'TOPIC',
+    resourceName: 'secret'
+  }),
+  'Admin/AlterQuotas': of({ quotas: [], validateOnly: true, ...change }),
+  'Admin/DescribeQuotas': of({}),
   'BrokerLink/Register': of({
-    clusterId: '', brokerId: 1, incarnationId: '', address: '', httpAddress: '', rack: '', directoryId: '',
-    kafkaAddress: '' }),
+    clusterId: '',
+    brokerId: 1,
+    incarnationId: '',
+    address: '',
+    httpAddress: '',
+    rack: '',
+    directoryId: '',
+    kafkaAddress: ''
+  }),
   'BrokerLink/Watch': of({ brokerId: 1, brokerEpoch: 0, metadataOffset: 0 }),
   'BrokerLink/AlterPartitions': of({ brokerId: 1, brokerEpoch: 0, partitions: [] }),
   'BrokerLink/AllocateProducerIds': of({ brokerId: 1, brokerEpoch: 0 }),
@@ -96,11 +159,20 @@ export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
   'Replica/Ping': of({ brokerId: 1 }),
   'Replica/WriteMarkers': of({ partitions: [] }),
   'Replica/JoinTransaction': of({
-    transactionalId: '', producerId: 0, producerEpoch: 0, topic: 'secret', partition: 0, joins: false }),
+    transactionalId: '',
+    producerId: 0,
+    producerEpoch: 0,
+    topic: 'secret',
+    partition: 0,
+    joins: false
+  }),
   'Raft/Exchange': of({ hello: { from: 1, to: 1, clusterId: '', votersHash: '' } })
 }
 
-export function sampleFor(samples: Readonly<Record<string, Sample>>, action: ActionName, request: string):
-  Sample | undefined {
+export function sampleFor(
+  samples: Readonly<Record<string, Sample>>,
+  action: ActionName,
+  request: string
+): Sample | undefined {
   return samples[`${action} ${request}`] ?? samples[request]
 }

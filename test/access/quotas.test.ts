@@ -44,8 +44,12 @@ describe('quotas', () => {
   })
 
   it('of the most exact names count, and those who share one use it up together', () => {
-    set([{ user: 'alice', clientId: 'big' }, 1e9], [{ user: 'alice' }, 1_000],
-      [{ user: null }, 10], [{ clientId: null }, 1])
+    set(
+      [{ user: 'alice', clientId: 'big' }, 1e9],
+      [{ user: 'alice' }, 1_000],
+      [{ user: null }, 10],
+      [{ clientId: null }, 1]
+    )
     quotas.use(user('alice', 'big'), BYTES, 5_000)
     expect(quotas.delayMs(user('alice', 'big'), BYTES)).to.equal(0)
     quotas.use(user('alice', 'one'), BYTES, 3_000)
@@ -57,8 +61,10 @@ describe('quotas', () => {
   it('of an address match however it is spelled', () => {
     const name = 'connection_creation_rate'
     for (const [ip, peer] of [
-      ['FD00:0:0:0:0:0:0:100', '[fd00::100]:5000'], ['::ffff:10.0.0.1', '10.0.0.1:5000'],
-      ['10.0.0.2', '[::ffff:10.0.0.2]:5000']] as const) {
+      ['FD00:0:0:0:0:0:0:100', '[fd00::100]:5000'],
+      ['::ffff:10.0.0.1', '10.0.0.1:5000'],
+      ['10.0.0.2', '[::ffff:10.0.0.2]:5000']
+    ] as const) {
       limits = new Map([[quotaKey({ ip }), new Map([[name, '1']])]])
       const who = { principal: userPrincipal('alice', peer) }
       quotas.use(who, name, 2)
@@ -78,8 +84,13 @@ describe('quotas', () => {
     expect(read({ type: 'user', name: 'a' }, { type: 'client-id' })).to.equal(true)
     expect(read({ type: 'ip', name: '10.0.0.1' })).to.equal(true)
     for (const wrong of [
-      [], [{ type: 'group' }], [{ type: '__proto__' }], [{ type: 'user' }, { type: 'user' }],
-      [{ type: 'user', name: '' }], [{ type: 'ip' }, { type: 'user' }]]) {
+      [],
+      [{ type: 'group' }],
+      [{ type: '__proto__' }],
+      [{ type: 'user' }, { type: 'user' }],
+      [{ type: 'user', name: '' }],
+      [{ type: 'ip' }, { type: 'user' }]
+    ]) {
       expect(read(...wrong), JSON.stringify(wrong)).to.equal(false)
     }
   })

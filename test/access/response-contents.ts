@@ -6,7 +6,10 @@
 import type { Sample } from './grpc-requests.ts'
 
 export const PLANTED = {
-  topic: 'classified_topic', group: 'classified-group', transaction: 'classified-transaction', user: 'classified-user',
+  topic: 'classified_topic',
+  group: 'classified-group',
+  transaction: 'classified-transaction',
+  user: 'classified-user',
   /** `retention.ms` of the topic `secret`, and a quota. */
   setting: '987654321'
 } as const
@@ -26,8 +29,10 @@ export interface Contents {
 
 const NOTHING: Contents = {}
 const nothingIn = (...requests: readonly string[]) => Object.fromEntries(requests.map((name) => [name, NOTHING]))
-const of = (message: unknown, version?: number): Sample => (
-  { messages: [message], ...version === undefined ? {} : { version } })
+const of = (message: unknown, version?: number): Sample => ({
+  messages: [message],
+  ...(version === undefined ? {} : { version })
+})
 
 /** Groups and a transaction that the tenant may describe, and that use both `secret` and the planted topic. */
 export const MIXED = { consumer: 'hidden-consumer', classic: 'hidden-classic', transaction: 'covert-mixed' } as const
@@ -36,33 +41,112 @@ export const MIXED = { consumer: 'hidden-consumer', classic: 'hidden-classic', t
 export function kafkaContents(topicId: string): Readonly<Record<string, Contents>> {
   const byId = { name: null, topicId }
   return {
-    ...nothingIn('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster', 'Produce', 'ListOffsets',
-      'OffsetForLeaderEpoch', 'CreatePartitions', 'DeleteRecords', 'DescribeProducers', 'AlterConfigs',
-      'IncrementalAlterConfigs', 'JoinGroup', 'SyncGroup', 'Heartbeat', 'LeaveGroup', 'FindCoordinator', 'DeleteGroups',
-      'OffsetDelete', 'InitProducerId', 'EndTxn', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'TxnOffsetCommit',
-      'WriteTxnMarkers', 'DescribeQuorum', 'ListPartitionReassignments', 'ElectLeaders', 'AlterPartitionReassignments',
-      'CreateAcls', 'DeleteAcls', 'AlterUserScramCredentials', 'AlterClientQuotas'),
-    Fetch: { probes: [of({
-      maxWaitMs: 0, minBytes: 0, maxBytes: 1000, sessionEpoch: -1, forgottenTopicsData: [], rackId: '',
-      topics: [{ topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }] }] }, 13)] },
+    ...nothingIn(
+      'ApiVersions',
+      'SaslHandshake',
+      'SaslAuthenticate',
+      'DescribeCluster',
+      'Produce',
+      'ListOffsets',
+      'OffsetForLeaderEpoch',
+      'CreatePartitions',
+      'DeleteRecords',
+      'DescribeProducers',
+      'AlterConfigs',
+      'IncrementalAlterConfigs',
+      'JoinGroup',
+      'SyncGroup',
+      'Heartbeat',
+      'LeaveGroup',
+      'FindCoordinator',
+      'DeleteGroups',
+      'OffsetDelete',
+      'InitProducerId',
+      'EndTxn',
+      'AddPartitionsToTxn',
+      'AddOffsetsToTxn',
+      'TxnOffsetCommit',
+      'WriteTxnMarkers',
+      'DescribeQuorum',
+      'ListPartitionReassignments',
+      'ElectLeaders',
+      'AlterPartitionReassignments',
+      'CreateAcls',
+      'DeleteAcls',
+      'AlterUserScramCredentials',
+      'AlterClientQuotas'
+    ),
+    Fetch: {
+      probes: [
+        of(
+          {
+            maxWaitMs: 0,
+            minBytes: 0,
+            maxBytes: 1000,
+            sessionEpoch: -1,
+            forgottenTopicsData: [],
+            rackId: '',
+            topics: [{ topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }] }]
+          },
+          13
+        )
+      ]
+    },
     Metadata: { filtered: ['topic'], probes: [of({ topics: [byId] }), of({ topics: [{ name: 'secret' }] }, 9)] },
-    DescribeTopicPartitions: { filtered: ['topic'], probes: [
-      of({ topics: [], responsePartitionLimit: 1000, cursor: null }),
-      of({ topics: [], responsePartitionLimit: 1, cursor: { topicName: 'b', partitionIndex: 0 } })] },
-    CreateTopics: { probes: [of({ timeoutMs: 5_000, validateOnly: true, topics: [
-      { name: 'classified.topic', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }] })] },
-    DeleteTopics: { probes: [
-      of({ topics: [byId], timeoutMs: 5_000 }), of({ topics: [byId, byId], timeoutMs: 5_000 })] },
+    DescribeTopicPartitions: {
+      filtered: ['topic'],
+      probes: [
+        of({ topics: [], responsePartitionLimit: 1000, cursor: null }),
+        of({ topics: [], responsePartitionLimit: 1, cursor: { topicName: 'b', partitionIndex: 0 } })
+      ]
+    },
+    CreateTopics: {
+      probes: [
+        of({
+          timeoutMs: 5_000,
+          validateOnly: true,
+          topics: [{ name: 'classified.topic', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
+        })
+      ]
+    },
+    DeleteTopics: {
+      probes: [of({ topics: [byId], timeoutMs: 5_000 }), of({ topics: [byId, byId], timeoutMs: 5_000 })]
+    },
     DescribeConfigs: { filtered: ['setting'] },
-    ConsumerGroupHeartbeat: { filtered: ['topic'], probes: [of({
-      groupId: 'hidden-regex-$USER', memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 60_000, topicPartitions: [],
-      subscribedTopicNames: [], subscribedTopicRegex: '.*' })] },
-    OffsetCommit: { probes: [of({
-      groupId: 'hidden', generationIdOrMemberEpoch: -1, memberId: '',
-      topics: [{ topicId, partitions: [{ partitionIndex: 0, committedOffset: 0, committedMetadata: '' }] }] }, 10)] },
-    OffsetFetch: { filtered: ['topic'], probes: [
-      of({ groups: [{ groupId: MIXED.consumer, topics: null }] }),
-      of({ groups: [{ groupId: MIXED.consumer, topics: [{ topicId, partitionIndexes: [0] }] }] }, 10)] },
+    ConsumerGroupHeartbeat: {
+      filtered: ['topic'],
+      probes: [
+        of({
+          groupId: 'hidden-regex-$USER',
+          memberId: 'm',
+          memberEpoch: 0,
+          rebalanceTimeoutMs: 60_000,
+          topicPartitions: [],
+          subscribedTopicNames: [],
+          subscribedTopicRegex: '.*'
+        })
+      ]
+    },
+    OffsetCommit: {
+      probes: [
+        of(
+          {
+            groupId: 'hidden',
+            generationIdOrMemberEpoch: -1,
+            memberId: '',
+            topics: [{ topicId, partitions: [{ partitionIndex: 0, committedOffset: 0, committedMetadata: '' }] }]
+          },
+          10
+        )
+      ]
+    },
+    OffsetFetch: {
+      filtered: ['topic'],
+      probes: [
+        of({ groups: [{ groupId: MIXED.consumer, topics: null }] }),
+        of({ groups: [{ groupId: MIXED.consumer, topics: [{ topicId, partitionIndexes: [0] }] }] }, 10)
+      ]
+    },
     ListGroups: { operator: ['group'] },
     // As in Kafka, the subscriptions and assignments of classic members are opaque bytes.
     DescribeGroups: { everybody: ['topic'], probes: [of({ groups: [MIXED.classic] })] },
@@ -80,37 +164,103 @@ export function grpcContents(topicId: string): Readonly<Record<string, Contents>
   const byId = { topic: '', topicId, partition: 0, offset: 0, maxBytes: 0 }
   const reset = { offset: 0, execute: false }
   return {
-    ...nothingIn('Data/Produce', 'Data/ProduceStream', 'Data/ListOffsets', 'Data/DescribeLag', 'Data/DescribeProducers',
-      'Data/DescribeStaticConfig', 'Groups/CommitOffsets', 'Groups/DeleteGroups', 'Transactions/InitProducerId',
-      'Transactions/EndTransaction', 'Transactions/AbortTransaction', 'Transactions/AbortHangingTransaction',
-      'Admin/DeleteTopics', 'Admin/AddPartitions', 'Admin/AlterConfigs', 'Admin/DescribeCluster',
-      'Admin/DescribeQuorum', 'Admin/ListMoves', 'Admin/MovePartitions', 'Admin/ElectLeaders', 'Admin/DrainBroker',
-      'Admin/ResumeBroker', 'Admin/DecommissionBroker', 'Admin/TransferLeadership', 'Admin/AlterUsers',
-      'Admin/CreateAcls', 'Admin/DeleteAcls', 'Admin/ExplainAccess', 'Admin/AlterQuotas', 'BrokerLink/Register',
-      'BrokerLink/Watch', 'BrokerLink/AlterPartitions', 'BrokerLink/AllocateProducerIds', 'BrokerLink/ReportLogEnds',
-      'BrokerLink/FailReplicas', 'Replica/FetchStream', 'Replica/ReadCopy', 'Replica/KnownEpoch', 'Replica/Ping',
-      'Replica/WriteMarkers', 'Replica/JoinTransaction', 'Raft/Exchange', 'Node/DescribeNode'),
+    ...nothingIn(
+      'Data/Produce',
+      'Data/ProduceStream',
+      'Data/ListOffsets',
+      'Data/DescribeLag',
+      'Data/DescribeProducers',
+      'Data/DescribeStaticConfig',
+      'Groups/CommitOffsets',
+      'Groups/DeleteGroups',
+      'Transactions/InitProducerId',
+      'Transactions/EndTransaction',
+      'Transactions/AbortTransaction',
+      'Transactions/AbortHangingTransaction',
+      'Admin/DeleteTopics',
+      'Admin/AddPartitions',
+      'Admin/AlterConfigs',
+      'Admin/DescribeCluster',
+      'Admin/DescribeQuorum',
+      'Admin/ListMoves',
+      'Admin/MovePartitions',
+      'Admin/ElectLeaders',
+      'Admin/DrainBroker',
+      'Admin/ResumeBroker',
+      'Admin/DecommissionBroker',
+      'Admin/TransferLeadership',
+      'Admin/AlterUsers',
+      'Admin/CreateAcls',
+      'Admin/DeleteAcls',
+      'Admin/ExplainAccess',
+      'Admin/AlterQuotas',
+      'BrokerLink/Register',
+      'BrokerLink/Watch',
+      'BrokerLink/AlterPartitions',
+      'BrokerLink/AllocateProducerIds',
+      'BrokerLink/ReportLogEnds',
+      'BrokerLink/FailReplicas',
+      'Replica/FetchStream',
+      'Replica/ReadCopy',
+      'Replica/KnownEpoch',
+      'Replica/Ping',
+      'Replica/WriteMarkers',
+      'Replica/JoinTransaction',
+      'Raft/Exchange',
+      'Node/DescribeNode'
+    ),
     'Data/Fetch': { probes: [of({ maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, partitions: [byId] })] },
-    'Data/FetchStream': { probes: [{ messages: [
-      { open: { form: 0, creditBytes: 100_000 } }, { subscribe: { subscription: 1, partition: byId } }] }] },
+    'Data/FetchStream': {
+      probes: [
+        { messages: [{ open: { form: 0, creditBytes: 100_000 } }, { subscribe: { subscription: 1, partition: byId } }] }
+      ]
+    },
     'Data/TrimPartition': { probes: [of({ ...byId, beforeOffset: 0 })] },
     'Data/GetMetadata': { filtered: ['topic'], probes: [of({ topics: ['secret'] })] },
     'Data/DescribeLogDir': { operator: ['topic'] },
-    'Groups/Join': { filtered: ['topic'], probes: [of({ join: {
-      group: 'hidden-stream-$USER', topics: [], topicRegex: '.*', memberId: '', partitions: [], instanceId: '',
-      rack: '', rebalanceTimeoutMs: 0, clientId: '' } })] },
+    'Groups/Join': {
+      filtered: ['topic'],
+      probes: [
+        of({
+          join: {
+            group: 'hidden-stream-$USER',
+            topics: [],
+            topicRegex: '.*',
+            memberId: '',
+            partitions: [],
+            instanceId: '',
+            rack: '',
+            rebalanceTimeoutMs: 0,
+            clientId: ''
+          }
+        })
+      ]
+    },
     'Groups/FetchOffsets': { filtered: ['topic'], probes: [of({ group: MIXED.consumer, partitions: [] })] },
     'Groups/ListGroups': { operator: ['group'] },
     'Groups/DescribeGroups': { filtered: ['topic'], probes: [of({ groups: [MIXED.consumer, MIXED.classic] })] },
-    'Groups/ResetOffsets': { filtered: ['topic'], probes: [
-      of({ ...reset, group: MIXED.consumer, partitions: [] }),
-      of({ ...reset, group: 'hidden', partitions: [{ topic: 'secret', partition: -1 }] })] },
+    'Groups/ResetOffsets': {
+      filtered: ['topic'],
+      probes: [
+        of({ ...reset, group: MIXED.consumer, partitions: [] }),
+        of({ ...reset, group: 'hidden', partitions: [{ topic: 'secret', partition: -1 }] })
+      ]
+    },
     'Transactions/ListTransactions': { filtered: ['transaction'] },
     'Transactions/DescribeTransactions': {
-      filtered: ['topic'], probes: [of({ transactionalIds: [MIXED.transaction] })] },
+      filtered: ['topic'],
+      probes: [of({ transactionalIds: [MIXED.transaction] })]
+    },
     // The planted topic was created with this request id.
-    'Admin/CreateTopics': { probes: [of({ requestId: 'planted', validateOnly: true, topics: [
-      { name: 'secret-new', partitions: 1, replicationFactor: 1, configs: [], assignment: [] }] })] },
+    'Admin/CreateTopics': {
+      probes: [
+        of({
+          requestId: 'planted',
+          validateOnly: true,
+          topics: [{ name: 'secret-new', partitions: 1, replicationFactor: 1, configs: [], assignment: [] }]
+        })
+      ]
+    },
     'Admin/DescribeTopics': { filtered: ['setting'] },
     'Admin/DescribeConfigs': { filtered: ['setting'] },
     'Admin/ListTopics': { filtered: ['topic'] },

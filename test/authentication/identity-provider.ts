@@ -18,11 +18,15 @@ export interface IdentityProvider {
 
 export async function identityProvider(kid = '1'): Promise<IdentityProvider> {
   const { privateKey, publicKey } = await generateKeyPair('ES256')
-  const jwks = { keys: [{ ...await exportJWK(publicKey), kid, alg: 'ES256' }] }
+  const jwks = { keys: [{ ...(await exportJWK(publicKey)), kid, alg: 'ES256' }] }
   return {
     jwks,
-    token: (claims, expires = '1h') => new SignJWT({ iss: ISSUER, aud: AUDIENCE, ...claims })
-      .setProtectedHeader({ alg: 'ES256', kid }).setIssuedAt().setExpirationTime(expires).sign(privateKey),
+    token: (claims, expires = '1h') =>
+      new SignJWT({ iss: ISSUER, aud: AUDIENCE, ...claims })
+        .setProtectedHeader({ alg: 'ES256', kid })
+        .setIssuedAt()
+        .setExpirationTime(expires)
+        .sign(privateKey),
     publish: (file) => {
       writeFileSync(file, JSON.stringify(jwks))
       return pathToFileURL(file).href

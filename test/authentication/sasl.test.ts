@@ -27,16 +27,39 @@ describe('a login by SASL', () => {
   async function withUser(user: string, password: string): Promise<MetadataImage> {
     const salted = await saltedPassword('SCRAM-SHA-256', password, Buffer.from(SALT, 'base64'), 4_096)
     const { serverKey, storedKey } = keysOf('SCRAM-SHA-256', salted)
-    return { ...EMPTY_IMAGE, users: new Map([[user, new Map([['SCRAM-SHA-256', {
-      iterations: 4_096, salt: SALT, storedKey: storedKey.toString('base64'), serverKey: serverKey.toString('base64')
-    }]])]]) }
+    return {
+      ...EMPTY_IMAGE,
+      users: new Map([
+        [
+          user,
+          new Map([
+            [
+              'SCRAM-SHA-256',
+              {
+                iterations: 4_096,
+                salt: SALT,
+                storedKey: storedKey.toString('base64'),
+                serverKey: serverKey.toString('base64')
+              }
+            ]
+          ])
+        ]
+      ])
+    }
   }
 
   before(async () => {
     image = await withUser('user', 'pencil')
     logins = new Logins({
-      image: () => image, random, clock: time, timers: time, lifetimeMs: 0, checkToken: undefined, onRefused: noop,
-      acceptsPasswords: true })
+      image: () => image,
+      random,
+      clock: time,
+      timers: time,
+      lifetimeMs: 0,
+      checkToken: undefined,
+      onRefused: noop,
+      acceptsPasswords: true
+    })
   })
 
   /** The answers to `messages`, then who has logged in. `refused` ends the exchange. */
@@ -46,20 +69,29 @@ describe('a login by SASL', () => {
     for (const message of messages) {
       const step = await sasl.next(message)
       if ('refused' in step) return [...answers, 'refused']
-      answers.push(step.answer, ...step.login === undefined ? [] : [`logged in as ${step.login.user}`])
+      answers.push(step.answer, ...(step.login === undefined ? [] : [`logged in as ${step.login.user}`]))
     }
     return answers
   }
 
   it('by SCRAM takes the steps of the RFC', async () => {
     expect(await exchange('SCRAM-SHA-256', FIRST, FINAL)).to.deep.equal([
-      `r=rOprNGfwEbeRWgbNEkqO${NONCE},s=${SALT},i=4096`, SIGNATURE, 'logged in as user'])
+      `r=rOprNGfwEbeRWgbNEkqO${NONCE},s=${SALT},i=4096`,
+      SIGNATURE,
+      'logged in as user'
+    ])
   })
 
   it('by SCRAM is refused with another proof, nonce or binding, and with half a message', async () => {
     for (const final of [
-      FINAL.replace('p=d', 'p=e'), FINAL.replace('%hv', '%hw'), FINAL.replace('biws', 'eSws'), FINAL.slice(0, -30),
-      FINAL.slice(0, 20), '', FIRST]) {
+      FINAL.replace('p=d', 'p=e'),
+      FINAL.replace('%hv', '%hw'),
+      FINAL.replace('biws', 'eSws'),
+      FINAL.slice(0, -30),
+      FINAL.slice(0, 20),
+      '',
+      FIRST
+    ]) {
       expect((await exchange('SCRAM-SHA-256', FIRST, final)).at(-1), final).to.equal('refused')
     }
     for (const first of ['', 'n,,n=user', 'p=tls-unique,,n=user,r=x', 'n,a=other,n=user,r=x', FINAL]) {
@@ -96,7 +128,12 @@ describe('a login by SASL', () => {
     }
     expect(await plain('user', 'user', 'pencil')).to.have.length(2)
     for (const wrong of [
-      ['', 'user', 'pen'], ['', 'nobody', 'pencil'], ['other', 'user', 'pencil'], ['user'], ['', 'user']]) {
+      ['', 'user', 'pen'],
+      ['', 'nobody', 'pencil'],
+      ['other', 'user', 'pencil'],
+      ['user'],
+      ['', 'user']
+    ]) {
       expect(await plain(...wrong), wrong.join()).to.deep.equal(['refused'])
     }
     const login = (await logins.withPassword('user', 'pencil'))!

@@ -22,12 +22,16 @@ describe('the signing keys of tokens', () => {
   let warnings: string[]
   let check: ReturnType<typeof tokenCheck>
 
-  const publish = ({ jwks }: IdentityProvider) => { respond = (response) => response.end(JSON.stringify(jwks)) }
-  const fail = () => { respond = (response) => response.writeHead(503).end() }
+  const publish = ({ jwks }: IdentityProvider) => {
+    respond = (response) => response.end(JSON.stringify(jwks))
+  }
+  const fail = () => {
+    respond = (response) => response.writeHead(503).end()
+  }
   const outcome = async (provider: IdentityProvider) => Object.keys(await check(await provider.token({ sub: 'a' })))[0]
 
   beforeEach(async () => {
-    [old, rotated] = await Promise.all([identityProvider('1'), identityProvider('2')])
+    ;[old, rotated] = await Promise.all([identityProvider('1'), identityProvider('2')])
     requests = 0
     nowMs = 0
     warnings = []
@@ -37,15 +41,28 @@ describe('the signing keys of tokens', () => {
     })
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const keys = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`
-    check = tokenCheck({ keys, issuer: ISSUER, audience: AUDIENCE, nameClaim: 'sub' }, {
-      clock: { monotonicMs: () => nowMs }, logger: { warn: (message) => { warnings.push(message) } } })
+    check = tokenCheck(
+      { keys, issuer: ISSUER, audience: AUDIENCE, nameClaim: 'sub' },
+      {
+        clock: { monotonicMs: () => nowMs },
+        logger: {
+          warn: (message) => {
+            warnings.push(message)
+          }
+        }
+      }
+    )
     publish(old)
   })
-  afterEach(() => { server.close().closeAllConnections() })
+  afterEach(() => {
+    server.close().closeAllConnections()
+  })
 
   for (const [failure, response] of Object.entries<typeof respond>({
-    'an error status': (to) => to.writeHead(503).end(), 'a broken connection': (to) => to.destroy(),
-    'a page that is not JSON': (to) => to.end('<html>'), 'JSON without keys': (to) => to.end('{}'),
+    'an error status': (to) => to.writeHead(503).end(),
+    'a broken connection': (to) => to.destroy(),
+    'a page that is not JSON': (to) => to.end('<html>'),
+    'JSON without keys': (to) => to.end('{}'),
     'more than 1 MiB': (to) => to.end(`{"keys":[]}${' '.repeat(1024 * 1024)}`)
   })) {
     it(`stay in use when the endpoint responds with ${failure}`, async () => {
@@ -70,7 +87,7 @@ describe('the signing keys of tokens', () => {
     publish(rotated)
     expect([await outcome(rotated), requests]).to.deep.equal(['refused', 1])
     nowMs += 30_000
-    expect([...await Promise.all([outcome(rotated), outcome(rotated)]), requests]).to.deep.equal(['user', 'user', 2])
+    expect([...(await Promise.all([outcome(rotated), outcome(rotated)])), requests]).to.deep.equal(['user', 'user', 2])
   })
 
   it('lose a withdrawn key after ten minutes', async () => {
@@ -86,7 +103,9 @@ describe('the signing keys of tokens', () => {
     nowMs += TEN_MINUTES_MS
     await outcome(old)
     const pending = deferred<ServerResponse>()
-    respond = (response) => { pending.resolve(response) }
+    respond = (response) => {
+      pending.resolve(response)
+    }
     nowMs += 1_000
     expect(await outcome(old)).to.equal('user')
     const response = await pending.promise

@@ -11,10 +11,28 @@ import { isProof } from '../../src/os/scram.ts'
 describe('a stored credential', () => {
   for (const part of ['salt', 'storedKey', 'serverKey']) {
     it(`is rejected when its ${part} does not fit in a metadata record`, () => {
-      const alter = (bytes: number) => valueOf(alterUsers(EMPTY_IMAGE, { kind: 'alterUsers', users: [{
-        user: 'alice', remove: [], set: [{
-          mechanism: 'SCRAM-SHA-256', iterations: 4_096, salt: 'AA==', storedKey: 'AA==', serverKey: 'AA==',
-          [part]: Buffer.alloc(bytes).toString('base64') }] }] }))
+      const alter = (bytes: number) =>
+        valueOf(
+          alterUsers(EMPTY_IMAGE, {
+            kind: 'alterUsers',
+            users: [
+              {
+                user: 'alice',
+                remove: [],
+                set: [
+                  {
+                    mechanism: 'SCRAM-SHA-256',
+                    iterations: 4_096,
+                    salt: 'AA==',
+                    storedKey: 'AA==',
+                    serverKey: 'AA==',
+                    [part]: Buffer.alloc(bytes).toString('base64')
+                  }
+                ]
+              }
+            ]
+          })
+        )
       const largest = alter(24_573)
       expect(largest.reply[0]!.fault).to.equal(undefined)
       expect(() => encodeRecords(largest.records)).to.not.throw()

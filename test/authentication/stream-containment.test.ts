@@ -19,9 +19,18 @@ describe('the login of a stream', () => {
     const reported: unknown[] = []
     const reasons: string[] = []
     const [handler] = forKnownCallers({ timers, onInternalError: (error) => reported.push(error) }, logins as Logins, [
-      stream(methods.data.fetchStream, (incoming) => { incoming.handle({ message: noop, close: noop }) })])
+      stream(methods.data.fetchStream, (incoming) => {
+        incoming.handle({ message: noop, close: noop })
+      })
+    ])
     const incoming: MessageStream<never, never> = {
-      send: () => true, end: noop, pause: noop, resume: noop, handle: noop, destroy: (why) => reasons.push(why) }
+      send: () => true,
+      end: noop,
+      pause: noop,
+      resume: noop,
+      handle: noop,
+      destroy: (why) => reasons.push(why)
+    }
     const caller = { node: '', peer: '127.0.0.1:1', signal: new AbortController().signal } as Caller
     if (handler?.kind === 'stream') handler.run(incoming, caller)
     await timers.settle()
@@ -29,18 +38,27 @@ describe('the login of a stream', () => {
   }
 
   it('reports an error in the check of the credentials, and keeps its text from the client', async () => {
-    expect(await open({ withHeader: () => Promise.reject(bug) }))
-      .to.deep.equal({ reported: [bug], reasons: [INTERNAL] })
+    expect(await open({ withHeader: () => Promise.reject(bug) })).to.deep.equal({
+      reported: [bug],
+      reasons: [INTERNAL]
+    })
   })
 
   it('contains an error after the check', async () => {
     const withHeader = () => Promise.resolve({ user: 'alice', expiresMs: Infinity })
-    expect(await open({ withHeader, whileValid: () => { throw bug } }))
-      .to.deep.equal({ reported: [bug], reasons: [INTERNAL] })
+    expect(
+      await open({
+        withHeader,
+        whileValid: () => {
+          throw bug
+        }
+      })
+    ).to.deep.equal({ reported: [bug], reasons: [INTERNAL] })
   })
 
   it('does not report wrong credentials', async () => {
-    expect(await open({ withHeader: () => Promise.reject(weirError('SASL_AUTHENTICATION_FAILED', 'wrong')) }))
-      .to.deep.equal({ reported: [], reasons: ['wrong'] })
+    expect(
+      await open({ withHeader: () => Promise.reject(weirError('SASL_AUTHENTICATION_FAILED', 'wrong')) })
+    ).to.deep.equal({ reported: [], reasons: ['wrong'] })
   })
 })

@@ -33,7 +33,10 @@ describe('a token', () => {
   })
 
   it('expires at a whole, safe number of milliseconds, whatever number its claim has', async () => {
-    for (const [seconds, expiresMs] of [[4_102_444_800.0005, 4_102_444_800_000], [1e300, Number.MAX_SAFE_INTEGER]]) {
+    for (const [seconds, expiresMs] of [
+      [4_102_444_800.0005, 4_102_444_800_000],
+      [1e300, Number.MAX_SAFE_INTEGER]
+    ]) {
       expect(await check(await provider.token({ sub: 'alice' }, seconds))).to.deep.equal({ user: 'alice', expiresMs })
     }
   })
@@ -49,10 +52,14 @@ describe('a token', () => {
       ['iss', await provider.token({ sub: 'alice', iss: 'https://evil.example' })],
       ['aud', await provider.token({ sub: 'alice', aud: 'another' })],
       ['exp', await provider.token({ sub: 'alice' }, '-1m')],
-      ['sub', await provider.token({})], ['no name', await provider.token({ sub: '' })],
-      ['JW', 'x.y'], ['JW', ''], ['', 'a.b.c']]
+      ['sub', await provider.token({})],
+      ['no name', await provider.token({ sub: '' })],
+      ['JW', 'x.y'],
+      ['JW', ''],
+      ['', 'a.b.c']
+    ]
     for (const [reason, token] of wrong) {
-      const checked = await check(token) as { readonly refused: string }
+      const checked = (await check(token)) as { readonly refused: string }
       expect(checked.refused, token).to.include(reason)
       if (token.length > 10) expect(checked.refused).to.not.include(token.slice(-10))
     }
@@ -61,8 +68,15 @@ describe('a token', () => {
   it('logs in by OAUTHBEARER, for as long as it is good', async () => {
     const clock = systemClock()
     const logins = new Logins({
-      image: () => EMPTY_IMAGE, random: systemRandom(), clock, timers: systemTimers(), lifetimeMs: 0,
-      checkToken: check, onRefused: noop, acceptsPasswords: false })
+      image: () => EMPTY_IMAGE,
+      random: systemRandom(),
+      clock,
+      timers: systemTimers(),
+      lifetimeMs: 0,
+      checkToken: check,
+      onRefused: noop,
+      acceptsPasswords: false
+    })
     const login = async (message: string) => saslExchange('OAUTHBEARER', logins, systemRandom()).next(message)
     const token = await provider.token({ sub: 'alice' })
     const step = await login(`n,,\u0001auth=Bearer ${token}\u0001\u0001`)
@@ -76,11 +90,18 @@ describe('a token', () => {
 
   it('is rejected with an authorization id other than its user', async () => {
     const logins = new Logins({
-      image: () => EMPTY_IMAGE, random: systemRandom(), clock: systemClock(), timers: systemTimers(), lifetimeMs: 0,
-      checkToken: check, onRefused: noop, acceptsPasswords: false })
+      image: () => EMPTY_IMAGE,
+      random: systemRandom(),
+      clock: systemClock(),
+      timers: systemTimers(),
+      lifetimeMs: 0,
+      checkToken: check,
+      onRefused: noop,
+      acceptsPasswords: false
+    })
     const token = await provider.token({ sub: 'a,b' })
-    const login = (header: string) => (
-      saslExchange('OAUTHBEARER', logins, systemRandom()).next(`${header}\u0001auth=Bearer ${token}\u0001\u0001`))
+    const login = (header: string) =>
+      saslExchange('OAUTHBEARER', logins, systemRandom()).next(`${header}\u0001auth=Bearer ${token}\u0001\u0001`)
     for (const header of ['n,a=admin,', 'n,a=admin', 'n,admin,']) {
       expect(await login(header), header).to.have.property('refused')
     }

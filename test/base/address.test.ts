@@ -13,8 +13,23 @@ describe('address', () => {
   })
 
   it('is nothing else', () => {
-    for (const address of ['', 'b1', ':80', 'b1:', 'b1:65536', 'b1:x', 'b1:-1', '::1:80', 'dns:b1:80', 'unix:/x:1',
-      'http://b1:80', 'b1 :80', 'b1:80 ', '[::1]', '[gg]:80']) {
+    for (const address of [
+      '',
+      'b1',
+      ':80',
+      'b1:',
+      'b1:65536',
+      'b1:x',
+      'b1:-1',
+      '::1:80',
+      'dns:b1:80',
+      'unix:/x:1',
+      'http://b1:80',
+      'b1 :80',
+      'b1:80 ',
+      '[::1]',
+      '[gg]:80'
+    ]) {
       expect(parseAddress(address), address).to.equal(undefined)
     }
   })

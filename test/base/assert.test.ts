@@ -7,12 +7,18 @@ import { assert, AssertionError, unreachable } from '../../src/base/assert.ts'
 describe('assert', () => {
   it('throws AssertionError with its message when the condition does not hold', () => {
     assert(true, 'unused')
-    expect(() => { assert(Math.min(1, 2) > 1, 'one above two') }).to.throw(AssertionError, 'one above two')
-    expect(() => { assert(undefined, () => 'made late') }).to.throw(AssertionError, 'made late')
+    expect(() => {
+      assert(Math.min(1, 2) > 1, 'one above two')
+    }).to.throw(AssertionError, 'one above two')
+    expect(() => {
+      assert(undefined, () => 'made late')
+    }).to.throw(AssertionError, 'made late')
   })
 
   it('does not build the message of one that holds', () => {
-    assert(true, () => { throw new Error('was built') })
+    assert(true, () => {
+      throw new Error('was built')
+    })
   })
 
   it('unreachable names the value', () => {

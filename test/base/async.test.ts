@@ -19,12 +19,16 @@ describe('SerialQueue', () => {
     const queue = new SerialQueue()
     const trace: string[] = []
     const gates = [deferred<void>(), deferred<void>(), deferred<void>()]
-    const done = Promise.all(gates.map((gate, index) => queue.run(async () => {
-      trace.push(`start ${index}`)
-      await gate.promise
-      trace.push(`end ${index}`)
-      return index
-    })))
+    const done = Promise.all(
+      gates.map((gate, index) =>
+        queue.run(async () => {
+          trace.push(`start ${index}`)
+          await gate.promise
+          trace.push(`end ${index}`)
+          return index
+        })
+      )
+    )
     gates[2]?.resolve()
     gates[1]?.resolve()
     gates[0]?.resolve()
@@ -35,7 +39,10 @@ describe('SerialQueue', () => {
   it('starts no task on the turn of the caller', async () => {
     const queue = new SerialQueue()
     let started = false
-    const run = queue.run(() => { started = true; return Promise.resolve() })
+    const run = queue.run(() => {
+      started = true
+      return Promise.resolve()
+    })
     expect(started).to.equal(false)
     await run
     expect(started).to.equal(true)
@@ -44,7 +51,9 @@ describe('SerialQueue', () => {
   it('hands a failure to its caller only', async () => {
     const queue = new SerialQueue()
     const failed = queue.run(() => Promise.reject(new Error('boom')))
-    const thrown = queue.run(() => { throw new Error('at once') })
+    const thrown = queue.run(() => {
+      throw new Error('at once')
+    })
     const behind = queue.run(() => Promise.resolve('fine'))
     expect(await rejection(failed)).to.have.property('message', 'boom')
     expect(await rejection(thrown)).to.have.property('message', 'at once')
@@ -56,8 +65,17 @@ describe('SerialQueue', () => {
     await queue.idle()
     const gate = deferred<void>()
     let ended = 0
-    const first = rejection(queue.run(async () => { await gate.promise; ended++; throw new Error('late') }))
-    const second = queue.run(() => { ended++; return Promise.resolve() })
+    const first = rejection(
+      queue.run(async () => {
+        await gate.promise
+        ended++
+        throw new Error('late')
+      })
+    )
+    const second = queue.run(() => {
+      ended++
+      return Promise.resolve()
+    })
     const idle = queue.idle().then(() => ended)
     expect(ended).to.equal(0)
     gate.resolve()
@@ -70,9 +88,10 @@ describe('backoffMs', () => {
   it('doubles from first to max, jittered over the upper half', () => {
     const at = (attempt: number, unit: number) => backoffMs({ attempt, firstMs: 100, maxMs: 1000, unit })
     expect([0, 1, 2, 3, 4, 50].map((attempt) => at(attempt, 0))).to.deep.equal([50, 100, 200, 400, 500, 500])
-    expect([0, 1, 2, 3, 4, 50].map((attempt) => at(attempt, 0.5)))
-      .to.deep.equal([75, 150, 300, 600, 750, 750])
-    expect(at(3, 1 - 2 ** -32)).to.be.lessThan(800).and.greaterThan(799.9)
+    expect([0, 1, 2, 3, 4, 50].map((attempt) => at(attempt, 0.5))).to.deep.equal([75, 150, 300, 600, 750, 750])
+    expect(at(3, 1 - 2 ** -32))
+      .to.be.lessThan(800)
+      .and.greaterThan(799.9)
   })
 
   it('stays finite after any number of attempts', () => {
@@ -86,7 +105,9 @@ describe('sleep and withTimeout', () => {
   it('sleep ends when its timer fires', async () => {
     const time = new FakeTime()
     let isAwake = false
-    const asleep = sleep(time, 25).then(() => { isAwake = true })
+    const asleep = sleep(time, 25).then(() => {
+      isAwake = true
+    })
     await time.advance(24.9)
     expect(isAwake).to.equal(false)
     await time.advance(0.1)
@@ -97,8 +118,7 @@ describe('sleep and withTimeout', () => {
     const time = new FakeTime()
     expect(await withTimeout(time, Promise.resolve(7), 10, () => new Error('late'))).to.equal(7)
     const own = Promise.reject(new Error('own'))
-    expect(await rejection(withTimeout(time, own, 10, () => new Error('late'))))
-      .to.have.property('message', 'own')
+    expect(await rejection(withTimeout(time, own, 10, () => new Error('late')))).to.have.property('message', 'own')
     expect(time.pending).to.equal(0)
   })
 
@@ -109,6 +129,8 @@ describe('sleep and withTimeout', () => {
     await time.advance(10)
     expect(await waited).to.have.property('message', 'late')
     slow.reject(new Error('nobody listens, and it is no unhandled rejection'))
-    await new Promise((resolve) => { setImmediate(resolve) })
+    await new Promise((resolve) => {
+      setImmediate(resolve)
+    })
   })
 })

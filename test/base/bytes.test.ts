@@ -38,8 +38,7 @@ function read<T>(bytes: readonly number[], take: (from: ByteReader) => T): T {
   return value
 }
 
-function faultOf(
-  bytes: readonly number[], take: (from: ByteReader) => unknown): { fault?: string; value: unknown } {
+function faultOf(bytes: readonly number[], take: (from: ByteReader) => unknown): { fault?: string; value: unknown } {
   const from = reader(bytes)
   const value = take(from)
   expect(from.remaining, 'a faulty reader has nothing left').to.equal(0)
@@ -50,7 +49,12 @@ describe('varints', () => {
   it('uvarint: all edges of 32 bits', () => {
     for (const value of edges(2 ** 32 - 1).filter((edge) => edge >= 0)) {
       const bytes = leb128(BigInt(value))
-      expect(write((writer) => { writer.uvarint(value) }), `${value}`).to.deep.equal(bytes)
+      expect(
+        write((writer) => {
+          writer.uvarint(value)
+        }),
+        `${value}`
+      ).to.deep.equal(bytes)
       expect(read(bytes, (from) => from.uvarint())).to.equal(value + 0)
     }
   })
@@ -58,7 +62,12 @@ describe('varints', () => {
   it('varint: all edges of 32 bits', () => {
     for (const value of [...edges(2 ** 31 - 1), -(2 ** 31)]) {
       const bytes = leb128(zigzag(value))
-      expect(write((writer) => { writer.varint(value) }), `${value}`).to.deep.equal(bytes)
+      expect(
+        write((writer) => {
+          writer.varint(value)
+        }),
+        `${value}`
+      ).to.deep.equal(bytes)
       expect(read(bytes, (from) => from.varint()) + 0).to.equal(value + 0)
     }
   })
@@ -66,7 +75,12 @@ describe('varints', () => {
   it('varlong: all edges of the safe range', () => {
     for (const value of edges(MAX)) {
       const bytes = leb128(zigzag(value))
-      expect(write((writer) => { writer.varlong(value) }), `${value}`).to.deep.equal(bytes)
+      expect(
+        write((writer) => {
+          writer.varlong(value)
+        }),
+        `${value}`
+      ).to.deep.equal(bytes)
       expect(read(bytes, (from) => from.varlong()) + 0).to.equal(value + 0)
     }
   })
@@ -77,7 +91,12 @@ describe('varints', () => {
       const small = integer(random, 31)
       const large = integer(random, 53)
       const bytes = [...leb128(zigzag(small)), ...leb128(zigzag(large))]
-      expect(write((writer) => { writer.varint(small); writer.varlong(large) })).to.deep.equal(bytes)
+      expect(
+        write((writer) => {
+          writer.varint(small)
+          writer.varlong(large)
+        })
+      ).to.deep.equal(bytes)
       expect(read(bytes, (from) => [from.varint(), from.varlong()])).to.deep.equal([small + 0, large + 0])
     }
   })
@@ -103,8 +122,11 @@ describe('varints', () => {
   })
 
   it('cut short are a fault and read as zero', () => {
-    for (const take of [(from: ByteReader) => from.uvarint(), (from: ByteReader) => from.varint(),
-      (from: ByteReader) => from.varlong()]) {
+    for (const take of [
+      (from: ByteReader) => from.uvarint(),
+      (from: ByteReader) => from.varint(),
+      (from: ByteReader) => from.varlong()
+    ]) {
       for (const bytes of [[], [0x85], [0x85, 0x85], [0xff, 0xff, 0xff, 0xff]]) {
         const { fault, value } = faultOf(bytes, take)
         expect([value, typeof fault], bytes.join(' ')).to.deep.equal([0, 'string'])
@@ -114,23 +136,49 @@ describe('varints', () => {
 
   it('refuse to be written outside their range', () => {
     for (const value of [-1, 0.5, Number.NaN, 2 ** 53]) {
-      expect(() => write((writer) => { writer.uvarint(value) }), `${value}`).to.throw(RangeError)
+      expect(
+        () =>
+          write((writer) => {
+            writer.uvarint(value)
+          }),
+        `${value}`
+      ).to.throw(RangeError)
     }
     for (const value of [2 ** 31, -(2 ** 31) - 1, 0.5, Number.NaN]) {
-      expect(() => write((writer) => { writer.varint(value) }), `${value}`).to.throw(RangeError)
+      expect(
+        () =>
+          write((writer) => {
+            writer.varint(value)
+          }),
+        `${value}`
+      ).to.throw(RangeError)
     }
     for (const value of [2 ** 53, -(2 ** 53), 0.5, Number.NaN, Infinity]) {
-      expect(() => write((writer) => { writer.varlong(value) }), `${value}`).to.throw(RangeError)
+      expect(
+        () =>
+          write((writer) => {
+            writer.varlong(value)
+          }),
+        `${value}`
+      ).to.throw(RangeError)
     }
   })
 })
 
 describe('ByteReader', () => {
   it('reads fixed widths and signs', () => {
-    const from = reader([0x80, 0x80, 0xff, 0xfe, 0xff, 0xff, 0xff, 0xfd, 0xff, 0xff, 0xff, 0xfc,
-      0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfb])
-    expect([from.int8(), from.uint8(), from.int16(), from.int32(), from.uint32(), from.int64()])
-      .to.deep.equal([-128, 128, -2, -3, 2 ** 32 - 4, -5])
+    const from = reader([
+      0x80, 0x80, 0xff, 0xfe, 0xff, 0xff, 0xff, 0xfd, 0xff, 0xff, 0xff, 0xfc, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
+      0xfb
+    ])
+    expect([from.int8(), from.uint8(), from.int16(), from.int32(), from.uint32(), from.int64()]).to.deep.equal([
+      -128,
+      128,
+      -2,
+      -3,
+      2 ** 32 - 4,
+      -5
+    ])
     expect([from.fault, from.position, from.remaining]).to.deep.equal([undefined, 20, 0])
   })
 
@@ -139,9 +187,18 @@ describe('ByteReader', () => {
     expect([from.int16(), from.int16()]).to.deep.equal([0x0102, 0])
     const { fault } = from
     expect(fault).to.equal('needs 2 bytes, has 1 at byte 2')
-    expect([from.int8(), from.uint8(), from.int32(), from.uint32(), from.int64(), from.uvarint(),
-      from.varint(), from.varlong(), from.string(), from.utf8(1)])
-      .to.deep.equal([0, 0, 0, 0, 0, 0, 0, 0, '', ''])
+    expect([
+      from.int8(),
+      from.uint8(),
+      from.int32(),
+      from.uint32(),
+      from.int64(),
+      from.uvarint(),
+      from.varint(),
+      from.varlong(),
+      from.string(),
+      from.utf8(1)
+    ]).to.deep.equal([0, 0, 0, 0, 0, 0, 0, 0, '', ''])
     expect(from.bytes(1)).to.have.length(0)
     from.skip(1)
     from.fail('another reason')
@@ -172,7 +229,11 @@ describe('ByteReader', () => {
     expect([from.position, from.remaining, from.int16(), from.int8()]).to.deep.equal([1, 3, 0x0203, 4])
     expect(from.int8()).to.equal(0)
     expect(from.fault).to.match(/needs 1 bytes, has 0/)
-    for (const [start, end] of [[-1, 2], [3, 2], [0, 6]] as const) {
+    for (const [start, end] of [
+      [-1, 2],
+      [3, 2],
+      [0, 6]
+    ] as const) {
       const outside = new ByteReader(bytes, start, end)
       expect([outside.remaining, outside.int8()], `[${start}, ${end})`).to.deep.equal([0, 0])
       expect(outside.fault).to.match(/is not within 5 bytes/)
@@ -181,18 +242,27 @@ describe('ByteReader', () => {
 
   it('refuses malformed UTF-8 and keeps every character, a leading U+FEFF too', () => {
     for (const bytes of [[0xff], [0xc3], [0xc0, 0x80], [0xed, 0xa0, 0x80]]) {
-      expect(faultOf(bytes, (from) => from.utf8(bytes.length)).fault, bytes.join(' '))
-        .to.match(/malformed UTF-8/)
+      expect(faultOf(bytes, (from) => from.utf8(bytes.length)).fault, bytes.join(' ')).to.match(/malformed UTF-8/)
     }
     for (const text of ['', 'plain', 'žluťoučký', '数据', '🪢', '\u0000', '\uFEFFmark']) {
-      const bytes = write((writer) => { writer.string(text) })
-      expect(read(bytes, (from) => from.string()), JSON.stringify(text)).to.equal(text)
+      const bytes = write((writer) => {
+        writer.string(text)
+      })
+      expect(
+        read(bytes, (from) => from.string()),
+        JSON.stringify(text)
+      ).to.equal(text)
     }
   })
 
   it('reads malformed UTF-8 leniently as question marks, never longer than it was', () => {
-    for (const [bytes, text] of [[[0x61, 0xff, 0x62], 'a?b'], [[0xc3], '?'], [[0xe9, 0xe8], '??'],
-      [[0xef, 0xbf, 0xbd], '\uFFFD'], [[0x61], 'a']] as const) {
+    for (const [bytes, text] of [
+      [[0x61, 0xff, 0x62], 'a?b'],
+      [[0xc3], '?'],
+      [[0xe9, 0xe8], '??'],
+      [[0xef, 0xbf, 0xbd], '\uFFFD'],
+      [[0x61], 'a']
+    ] as const) {
       expect(read([...bytes], (from) => from.lenientUtf8(bytes.length))).to.equal(text)
     }
   })
@@ -201,18 +271,32 @@ describe('ByteReader', () => {
     const eight = [1, 2, 3, 4, 5, 6, 7, 8]
     expect(reader(eight).count(2, 4)).to.equal(2)
     expect(reader(eight).count(0, 4)).to.equal(0)
-    for (const [declared, each] of [[3, 4], [9, 1], [-1, 1], [2 ** 31 - 1, 1]] as const) {
-      expect(faultOf(eight, (from) => from.count(declared, each))).to.deep.equal(
-        { fault: `count ${declared} does not fit the 8 bytes left at byte 0`, value: 0 })
+    for (const [declared, each] of [
+      [3, 4],
+      [9, 1],
+      [-1, 1],
+      [2 ** 31 - 1, 1]
+    ] as const) {
+      expect(faultOf(eight, (from) => from.count(declared, each))).to.deep.equal({
+        fault: `count ${declared} does not fit the 8 bytes left at byte 0`,
+        value: 0
+      })
     }
   })
 
   it('never throws and never reads outside, whatever the bytes', () => {
     const random = seeded(3)
     const takes: readonly ((from: ByteReader) => unknown)[] = [
-      (from) => from.int8(), (from) => from.int16(), (from) => from.int32(), (from) => from.int64(),
-      (from) => from.uvarint(), (from) => from.varint(), (from) => from.varlong(), (from) => from.string(),
-      (from) => from.bytes(from.varint()), (from) => from.utf8(from.uvarint()),
+      (from) => from.int8(),
+      (from) => from.int16(),
+      (from) => from.int32(),
+      (from) => from.int64(),
+      (from) => from.uvarint(),
+      (from) => from.varint(),
+      (from) => from.varlong(),
+      (from) => from.string(),
+      (from) => from.bytes(from.varint()),
+      (from) => from.utf8(from.uvarint()),
       (from) => from.count(from.int32(), 3)
     ]
     for (let round = 0; round < 5000; round++) {
@@ -240,8 +324,15 @@ describe('ByteWriter', () => {
       writer.bytes(Uint8Array.from([6, 7]))
       writer.utf8('8')
       const from = new ByteReader(writer.finish())
-      expect([from.int8(), from.int16(), from.int32(), from.int64(), from.string(), [...from.bytes(2)],
-        from.utf8(1)]).to.deep.equal([-1, -2, -3, -4, 'five', [6, 7], '8'])
+      expect([
+        from.int8(),
+        from.int16(),
+        from.int32(),
+        from.int64(),
+        from.string(),
+        [...from.bytes(2)],
+        from.utf8(1)
+      ]).to.deep.equal([-1, -2, -3, -4, 'five', [6, 7], '8'])
       expect([from.fault, from.remaining, writer.length]).to.deep.equal([undefined, 0, from.position])
     }
   })
@@ -252,12 +343,23 @@ describe('ByteWriter', () => {
     writer.int8(5)
     writer.patchInt32(0, -2)
     expect([...writer.finish()]).to.deep.equal([255, 255, 255, 254, 5])
-    for (const at of [-1, 2, 60]) expect(() => { writer.patchInt32(at, 1) }, `${at}`).to.throw('written')
+    for (const at of [-1, 2, 60])
+      expect(() => {
+        writer.patchInt32(at, 1)
+      }, `${at}`).to.throw('written')
   })
 
   it('refuses a string longer than its length field holds', () => {
-    expect(write((writer) => { writer.string('a'.repeat(32767)) })).to.have.length(32769)
-    expect(() => write((writer) => { writer.string('ž'.repeat(16384)) })).to.throw(RangeError, '32768 bytes')
+    expect(
+      write((writer) => {
+        writer.string('a'.repeat(32767))
+      })
+    ).to.have.length(32769)
+    expect(() =>
+      write((writer) => {
+        writer.string('ž'.repeat(16384))
+      })
+    ).to.throw(RangeError, '32768 bytes')
   })
 })
 

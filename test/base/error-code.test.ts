@@ -3,7 +3,15 @@
 import { expect } from 'chai'
 
 import {
-  ErrorCode, errorName, fault, isRetriable, ok, refuse, weirError, WeirError, type ErrorName
+  ErrorCode,
+  errorName,
+  fault,
+  isRetriable,
+  ok,
+  refuse,
+  weirError,
+  WeirError,
+  type ErrorName
 } from '../../src/base/error-code.ts'
 
 // From the error table of Kafka's protocol guide. A wrong number here talks to clients in a foreign language.

@@ -8,8 +8,7 @@ import { seeded } from '../support/numbers.ts'
 describe('Fifo', () => {
   it('gives items back in order and says when it has none', () => {
     const fifo = new Fifo<string>(3)
-    expect([fifo.peek(), fifo.shift(), fifo.length, fifo.full])
-      .to.deep.equal([undefined, undefined, 0, false])
+    expect([fifo.peek(), fifo.shift(), fifo.length, fifo.full]).to.deep.equal([undefined, undefined, 0, false])
     fifo.push('a')
     fifo.push('b')
     expect([fifo.peek(), fifo.shift(), fifo.shift(), fifo.shift()]).to.deep.equal(['a', 'a', 'b', undefined])
@@ -45,8 +44,7 @@ describe('Fifo', () => {
         } else {
           expect(fifo.shift()).to.equal(model.shift())
         }
-        expect([fifo.length, fifo.peek(), fifo.full])
-          .to.deep.equal([model.length, model[0], model.length === bound])
+        expect([fifo.length, fifo.peek(), fifo.full]).to.deep.equal([model.length, model[0], model.length === bound])
       }
     }
   })

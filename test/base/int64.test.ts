@@ -3,7 +3,14 @@
 import { expect } from 'chai'
 
 import {
-  readClampedInt64, readInt16, readInt32, readInt64, readUint32, writeInt16, writeInt32, writeInt64
+  readClampedInt64,
+  readInt16,
+  readInt32,
+  readInt64,
+  readUint32,
+  writeInt16,
+  writeInt32,
+  writeInt64
 } from '../../src/base/int64.ts'
 import { edges, integer, seeded } from '../support/numbers.ts'
 
@@ -62,7 +69,9 @@ describe('int64', () => {
   it('refuses to write what is no safe integer', () => {
     for (const value of [2 ** 53, -(2 ** 53), 2 ** 63, 0.5, Number.NaN, Infinity, -Infinity]) {
       const bytes = new Uint8Array(8)
-      expect(() => { writeInt64(bytes, value, 0) }, `${value}`).to.throw(RangeError, 'not an integer within')
+      expect(() => {
+        writeInt64(bytes, value, 0)
+      }, `${value}`).to.throw(RangeError, 'not an integer within')
       expect(bytes, 'nothing written').to.deep.equal(new Uint8Array(8))
     }
   })
@@ -71,7 +80,9 @@ describe('int64', () => {
     const bytes = new Uint8Array(10).fill(7)
     for (const at of [-1, 3, 10]) {
       expect(() => readInt64(bytes, at)).to.throw(RangeError, 'past the end')
-      expect(() => { writeInt64(bytes, 1, at) }).to.throw(RangeError, 'past the end')
+      expect(() => {
+        writeInt64(bytes, 1, at)
+      }).to.throw(RangeError, 'past the end')
     }
     writeInt64(bytes, -1, 1)
     expect([...bytes]).to.deep.equal([7, 255, 255, 255, 255, 255, 255, 255, 255, 7])
@@ -91,8 +102,11 @@ describe('int32 and int16', () => {
     const view = new DataView(bytes.buffer)
     for (const value of edges(2 ** 31).filter((edge) => edge < 2 ** 31)) {
       writeInt32(bytes, value, 1)
-      expect([view.getInt32(1), readInt32(bytes, 1), readUint32(bytes, 1)])
-        .to.deep.equal([value + 0, value + 0, view.getUint32(1)])
+      expect([view.getInt32(1), readInt32(bytes, 1), readUint32(bytes, 1)]).to.deep.equal([
+        value + 0,
+        value + 0,
+        view.getUint32(1)
+      ])
     }
     for (const value of edges(2 ** 15).filter((edge) => edge < 2 ** 15)) {
       writeInt16(bytes, value, 3)

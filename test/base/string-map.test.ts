@@ -7,12 +7,13 @@ import { StringMap } from '../../src/base/string-map.ts'
 
 describe('StringMap', () => {
   it('has the entries and the order of a Map after the same changes', () => {
-    const keys = [0, 16_382, 16_383, 32_765, 32_766].flatMap((length) => (
-      ['a', 'b'].flatMap((end) => ['x'.repeat(length) + end, end + 'x'.repeat(length)])))
+    const keys = [0, 16_382, 16_383, 32_765, 32_766].flatMap((length) =>
+      ['a', 'b'].flatMap((end) => ['x'.repeat(length) + end, end + 'x'.repeat(length)])
+    )
     const random = seededRandom(1)
     const [map, model] = [new StringMap<number>(), new Map<string, number>()]
-    const numbered = (entries: Iterable<[string, number]>) => (
-      Array.from(entries, ([key, value]) => [keys.indexOf(key), value]))
+    const numbered = (entries: Iterable<[string, number]>) =>
+      Array.from(entries, ([key, value]) => [keys.indexOf(key), value])
     for (let step = 0; step < 600; step++) {
       const key = keys[random.below(keys.length)]!
       expect([map.get(key), map.has(key)]).to.deep.equal([model.get(key), model.has(key)])

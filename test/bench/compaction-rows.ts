@@ -25,9 +25,17 @@ const FILL_RECORDS = 400_000
 const STARTS_WITHIN_MS = 40_000
 const UNLIMITED = 2 ** 53 - 1
 
-interface LogShape { readonly records: number; readonly keys: number; readonly valueBytes: number }
+interface LogShape {
+  readonly records: number
+  readonly keys: number
+  readonly valueBytes: number
+}
 interface Measured {
-  readonly mbPerSecond: number; readonly passes: number; readonly memoryMib: number; readonly otherLoad: number }
+  readonly mbPerSecond: number
+  readonly passes: number
+  readonly memoryMib: number
+  readonly otherLoad: number
+}
 
 export async function compactionRow(stage: Stage): Promise<Line[]> {
   const speed = await measured({ records: 400_000, keys: 20_000, valueBytes: 1_000 })
@@ -38,13 +46,29 @@ export async function compactionRow(stage: Stage): Promise<Line[]> {
   const { calmMs, busyMs } = await producedMeanwhile(stage)
   const others = endOthers()
   return [
-    { figure: 'compaction of records of 1 KiB', value: speed.mbPerSecond, unit: 'MB/s', aim: { least: 60 },
-      otherLoad: speed.otherLoad },
-    { figure: '10 million keys: memory', value: many.memoryMib, unit: 'MiB', aim: { most: MAP_BYTES / MIB + 64 },
-      note: `${many.passes} passes` },
+    {
+      figure: 'compaction of records of 1 KiB',
+      value: speed.mbPerSecond,
+      unit: 'MB/s',
+      aim: { least: 60 },
+      otherLoad: speed.otherLoad
+    },
+    {
+      figure: '10 million keys: memory',
+      value: many.memoryMib,
+      unit: 'MiB',
+      aim: { most: MAP_BYTES / MIB + 64 },
+      note: `${many.passes} passes`
+    },
     { figure: 'produce p99 without compaction', value: calmMs, unit: 'ms' },
-    { figure: 'produce p99 while all replicas of another topic are compacted', value: busyMs, unit: 'ms',
-      aim: { most: 2 * calmMs }, otherLoad: others }]
+    {
+      figure: 'produce p99 while all replicas of another topic are compacted',
+      value: busyMs,
+      unit: 'ms',
+      aim: { most: 2 * calmMs },
+      otherLoad: others
+    }
+  ]
 }
 
 /** Compacts a log of its own to its end, in the thread that brokers use. */
@@ -61,16 +85,37 @@ async function measured(shape: LogShape): Promise<Measured> {
     let passes = 0
     for (let firstOffset = 0; firstOffset < endOffset; passes++) {
       const segments = bases.filter((_base, index) => (bases[index + 1] ?? endOffset) > firstOffset)
-      firstOffset = await cleaning.readKeys({
-        aborted: [],
-        dir, segments, firstOffset, endOffset, mapBytesMax: MAP_BYTES, ioBytesPerSecond: UNLIMITED }, signal)
+      firstOffset = await cleaning.readKeys(
+        {
+          aborted: [],
+          dir,
+          segments,
+          firstOffset,
+          endOffset,
+          mapBytesMax: MAP_BYTES,
+          ioBytesPerSecond: UNLIMITED
+        },
+        signal
+      )
       for (const [index, base] of bases.entries()) {
         if (base >= firstOffset) break
-        await cleaning.rewrite({
-          dir, segments: [base], endOffset: bases[index + 1] ?? endOffset, producerEnds: [], aborted: [],
-          markerEpochs: new Map(), purgeLimit: Infinity,
-          indexIntervalBytes: 4_096, deleteRetentionMs: 0, nowMs: Date.now(), minFreeBytes: 0,
-          ioBytesPerSecond: UNLIMITED }, signal)
+        await cleaning.rewrite(
+          {
+            dir,
+            segments: [base],
+            endOffset: bases[index + 1] ?? endOffset,
+            producerEnds: [],
+            aborted: [],
+            markerEpochs: new Map(),
+            purgeLimit: Infinity,
+            indexIntervalBytes: 4_096,
+            deleteRetentionMs: 0,
+            nowMs: Date.now(),
+            minFreeBytes: 0,
+            ioBytesPerSecond: UNLIMITED
+          },
+          signal
+        )
       }
     }
     const seconds = (performance.now() - beganMs) / 1_000
@@ -91,10 +136,16 @@ function writeLog(dir: string, { keys, records, valueBytes }: LogShape) {
   while (offset < records) {
     const base = offset
     const parts: Uint8Array[] = []
-    for (let size = 0; size < SEGMENT_BYTES && offset < records;) {
-      const batch = buildBatch(Array.from({ length: perBatch }, (_unset, index) => ({
-        key: Buffer.from(`key ${(offset + index) * 7_919 % keys}`), value, headers: [], timestamp: 1_000 })),
-      { baseOffset: offset, leaderEpoch: 0 })
+    for (let size = 0; size < SEGMENT_BYTES && offset < records; ) {
+      const batch = buildBatch(
+        Array.from({ length: perBatch }, (_unset, index) => ({
+          key: Buffer.from(`key ${((offset + index) * 7_919) % keys}`),
+          value,
+          headers: [],
+          timestamp: 1_000
+        })),
+        { baseOffset: offset, leaderEpoch: 0 }
+      )
       parts.push(batch)
       size += batch.length
       offset += perBatch
@@ -111,7 +162,9 @@ function writeLog(dir: string, { keys, records, valueBytes }: LogShape) {
 function watchMemory(): { end(): number } {
   const before = process.memoryUsage.rss()
   let most = before
-  const timer = setInterval(() => { most = Math.max(most, process.memoryUsage.rss()) }, 50)
+  const timer = setInterval(() => {
+    most = Math.max(most, process.memoryUsage.rss())
+  }, 50)
   return {
     end: () => {
       clearInterval(timer)
@@ -123,14 +176,39 @@ function watchMemory(): { end(): number } {
 /** p99 of a steady load on one topic, before and while brokers compact another one. */
 async function producedMeanwhile(stage: Stage): Promise<{ readonly calmMs: number; readonly busyMs: number }> {
   const context = await stage.context()
-  const latency = async () => (await benchLatency(context, {
-    topic: undefined, partitions: 6, replicationFactor: 3, flushMode: 'sync', records: Infinity, durationMs: LATENCY_MS,
-    recordBytes: 1_024, batchBytes: 16_384, acks: 'all', compression: 'none', lingerMs: 0 }, RATE)).produceMs.p99
+  const latency = async () =>
+    (
+      await benchLatency(
+        context,
+        {
+          topic: undefined,
+          partitions: 6,
+          replicationFactor: 3,
+          flushMode: 'sync',
+          records: Infinity,
+          durationMs: LATENCY_MS,
+          recordBytes: 1_024,
+          batchBytes: 16_384,
+          acks: 'all',
+          compression: 'none',
+          lingerMs: 0
+        },
+        RATE
+      )
+    ).produceMs.p99
   const { weir } = context
   const name = 'compacted'
-  await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3, configs: {
-    'cleanup.policy': 'compact', 'flush.mode': 'replicated', 'segment.bytes': String(SEGMENT_BYTES),
-    'min.cleanable.dirty.ratio': '1' } })
+  await weir.admin.createTopic({
+    name,
+    partitions: 1,
+    replicationFactor: 3,
+    configs: {
+      'cleanup.policy': 'compact',
+      'flush.mode': 'replicated',
+      'segment.bytes': String(SEGMENT_BYTES),
+      'min.cleanable.dirty.ratio': '1'
+    }
+  })
   try {
     await fill(weir, name)
     const calmMs = await latency()
@@ -146,8 +224,11 @@ async function fill(weir: Weir, topic: string): Promise<void> {
   const producer = weir.producer({ batchBytes: 131_072 })
   const value = Buffer.alloc(1_000, 120)
   for (let sent = 0; sent < FILL_RECORDS; sent += 5_000) {
-    await Promise.all(Array.from({ length: 5_000 }, (_unset, index) => (
-      producer.send({ topic, key: `key ${(sent + index) % FILL_KEYS}`, value }))))
+    await Promise.all(
+      Array.from({ length: 5_000 }, (_unset, index) =>
+        producer.send({ topic, key: `key ${(sent + index) % FILL_KEYS}`, value })
+      )
+    )
   }
   await producer.close()
 }

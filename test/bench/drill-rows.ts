@@ -34,26 +34,53 @@ export async function pauseLeaderRow(stage: Stage): Promise<Line[]> {
 export async function killControllerRow(stage: Stage): Promise<Line[]> {
   const report = await drill(stage, 'kill-controller')
   return [
-    { figure: 'kill-controller: to the next metadata commit, p50', value: report.metadataCommitMs?.p50, unit: 'ms',
-      aim: { most: 350 } },
+    {
+      figure: 'kill-controller: to the next metadata commit, p50',
+      value: report.metadataCommitMs?.p50,
+      unit: 'ms',
+      aim: { most: 350 }
+    },
     { figure: '  p99', value: report.metadataCommitMs?.p99, unit: 'ms', aim: { most: 900 } },
-    { figure: '  longest gap of acknowledgements meanwhile', value: report.unavailableMs.max, unit: 'ms',
-      aim: { most: 50 }, note: verdictText(report) }]
+    {
+      figure: '  longest gap of acknowledgements meanwhile',
+      value: report.unavailableMs.max,
+      unit: 'ms',
+      aim: { most: 50 },
+      note: verdictText(report)
+    }
+  ]
 }
 
 function gapLines(report: DrillReport, { p50, p99, peer }: Expected): Line[] {
   const { unavailableMs } = report
   return [
-    { figure: `${report.drill}: unavailable, p50`, value: unavailableMs.p50, unit: 'ms', aim: { most: p50 },
-      ...(peer === undefined ? {} : { peer: peer.p50 }) },
-    { figure: `  p99 of ${report.trials}`, value: unavailableMs.p99, unit: 'ms', aim: { most: p99 },
-      ...(peer === undefined ? {} : { peer: peer.max }), note: verdictText(report) }]
+    {
+      figure: `${report.drill}: unavailable, p50`,
+      value: unavailableMs.p50,
+      unit: 'ms',
+      aim: { most: p50 },
+      ...(peer === undefined ? {} : { peer: peer.p50 })
+    },
+    {
+      figure: `  p99 of ${report.trials}`,
+      value: unavailableMs.p99,
+      unit: 'ms',
+      aim: { most: p99 },
+      ...(peer === undefined ? {} : { peer: peer.max }),
+      note: verdictText(report)
+    }
+  ]
 }
 
 /** What was acknowledged and is not there is worse than any time. */
 function verdictText({ acked, ackedLost, duplicated, reordered, corrupt, failed }: DrillReport): string {
-  const wrong = [[ackedLost, 'LOST'], [duplicated, 'twice'], [reordered, 'out of order'], [corrupt, 'corrupt'],
-    [failed, 'refused']] as const
+  const wrong = [
+    [ackedLost, 'LOST'],
+    [duplicated, 'twice'],
+    [reordered, 'out of order'],
+    [corrupt, 'corrupt'],
+    [failed, 'refused']
+  ] as const
   const found = wrong.filter(([count]) => count > 0).map(([count, what]) => `${count} ${what}`)
   return `${acked} acknowledged, ${found.length === 0 ? 'none lost' : found.join(', ')}`
 }
@@ -67,11 +94,19 @@ async function drill(stage: Stage, name: string): Promise<DrillReport> {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: TIMEOUT_MS })
     try {
       return await runDrill({
-        script, trials: stage.options.trials, seed: SEED, rate: RATE, cluster, weir, clock: systemClock(),
-        timers: systemTimers(), disk: nodeDisk(),
+        script,
+        trials: stage.options.trials,
+        seed: SEED,
+        rate: RATE,
+        cluster,
+        weir,
+        clock: systemClock(),
+        timers: systemTimers(),
+        disk: nodeDisk(),
         onTrial: (trial, unavailableMs) => {
           stage.options.say(`${name} ${trial}: unavailable ${Math.round(unavailableMs)} ms`)
-        } })
+        }
+      })
     } finally {
       await weir.close()
     }

@@ -28,7 +28,8 @@ const MEMBER = { protocolType: 'consumer', protocolName: 'range', groupInstanceI
 export async function groupsRow(stage: Stage): Promise<Line[]> {
   const cluster = await stage.newCluster({
     'offsets.topic.num.partitions': String(OFFSETS_PARTITIONS),
-    'group.consumer.session.timeout.ms': String(SESSION_MS) })
+    'group.consumer.session.timeout.ms': String(SESSION_MS)
+  })
   const groups = new ManyGroups(cluster.kafkaBootstrap[0]!, GROUPS)
   const earlier = new ManyGroups(cluster.kafkaBootstrap[0]!, EARLIER_GROUPS, GROUPS)
   try {
@@ -43,16 +44,27 @@ export async function groupsRow(stage: Stage): Promise<Line[]> {
     stage.options.say(`${GROUPS} groups made in ${Math.round(seconds)} s`)
     await sleep(SETTLE_MS)
     const more = cluster.brokers.map(({ pid }, index) => (rssMib(pid) ?? NaN) - before[index]!)
-    const [address, groupIds] = [...await groups.coordinators()].sort(([, a], [, b]) => b.length - a.length)[0]!
+    const [address, groupIds] = [...(await groups.coordinators())].sort(([, a], [, b]) => b.length - a.length)[0]!
     const killed = cluster.brokers.find(({ kafka }) => kafka === address)!
     const others = cluster.kafkaBootstrap.filter((one) => one !== address)
-    const tookMs = await takenOverMs({ groupIds, topic: TOPIC, others }, () => { killed.kill('SIGKILL') })
+    const tookMs = await takenOverMs({ groupIds, topic: TOPIC, others }, () => {
+      killed.kill('SIGKILL')
+    })
     return [
-      { figure: `${GROUPS} groups of one member, half of either protocol: memory of the largest broker`,
-        value: Math.max(...more), unit: 'MiB more', aim: { most: 100 } },
+      {
+        figure: `${GROUPS} groups of one member, half of either protocol: memory of the largest broker`,
+        value: Math.max(...more),
+        unit: 'MiB more',
+        aim: { most: 100 }
+      },
       { figure: '  their members join, sync and commit', value: GROUPS / seconds, unit: 'groups/s' },
-      { figure: '  coordinator killed: the last of its groups answers again', value: tookMs, unit: 'ms',
-        aim: { most: 1_000 } }]
+      {
+        figure: '  coordinator killed: the last of its groups answers again',
+        value: tookMs,
+        unit: 'ms',
+        aim: { most: 1_000 }
+      }
+    ]
   } finally {
     earlier.close()
     groups.close()
@@ -68,20 +80,37 @@ function makeGroup(client: KafkaClient, groupId: string): Promise<boolean> {
 async function makeClassic(client: KafkaClient, groupId: string): Promise<boolean> {
   const metadata = writeConsumerSubscription({ topics: [TOPIC], userData: null, ownedPartitions: [], rackId: null })
   const { errorCode, generationId, memberId } = await client.send(joinGroup, 3, {
-    groupId, sessionTimeoutMs: SESSION_MS, rebalanceTimeoutMs: REBALANCE_MS, memberId: '', protocolType: 'consumer',
-    protocols: [{ name: MEMBER.protocolName, metadata }] })
+    groupId,
+    sessionTimeoutMs: SESSION_MS,
+    rebalanceTimeoutMs: REBALANCE_MS,
+    memberId: '',
+    protocolType: 'consumer',
+    protocols: [{ name: MEMBER.protocolName, metadata }]
+  })
   if (errorCode !== 0) return false
   const assignedPartitions = [{ topic: TOPIC, partitions: Array.from({ length: PARTITIONS }, (_, index) => index) }]
-  await client.send(syncGroup, 5, { ...MEMBER, groupId, generationId, memberId, assignments: [
-    { memberId, assignment: writeConsumerAssignment({ assignedPartitions, userData: null }) }] })
+  await client.send(syncGroup, 5, {
+    ...MEMBER,
+    groupId,
+    generationId,
+    memberId,
+    assignments: [{ memberId, assignment: writeConsumerAssignment({ assignedPartitions, userData: null }) }]
+  })
   return commitFirst(client, { groupId, topic: TOPIC, partitions: PARTITIONS, memberId, epoch: generationId })
 }
 
 async function makeNew(client: KafkaClient, groupId: string): Promise<boolean> {
   const memberId = `member-of-${groupId}`
   const { errorCode, memberEpoch } = await client.send(consumerGroupHeartbeat, 1, {
-    groupId, memberId, memberEpoch: 0, rebalanceTimeoutMs: SESSION_MS, subscribedTopicNames: [TOPIC],
-    topicPartitions: [] })
-  return errorCode === 0
-    && commitFirst(client, { groupId, topic: TOPIC, partitions: PARTITIONS, memberId, epoch: memberEpoch })
+    groupId,
+    memberId,
+    memberEpoch: 0,
+    rebalanceTimeoutMs: SESSION_MS,
+    subscribedTopicNames: [TOPIC],
+    topicPartitions: []
+  })
+  return (
+    errorCode === 0 &&
+    commitFirst(client, { groupId, topic: TOPIC, partitions: PARTITIONS, memberId, epoch: memberEpoch })
+  )
 }

@@ -18,7 +18,9 @@ export interface Line {
   readonly note?: string
 }
 
-export interface RowLine extends Line { readonly row: string }
+export interface RowLine extends Line {
+  readonly row: string
+}
 
 /** Undefined when there is nothing to meet, or nothing measured. */
 export function isMet({ value, aim }: Line): boolean | undefined {
@@ -29,9 +31,20 @@ export function isMet({ value, aim }: Line): boolean | undefined {
 const OTHER_LOAD_NOTED = 5
 
 export function linesText(lines: readonly RowLine[]): string {
-  return table(['row', 'figure', 'measured', 'unit', 'aim', 'met', 'Kafka', 'machine', 'note'], lines.map((line) => [
-    line.row, line.figure, numberText(line.value), line.unit, aimText(line), metText(line), numberText(line.peer),
-    numberText(line.limit), noteText(line)]))
+  return table(
+    ['row', 'figure', 'measured', 'unit', 'aim', 'met', 'Kafka', 'machine', 'note'],
+    lines.map((line) => [
+      line.row,
+      line.figure,
+      numberText(line.value),
+      line.unit,
+      aimText(line),
+      metText(line),
+      numberText(line.peer),
+      numberText(line.limit),
+      noteText(line)
+    ])
+  )
 }
 
 function numberText(value: number | undefined): string {

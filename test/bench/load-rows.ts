@@ -29,8 +29,17 @@ const RSS_SAMPLE_MS = 1_000
 const RSS_FROM_MS = 5_000
 
 const LOAD: Load = {
-  topic: undefined, partitions: 6, replicationFactor: 3, flushMode: 'sync', records: Infinity,
-  durationMs: PRODUCE_MS, recordBytes: 1_024, batchBytes: 16_384, acks: 'all', compression: 'none', lingerMs: 5
+  topic: undefined,
+  partitions: 6,
+  replicationFactor: 3,
+  flushMode: 'sync',
+  records: Infinity,
+  durationMs: PRODUCE_MS,
+  recordBytes: 1_024,
+  batchBytes: 16_384,
+  acks: 'all',
+  compression: 'none',
+  lingerMs: 5
 }
 
 export async function produceRow(stage: Stage): Promise<Line[]> {
@@ -49,16 +58,36 @@ export async function produceRow(stage: Stage): Promise<Line[]> {
       const peer = KAFKA.produce[flushMode][batchBytes]
       stage.options.say(`${what}: ${sdk.recordsPerSecond} records/s`)
       lines.push(
-        { figure: what, value: sdk.recordsPerSecond, unit: 'records/s', aim: { least: peer.recordsPerSecond },
-          peer: peer.recordsPerSecond, otherLoad },
-        { figure: '  the same', value: sdk.mbPerSecond, unit: 'MB/s', peer: peer.mbPerSecond,
+        {
+          figure: what,
+          value: sdk.recordsPerSecond,
+          unit: 'records/s',
+          aim: { least: peer.recordsPerSecond },
+          peer: peer.recordsPerSecond,
+          otherLoad
+        },
+        {
+          figure: '  the same',
+          value: sdk.mbPerSecond,
+          unit: 'MB/s',
+          peer: peer.mbPerSecond,
           limit: flushMode === 'sync' ? perBatch : loopbackMbPerSecond,
-          note: flushMode === 'sync' ? 'machine: 3 loops of one fdatasync a batch, each' : 'machine: loopback TCP' },
+          note: flushMode === 'sync' ? 'machine: 3 loops of one fdatasync a batch, each' : 'machine: loopback TCP'
+        },
         { figure: '  batches made beforehand, past the SDK', value: raw.mbPerSecond, unit: 'MB/s' },
-        { figure: '  CPU of client and of all nodes', value: sdk.cpuSecondsPerGb.client + nodesCost(sdk), unit: 's/GB',
-          note: `client ${sdk.cpuSecondsPerGb.client}` },
-        { figure: '  event loop p99, worst broker', value: loopDelay(sdk.nodes), unit: 'ms',
-          aim: { most: LOOP_DELAY_MS } })
+        {
+          figure: '  CPU of client and of all nodes',
+          value: sdk.cpuSecondsPerGb.client + nodesCost(sdk),
+          unit: 's/GB',
+          note: `client ${sdk.cpuSecondsPerGb.client}`
+        },
+        {
+          figure: '  event loop p99, worst broker',
+          value: loopDelay(sdk.nodes),
+          unit: 'ms',
+          aim: { most: LOOP_DELAY_MS }
+        }
+      )
     }
   }
   return lines
@@ -78,7 +107,13 @@ export async function fetchRow(stage: Stage): Promise<Line[]> {
   const cluster = await stage.cluster()
   const { loopbackMbPerSecond } = await stage.limits()
   const load: Load = {
-    ...LOAD, partitions: 1, flushMode: 'replicated', batchBytes: 131_072, records: FILL_RECORDS, durationMs: FILL_MS }
+    ...LOAD,
+    partitions: 1,
+    flushMode: 'replicated',
+    batchBytes: 131_072,
+    records: FILL_RECORDS,
+    durationMs: FILL_MS
+  }
   return withTopic(context, load, async (topic) => {
     await rawFill(context, load, topic)
     const endOthers = await stage.otherLoad()
@@ -88,20 +123,39 @@ export async function fetchRow(stage: Stage): Promise<Line[]> {
     const raw = await fetchRaw(context, load, topic)
     const otherLoad = endOthers()
     return [
-      { figure: 'fetch 1 KiB, one consumer, one partition, warm', value: warm.mbPerSecond, unit: 'MB/s',
-        aim: { least: 200 }, peer: KAFKA.fetchMbPerSecond, limit: loopbackMbPerSecond, otherLoad },
-      { figure: '  CPU of client and of all nodes', value: warm.cpuSecondsPerGb.client + nodesCost(warm), unit: 's/GB',
-        note: `client ${warm.cpuSecondsPerGb.client}` },
-      { figure: '  not in the page cache', value: cold?.mbPerSecond, unit: 'MB/s',
-        note: dropped ? '' : 'needs `dd` that drops a file from the page cache' },
-      { figure: '  batches counted, past the SDK', value: raw.mbPerSecond, unit: 'MB/s' }]
+      {
+        figure: 'fetch 1 KiB, one consumer, one partition, warm',
+        value: warm.mbPerSecond,
+        unit: 'MB/s',
+        aim: { least: 200 },
+        peer: KAFKA.fetchMbPerSecond,
+        limit: loopbackMbPerSecond,
+        otherLoad
+      },
+      {
+        figure: '  CPU of client and of all nodes',
+        value: warm.cpuSecondsPerGb.client + nodesCost(warm),
+        unit: 's/GB',
+        note: `client ${warm.cpuSecondsPerGb.client}`
+      },
+      {
+        figure: '  not in the page cache',
+        value: cold?.mbPerSecond,
+        unit: 'MB/s',
+        note: dropped ? '' : 'needs `dd` that drops a file from the page cache'
+      },
+      { figure: '  batches counted, past the SDK', value: raw.mbPerSecond, unit: 'MB/s' }
+    ]
   })
 }
 
 /** False where the machine has no tool for it. */
 export function dropPageCache({ brokers }: LocalCluster, topic: string): boolean {
-  const files = brokers.flatMap(({ dir }) => readdirSync(dir, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.includes(`${topic}-`) && name.endsWith('.log')).map((name) => join(dir, name)))
+  const files = brokers.flatMap(({ dir }) =>
+    readdirSync(dir, { recursive: true, encoding: 'utf8' })
+      .filter((name) => name.includes(`${topic}-`) && name.endsWith('.log'))
+      .map((name) => join(dir, name))
+  )
   try {
     for (const file of files.filter((one) => existsSync(one))) {
       // Only what is on the disk can be dropped.
@@ -122,17 +176,28 @@ export async function latencyRow(stage: Stage): Promise<Line[]> {
   for (const flushMode of ['sync', 'replicated'] as const) {
     const endOthers = await stage.otherLoad()
     const { produceMs, consumeMs } = await benchLatency(
-      context, { ...LOAD, flushMode, durationMs: LATENCY_MS, batchBytes: 65_536, lingerMs: 2 }, RATE)
+      context,
+      { ...LOAD, flushMode, durationMs: LATENCY_MS, batchBytes: 65_536, lingerMs: 2 },
+      RATE
+    )
     const otherLoad = endOthers()
     const peer = KAFKA.latency[flushMode]
     const what = `${RATE.toLocaleString('en-US')} records/s, ${flushMode}`
     lines.push(
-      { figure: `${what}: due to acknowledged, p50`, value: produceMs.p50, unit: 'ms', aim: { most: peer.p50 },
-        peer: peer.p50, limit: flushMode === 'sync' ? disk.syncP50Ms : undefined, otherLoad },
+      {
+        figure: `${what}: due to acknowledged, p50`,
+        value: produceMs.p50,
+        unit: 'ms',
+        aim: { most: peer.p50 },
+        peer: peer.p50,
+        limit: flushMode === 'sync' ? disk.syncP50Ms : undefined,
+        otherLoad
+      },
       { figure: '  p99', value: produceMs.p99, unit: 'ms', aim: { most: peer.p99 }, peer: peer.p99 },
       { figure: '  max', value: produceMs.max, unit: 'ms' },
       { figure: '  due to consumed, p50', value: consumeMs.p50, unit: 'ms' },
-      { figure: '  p99', value: consumeMs.p99, unit: 'ms' })
+      { figure: '  p99', value: consumeMs.p99, unit: 'ms' }
+    )
   }
   return lines
 }
@@ -142,7 +207,8 @@ export async function partitionsRow(stage: Stage): Promise<Line[]> {
   return [
     { figure: '1,000 partitions, RF 3: committed', value: createMs, unit: 'ms' },
     { figure: '  all led', value: ledMs, unit: 'ms', aim: { most: 5_000 }, peer: KAFKA.thousandPartitionsMs },
-    { figure: '  deleted', value: deleteMs, unit: 'ms' }]
+    { figure: '  deleted', value: deleteMs, unit: 'ms' }
+  ]
 }
 
 /** Memory and event loop over a long run at a fixed rate. */
@@ -159,20 +225,35 @@ export async function soakRow(stage: Stage): Promise<Line[]> {
   const endOthers = await stage.otherLoad()
   try {
     report = await benchLatency(
-      context, { ...LOAD, durationMs: soakSeconds * 1000, batchBytes: 65_536, lingerMs: 2 }, RATE)
+      context,
+      { ...LOAD, durationMs: soakSeconds * 1000, batchBytes: 65_536, lingerMs: 2 },
+      RATE
+    )
   } finally {
     clearInterval(sampler)
   }
   const largest = (sample: readonly number[] | undefined) => (sample === undefined ? undefined : Math.max(...sample))
   const what = `soak ${soakSeconds} s at ${RATE.toLocaleString('en-US')} records/s`
   return [
-    { figure: `${what}: RSS of the largest broker, first`, value: largest(samples[0]), unit: 'MiB',
-      otherLoad: endOthers() },
+    {
+      figure: `${what}: RSS of the largest broker, first`,
+      value: largest(samples[0]),
+      unit: 'MiB',
+      otherLoad: endOthers()
+    },
     ...[1, 2, 3].map((quarter) => ({
-      figure: `  after ${quarter}/4`, value: largest(samples[samples.length * quarter >> 2]), unit: 'MiB' })),
+      figure: `  after ${quarter}/4`,
+      value: largest(samples[(samples.length * quarter) >> 2]),
+      unit: 'MiB'
+    })),
     { figure: '  last', value: largest(samples.at(-1)), unit: 'MiB', note: `${samples.length} samples` },
-    { figure: '  event loop p99, worst broker', value: loopDelay(report.nodes), unit: 'ms',
-      aim: { most: LOOP_DELAY_MS } },
+    {
+      figure: '  event loop p99, worst broker',
+      value: loopDelay(report.nodes),
+      unit: 'ms',
+      aim: { most: LOOP_DELAY_MS }
+    },
     { figure: '  due to acknowledged, p99', value: report.produceMs.p99, unit: 'ms' },
-    { figure: '  max', value: report.produceMs.max, unit: 'ms' }]
+    { figure: '  max', value: report.produceMs.max, unit: 'ms' }
+  ]
 }

@@ -14,8 +14,17 @@ import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 
 const LOAD: Load = {
-  topic: undefined, partitions: 2, replicationFactor: 2, flushMode: 'sync', records: 500, durationMs: Infinity,
-  recordBytes: 100, batchBytes: 2_048, acks: 'all', compression: 'lz4', lingerMs: 0
+  topic: undefined,
+  partitions: 2,
+  replicationFactor: 2,
+  flushMode: 'sync',
+  records: 500,
+  durationMs: Infinity,
+  recordBytes: 100,
+  batchBytes: 2_048,
+  acks: 'all',
+  compression: 'lz4',
+  lingerMs: 0
 }
 
 describe('loads of the bench', () => {
@@ -25,12 +34,21 @@ describe('loads of the bench', () => {
   before(async () => {
     cluster = await startCluster({ controllers: 1, brokers: 2 })
     context = {
-      weir: await cluster.connect(), clock: systemClock(), timers: systemTimers(), random: systemRandom(),
-      network: grpcNetwork(), ownCpuSeconds: () => 0, signal: new AbortController().signal, onProgress: () => undefined,
-      scrape: () => Promise.reject(new Error('there is no HTTP here')) }
+      weir: await cluster.connect(),
+      clock: systemClock(),
+      timers: systemTimers(),
+      random: systemRandom(),
+      network: grpcNetwork(),
+      ownCpuSeconds: () => 0,
+      signal: new AbortController().signal,
+      onProgress: () => undefined,
+      scrape: () => Promise.reject(new Error('there is no HTTP here'))
+    }
   })
   after(() => cluster.close())
-  afterEach(async () => { expect(await context.weir.admin.listTopics()).to.deep.equal([]) })
+  afterEach(async () => {
+    expect(await context.weir.admin.listTopics()).to.deep.equal([])
+  })
 
   it('produce: every record is acknowledged', async () => {
     const report = await benchProduce(context, LOAD)
@@ -81,7 +99,9 @@ describe('loads of the bench', () => {
 
   it('an aborted run ends early with what it has', async () => {
     const abort = new AbortController()
-    const onProgress = (done: number) => { if (done > 0) abort.abort() }
+    const onProgress = (done: number) => {
+      if (done > 0) abort.abort()
+    }
     const report = await benchProduce({ ...context, signal: abort.signal, onProgress }, { ...LOAD, records: Infinity })
     expect(report.records).to.be.above(0)
   })

@@ -46,24 +46,34 @@ export async function runLoginLoad([file, addresses, perSecond, connections]: re
     const challenge = await exchange(`n,,${first}`)
     const [, nonce, salt, iterations] = /^r=(.*),s=(.*),i=(\d+)$/.exec(challenge)!
     salted ??= saltedPassword(MECHANISM, password, Buffer.from(salt!, 'base64'), Number(iterations))
-    const key = createHmac('sha256', await salted).update('Client Key').digest()
+    const key = createHmac('sha256', await salted)
+      .update('Client Key')
+      .digest()
     const final = `c=biws,r=${nonce}`
     const signature = createHmac('sha256', keysOf(MECHANISM, await salted).storedKey)
-      .update(`${first},${challenge},${final}`).digest()
+      .update(`${first},${challenge},${final}`)
+      .digest()
     const proof = Buffer.from(key.map((byte, index) => byte ^ signature[index]!))
     await exchange(`${final},p=${proof.toString('base64')}`)
   }
 
   // One for all connections: it is slow to make.
   const secureContext = createSecureContext({ ca: readFileSync(tls!.ca!) })
-  await atRate(Number(perSecond), await Promise.all(Array.from({ length: CONNECTIONS }, async (_, index) => {
-    const connect = () => KafkaClient.connect(brokers[index % brokers.length]!, { secureContext })
-    const open = connections === 'open' ? await connect() : undefined
-    return async () => {
-      const client = open ?? await connect()
-      await login(client).finally(() => { if (open === undefined) client.close() })
-    }
-  })))
+  await atRate(
+    Number(perSecond),
+    await Promise.all(
+      Array.from({ length: CONNECTIONS }, async (_, index) => {
+        const connect = () => KafkaClient.connect(brokers[index % brokers.length]!, { secureContext })
+        const open = connections === 'open' ? await connect() : undefined
+        return async () => {
+          const client = open ?? (await connect())
+          await login(client).finally(() => {
+            if (open === undefined) client.close()
+          })
+        }
+      })
+    )
+  )
 }
 
 /** Each of `idle` does one login at a time. */
@@ -71,22 +81,39 @@ async function atRate(perSecond: number, idle: (() => Promise<void>)[]): Promise
   const begin = () => ({ started: 0, succeeded: 0, failed: 0, beganMs: performance.now(), cpu: process.cpuUsage() })
   let run = begin()
   const startDue = () => {
-    while (run.started < (performance.now() - run.beganMs) * perSecond / 1000 && idle.length > 0) {
+    while (run.started < ((performance.now() - run.beganMs) * perSecond) / 1000 && idle.length > 0) {
       const login = idle.shift()!
       run.started++
-      login().then(() => { run.succeeded++ }, () => { run.failed++ }).finally(() => {
-        idle.push(login)
-        startDue()
-      })
+      login()
+        .then(
+          () => {
+            run.succeeded++
+          },
+          () => {
+            run.failed++
+          }
+        )
+        .finally(() => {
+          idle.push(login)
+          startDue()
+        })
     }
   }
   setInterval(startDue, TICK_MS)
   await sleep(WARM_UP_MS)
   run = begin()
   process.stdout.write('warm\n')
-  await new Promise((resolve) => { process.stdin.resume().once('end', resolve) })
+  await new Promise((resolve) => {
+    process.stdin.resume().once('end', resolve)
+  })
   const { system, user } = process.cpuUsage(run.cpu)
   const report: LoginReport = {
-    succeeded: run.succeeded, failed: run.failed, ms: performance.now() - run.beganMs, cpuMs: (system + user) / 1000 }
-  process.stdout.write(`${JSON.stringify(report)}\n`, () => { process.exit() })
+    succeeded: run.succeeded,
+    failed: run.failed,
+    ms: performance.now() - run.beganMs,
+    cpuMs: (system + user) / 1000
+  }
+  process.stdout.write(`${JSON.stringify(report)}\n`, () => {
+    process.exit()
+  })
 }

@@ -27,7 +27,7 @@ export interface DiskLimits {
 
 /** `dir` should be where the data of the cluster is. `mainFile`: the compiled entry, run again for parallel loops. */
 export async function diskLimits(dir: string, mainFile: string): Promise<DiskLimits> {
-  const mbPerSecond = ({ perSecond }: { readonly perSecond: number }, bytes: number) => perSecond * bytes / MB
+  const mbPerSecond = ({ perSecond }: { readonly perSecond: number }, bytes: number) => (perSecond * bytes) / MB
   const small = diskLoop(join(dir, 'limit-1'), 4_096, LOOP_MS)
   const at16 = diskLoop(join(dir, 'limit-1'), 16_384, LOOP_MS)
   const at128 = diskLoop(join(dir, 'limit-1'), 131_072, LOOP_MS)
@@ -39,15 +39,25 @@ export async function diskLimits(dir: string, mainFile: string): Promise<DiskLim
   const three16 = await three(16_384)
   const three128 = await three(131_072)
   return {
-    syncsPerSecond: small.perSecond, syncP50Ms: small.p50Ms, mbPerSecond16: mbPerSecond(at16, 16_384),
-    mbPerSecond128: mbPerSecond(at128, 131_072), threeSyncsPerSecond: threeSmall.perSecond,
-    threeMbPerSecond16: mbPerSecond(three16, 16_384) / 3, threeMbPerSecond128: mbPerSecond(three128, 131_072) / 3
+    syncsPerSecond: small.perSecond,
+    syncP50Ms: small.p50Ms,
+    mbPerSecond16: mbPerSecond(at16, 16_384),
+    mbPerSecond128: mbPerSecond(at128, 131_072),
+    threeSyncsPerSecond: threeSmall.perSecond,
+    threeMbPerSecond16: mbPerSecond(three16, 16_384) / 3,
+    threeMbPerSecond128: mbPerSecond(three128, 131_072) / 3
   }
 }
 
 /** Appends `bytes` and waits until they are durable, again and again for `forMs`; the file is gone afterwards. */
-function diskLoop(file: string, bytes: number, forMs: number): {
-  readonly perSecond: number; readonly p50Ms: number } {
+function diskLoop(
+  file: string,
+  bytes: number,
+  forMs: number
+): {
+  readonly perSecond: number
+  readonly p50Ms: number
+} {
   const block = Buffer.alloc(bytes, 'x')
   const handle = openSync(file, 'w')
   const took: number[] = []
@@ -78,9 +88,12 @@ export function runDiskLoop(args: readonly string[]): void {
 
 async function childLoop(mainFile: string, file: string, bytes: number): Promise<number> {
   const child = spawn(process.execPath, [mainFile, DISK_LOOP, file, String(bytes)], {
-    stdio: ['ignore', 'pipe', 'inherit'] })
+    stdio: ['ignore', 'pipe', 'inherit']
+  })
   let text = ''
-  child.stdout.on('data', (part: Buffer) => { text += part.toString() })
+  child.stdout.on('data', (part: Buffer) => {
+    text += part.toString()
+  })
   await once(child, 'close')
   return Number(text)
 }
@@ -91,7 +104,7 @@ async function childLoop(mainFile: string, file: string, bytes: number): Promise
 export async function loopbackMbPerSecond(mainFile: string): Promise<number> {
   const child = spawn(process.execPath, [mainFile, TCP_SINK], { stdio: ['pipe', 'pipe', 'inherit'] })
   try {
-    const [port] = await once(child.stdout, 'data') as [Buffer]
+    const [port] = (await once(child.stdout, 'data')) as [Buffer]
     const socket = connect(Number(port.toString()), '127.0.0.1')
     await once(socket, 'connect')
     const mbPerSecond = await pour(socket)
@@ -110,17 +123,21 @@ async function pour(socket: Socket): Promise<number> {
     chunks++
     if (!socket.write(chunk)) await once(socket, 'drain')
   }
-  return chunks * CHUNK_BYTES / MB / ((performance.now() - beganMs) / 1000)
+  return (chunks * CHUNK_BYTES) / MB / ((performance.now() - beganMs) / 1000)
 }
 
 /** The first argument with which the entry listens, prints its port, and throws away what comes. */
 export const TCP_SINK = 'tcp-sink'
 
 export function runTcpSink(): void {
-  const server: Server = createServer((socket) => { socket.resume() })
+  const server: Server = createServer((socket) => {
+    socket.resume()
+  })
   server.listen(0, '127.0.0.1', () => {
     const address = server.address()
     process.stdout.write(`${typeof address === 'object' && address !== null ? address.port : 0}\n`)
   })
-  process.stdin.resume().once('end', () => { process.exit(0) })
+  process.stdin.resume().once('end', () => {
+    process.exit(0)
+  })
 }

@@ -27,12 +27,25 @@ type Row = (stage: Stage) => Promise<readonly Line[]>
 
 /** In this order: what needs quiet comes first, what breaks clusters makes its own. */
 const ROWS: Readonly<Record<string, Row>> = {
-  limits: limitsRow, start: startRow, 'in-process': inProcessRow, idle: idleRow, latency: latencyRow,
-  produce: produceRow, fetch: fetchRow, partitions: partitionsRow,
-  compaction: compactionRow, 'kill-leader': killLeaderRow,
-  'kill-follower': killFollowerRow, 'kill-controller': killControllerRow, 'pause-leader': pauseLeaderRow,
-  groups: groupsRow, security: securityRow, logins: (stage) => loginsRow(stage, mainFile), soak: soakRow,
-  growth: growthRow, 'large-log': largeLogRow
+  limits: limitsRow,
+  start: startRow,
+  'in-process': inProcessRow,
+  idle: idleRow,
+  latency: latencyRow,
+  produce: produceRow,
+  fetch: fetchRow,
+  partitions: partitionsRow,
+  compaction: compactionRow,
+  'kill-leader': killLeaderRow,
+  'kill-follower': killFollowerRow,
+  'kill-controller': killControllerRow,
+  'pause-leader': pauseLeaderRow,
+  groups: groupsRow,
+  security: securityRow,
+  logins: (stage) => loginsRow(stage, mainFile),
+  soak: soakRow,
+  growth: growthRow,
+  'large-log': largeLogRow
 }
 /** These take many minutes, and the second one 41 GB of disk: they run only when BENCH names them. */
 const ON_REQUEST = new Set(['growth', 'large-log'])
@@ -47,7 +60,8 @@ async function limitsRow(stage: Stage): Promise<Line[]> {
     { figure: '128 KiB', value: disk.mbPerSecond128, unit: 'MB/s' },
     { figure: '4 KiB, three processes at once, together', value: disk.threeSyncsPerSecond, unit: 'per second' },
     { figure: '16 KiB, three processes at once, each', value: disk.threeMbPerSecond16, unit: 'MB/s' },
-    { figure: '128 KiB, three processes at once, each', value: disk.threeMbPerSecond128, unit: 'MB/s' }]
+    { figure: '128 KiB, three processes at once, each', value: disk.threeMbPerSecond128, unit: 'MB/s' }
+  ]
 }
 
 async function measureLimits(): Promise<Limits> {
@@ -66,8 +80,9 @@ function setting(name: string, byDefault: number): number {
 }
 
 function chosenRows(): readonly string[] {
-  const chosen = process.env['BENCH']?.split(',').map((name) => name.trim())
-    ?? Object.keys(ROWS).filter((name) => !ON_REQUEST.has(name))
+  const chosen =
+    process.env['BENCH']?.split(',').map((name) => name.trim()) ??
+    Object.keys(ROWS).filter((name) => !ON_REQUEST.has(name))
   const unknown = chosen.find((name) => ROWS[name] === undefined)
   if (unknown !== undefined) throw new Error(`BENCH=${unknown}: the rows are ${Object.keys(ROWS).join(', ')}`)
   return chosen
@@ -78,8 +93,14 @@ async function main(args: readonly string[]): Promise<void> {
   const rows = chosenRows()
   const nice = process.env['BENCH_NICE']
   const stage = new Stage({
-    trials: setting('TRIALS', 5), soakSeconds: setting('SOAK', 20), measureLimits,
-    nice: nice === undefined ? undefined : Number(nice), say: (text) => { process.stderr.write(`${text}\n`) } })
+    trials: setting('TRIALS', 5),
+    soakSeconds: setting('SOAK', 20),
+    measureLimits,
+    nice: nice === undefined ? undefined : Number(nice),
+    say: (text) => {
+      process.stderr.write(`${text}\n`)
+    }
+  })
   process.once('SIGINT', () => {
     stage.interrupt()
     void stage.close().then(() => process.exit(130))
@@ -87,7 +108,7 @@ async function main(args: readonly string[]): Promise<void> {
   const beganMs = performance.now()
   const lines: RowLine[] = []
   try {
-    for (const row of rows) lines.push(...await measured(stage, row))
+    for (const row of rows) lines.push(...(await measured(stage, row)))
   } finally {
     await stage.close()
   }
@@ -97,8 +118,10 @@ async function main(args: readonly string[]): Promise<void> {
     const document = lines.map((line) => ({ ...line, met: isMet(line) }))
     process.stdout.write(`${JSON.stringify({ machine, seconds, lines: document })}\n`)
   } else {
-    process.stdout.write(`\n${linesText(lines)}\n${machine}; ${seconds} s. Kafka: 4.4.0 on the machine that `
-      + 'test/bench/peers.ts tells of.\n')
+    process.stdout.write(
+      `\n${linesText(lines)}\n${machine}; ${seconds} s. Kafka: 4.4.0 on the machine that ` +
+        'test/bench/peers.ts tells of.\n'
+    )
   }
 }
 

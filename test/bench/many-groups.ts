@@ -34,7 +34,7 @@ export class ManyGroups {
   /** Resolves with the seconds that it took. The connections stay open, since members may end with them. */
   async make(makeGroup: MakeGroup): Promise<number> {
     const beganMs = performance.now()
-    for (let left = this.groupIds; left.length > 0;) {
+    for (let left = this.groupIds; left.length > 0; ) {
       left = await this.#makeSome(await this.coordinators(left), makeGroup, beganMs + MAKE_MAX_MS)
       if (left.length > 0 && performance.now() - beganMs > MAKE_MAX_MS) {
         const made = this.groupIds.length - left.length
@@ -47,15 +47,18 @@ export class ManyGroups {
   /** Resolves with the groups that are not made, since another broker coordinates them by now, or for lack of time. */
   async #makeSome(groups: ByCoordinator, makeGroup: MakeGroup, deadlineMs: number): Promise<readonly string[]> {
     const left: string[] = []
-    await Promise.all([...groups].flatMap(([address, groupIds]) => (
-      Array.from({ length: CONNECTIONS }, async (_, connection) => {
-        const client = await KafkaClient.connect(address)
-        this.#clients.push(client)
-        for (let index = connection; index < groupIds.length; index += CONNECTIONS) {
-          const isMade = performance.now() < deadlineMs && await makeGroup(client, groupIds[index]!)
-          if (!isMade) left.push(groupIds[index]!)
-        }
-      }))))
+    await Promise.all(
+      [...groups].flatMap(([address, groupIds]) =>
+        Array.from({ length: CONNECTIONS }, async (_, connection) => {
+          const client = await KafkaClient.connect(address)
+          this.#clients.push(client)
+          for (let index = connection; index < groupIds.length; index += CONNECTIONS) {
+            const isMade = performance.now() < deadlineMs && (await makeGroup(client, groupIds[index]!))
+            if (!isMade) left.push(groupIds[index]!)
+          }
+        })
+      )
+    )
     return left
   }
 
@@ -85,17 +88,33 @@ export class ManyGroups {
     }
   }
 
-  close(): void { for (const client of this.#clients) client.close() }
+  close(): void {
+    for (const client of this.#clients) client.close()
+  }
 }
 
 /** Commits offset 1 in the first `partitions` partitions of `topic`. A group without members has epoch -1. */
-export async function commitFirst(coordinator: KafkaClient, of: { readonly groupId: string; readonly topic: string
-  readonly partitions: number; readonly memberId: string; readonly epoch: number }): Promise<boolean> {
-  const partitions = Array.from({ length: of.partitions }, (_, partitionIndex) => (
-    { partitionIndex, committedOffset: 1, committedMetadata: '' }))
+export async function commitFirst(
+  coordinator: KafkaClient,
+  of: {
+    readonly groupId: string
+    readonly topic: string
+    readonly partitions: number
+    readonly memberId: string
+    readonly epoch: number
+  }
+): Promise<boolean> {
+  const partitions = Array.from({ length: of.partitions }, (_, partitionIndex) => ({
+    partitionIndex,
+    committedOffset: 1,
+    committedMetadata: ''
+  }))
   const { topics } = await coordinator.send(offsetCommit, 9, {
-    groupId: of.groupId, memberId: of.memberId, generationIdOrMemberEpoch: of.epoch,
-    topics: [{ name: of.topic, partitions }] })
+    groupId: of.groupId,
+    memberId: of.memberId,
+    generationIdOrMemberEpoch: of.epoch,
+    topics: [{ name: of.topic, partitions }]
+  })
   return topics[0]!.partitions.every(({ errorCode }) => errorCode === 0)
 }
 
@@ -103,8 +122,10 @@ export async function commitFirst(coordinator: KafkaClient, of: { readonly group
  * Milliseconds from the kill of the coordinator of `groupIds` until the `others` give the committed offsets of all.
  * `kill` ends it at once.
  */
-export async function takenOverMs(of: { readonly groupIds: readonly string[]; readonly topic: string
-  readonly others: readonly string[] }, kill: () => void): Promise<number> {
+export async function takenOverMs(
+  of: { readonly groupIds: readonly string[]; readonly topic: string; readonly others: readonly string[] },
+  kill: () => void
+): Promise<number> {
   // One of each partition tells for all.
   let left = [...new Map(of.groupIds.map((groupId) => [partitionOfId(groupId, OFFSETS_PARTITIONS), groupId])).values()]
   const clients = await Promise.all(of.others.map((address) => KafkaClient.connect(address)))
@@ -128,7 +149,7 @@ export async function takenOverMs(of: { readonly groupIds: readonly string[]; re
 async function answeredBy(client: KafkaClient, topic: string, groupIds: readonly string[]): Promise<readonly string[]> {
   const asked = groupIds.map((groupId) => ({ groupId, topics: [{ name: topic, partitionIndexes: [0] }] }))
   const { groups } = await client.send(offsetFetch, 8, { groups: asked, requireStable: false })
-  const hasOffset = ({ errorCode, topics }: (typeof groups)[number]) => (
-    errorCode === 0 && topics[0]?.partitions[0]?.committedOffset === 1)
+  const hasOffset = ({ errorCode, topics }: (typeof groups)[number]) =>
+    errorCode === 0 && topics[0]?.partitions[0]?.committedOffset === 1
   return groups.filter(hasOffset).map(({ groupId }) => groupId)
 }

@@ -16,7 +16,13 @@ describe('Meter', () => {
     meter.count(300, 300_000)
     meter.tick()
     expect(meter.rates()).to.deep.equal({
-      records: 400, bytes: 400_000, ms: 2_000, wholeRecordsPerSecond: 200, recordsPerSecond: 300, mbPerSecond: 0.3 })
+      records: 400,
+      bytes: 400_000,
+      ms: 2_000,
+      wholeRecordsPerSecond: 200,
+      recordsPerSecond: 300,
+      mbPerSecond: 0.3
+    })
   })
 
   it('or by time', () => {
@@ -41,7 +47,11 @@ describe('Meter', () => {
   })
 
   it('has no rate before time has passed', () => {
-    expect(new Meter(new FakeTime(), { records: 1, durationMs: 1 }).rates())
-      .to.include({ records: 0, ms: 0, recordsPerSecond: 0, mbPerSecond: 0 })
+    expect(new Meter(new FakeTime(), { records: 1, durationMs: 1 }).rates()).to.include({
+      records: 0,
+      ms: 0,
+      recordsPerSecond: 0,
+      mbPerSecond: 0
+    })
   })
 })

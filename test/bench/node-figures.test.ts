@@ -14,8 +14,9 @@ describe('figuresOf', () => {
   })
 
   it('takes the sampling interval off the delay, and knows labels', () => {
-    const text = 'weir_process_cpu_seconds_total{a="b c"} 1.5\nweir_process_resident_memory_bytes 10\n'
-      + 'weir_nodejs_eventloop_lag_p99_seconds 0.0305\n'
+    const text =
+      'weir_process_cpu_seconds_total{a="b c"} 1.5\nweir_process_resident_memory_bytes 10\n' +
+      'weir_nodejs_eventloop_lag_p99_seconds 0.0305\n'
     expect(figuresOf('x', text)).to.deep.equal({ node: 'x', cpuSeconds: 1.5, rssBytes: 10, loopDelayP99Ms: 10.5 })
     expect(figuresOf('x', text.replace('0.0305', '0.0199')).loopDelayP99Ms).to.equal(0)
   })

@@ -26,7 +26,7 @@ export async function idleCpuPercent(pids: readonly number[], durationMs = 15_00
   const used = () => pids.reduce((sum, pid) => sum + (cpuSeconds(pid) ?? NaN), 0)
   const before = used()
   await sleep(durationMs)
-  return (used() - before) / (durationMs / 1000) * 100
+  return ((used() - before) / (durationMs / 1000)) * 100
 }
 
 /** Of all processes together, since boot. */
@@ -43,7 +43,7 @@ export function otherLoad(pids: readonly number[]): () => number {
   const [beganMs, busyBefore, oursBefore] = [performance.now(), busySeconds() ?? 0, ours()]
   return () => {
     const others = (busySeconds() ?? 0) - busyBefore - (ours() - oursBefore)
-    return Math.max(0, others / ((performance.now() - beganMs) / 1000) / cpus().length * 100)
+    return Math.max(0, (others / ((performance.now() - beganMs) / 1000) / cpus().length) * 100)
   }
 }
 

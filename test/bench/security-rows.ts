@@ -34,36 +34,55 @@ const TOPICS = 'weir-bench-'
 const SETTLE_MS = 500
 
 const LOAD: Load = {
-  topic: undefined, partitions: 6, replicationFactor: 3, flushMode: 'sync', records: Infinity, durationMs: RUN_MS,
-  recordBytes: 1_024, batchBytes: 131_072, acks: 'all', compression: 'none', lingerMs: 5 }
+  topic: undefined,
+  partitions: 6,
+  replicationFactor: 3,
+  flushMode: 'sync',
+  records: Infinity,
+  durationMs: RUN_MS,
+  recordBytes: 1_024,
+  batchBytes: 131_072,
+  acks: 'all',
+  compression: 'none',
+  lingerMs: 5
+}
 
 export function securityRow(stage: Stage): Promise<readonly Line[]> {
   return onSecureCluster(stage, async (secure, cluster, ca) => [
-    ...await beside({ ...await stage.context(), nodes: [] }, secure), await withAcls(secure, cluster.bootstrap, ca)])
+    ...(await beside({ ...(await stage.context()), nodes: [] }, secure)),
+    await withAcls(secure, cluster.bootstrap, ca)
+  ])
 }
 
 /** `mainFile`: the compiled entry, run again for the logins. */
 export function loginsRow(stage: Stage, mainFile: string): Promise<readonly Line[]> {
   return onSecureCluster(stage, async (secure, { bootstrap, brokers, clientFile, kafkaBootstrap }, ca) => {
     await secure.weir.admin.setUser(USER, USER)
-    const file = writeClientFiles(
-      dirname(clientFile!), USER, { bootstrap, kafkaBootstrap, tls: { ca }, user: USER, password: USER })
+    const file = writeClientFiles(dirname(clientFile!), USER, {
+      bootstrap,
+      kafkaBootstrap,
+      tls: { ca },
+      user: USER,
+      password: USER
+    })
     const command = [mainFile, LOGIN_LOAD, file, kafkaBootstrap.join(','), String(LOGINS_PER_SECOND)]
-    const p99 = async () => (await benchLatency(
-      secure, { ...LOAD, batchBytes: 65_536, lingerMs: 2, durationMs: LATENCY_MS }, RATE)).produceMs.p99
+    const p99 = async () =>
+      (await benchLatency(secure, { ...LOAD, batchBytes: 65_536, lingerMs: 2, durationMs: LATENCY_MS }, RATE)).produceMs
+        .p99
     const brokerCpuMs = () => brokers.reduce((sum, { pid }) => sum + (cpuSeconds(pid) ?? NaN) * 1000, 0)
     // The first run is that of a cold cluster.
     await p99()
     const lines: Line[] = []
     for (const connections of ['open', 'new'] as const) {
-      lines.push(...await besideLogins(p99, command, connections), await loginCost(brokerCpuMs, command, connections))
+      lines.push(...(await besideLogins(p99, command, connections)), await loginCost(brokerCpuMs, command, connections))
     }
     return lines
   })
 }
 
 async function onSecureCluster(
-  stage: Stage, run: (secure: BenchContext, cluster: LocalCluster, ca: string) => Promise<readonly Line[]>
+  stage: Stage,
+  run: (secure: BenchContext, cluster: LocalCluster, ca: string) => Promise<readonly Line[]>
 ): Promise<readonly Line[]> {
   const plain = await stage.context()
   const cluster = await stage.newCluster({}, true)
@@ -93,36 +112,60 @@ async function ratio(first: () => Promise<number>, second: () => Promise<number>
 }
 
 async function beside(plain: BenchContext, secure: BenchContext): Promise<readonly Line[]> {
-  const produce = (context: BenchContext, load: Partial<Load> = {}) => async () => (
-    (await benchProduce(context, { ...LOAD, ...load })).mbPerSecond)
+  const produce =
+    (context: BenchContext, load: Partial<Load> = {}) =>
+    async () =>
+      (await benchProduce(context, { ...LOAD, ...load })).mbPerSecond
   const cached = { flushMode: 'replicated' } as const
   return [
-    { figure: 'produce, TLS ÷ plain, flush before ack', value: await ratio(produce(plain), produce(secure)), unit: '×',
-      aim: { least: 0.7 } },
-    { figure: '  page cache', value: await ratio(produce(plain, cached), produce(secure, cached)), unit: '×',
-      aim: { least: 0.7 } },
-    { figure: 'consume, TLS ÷ plain', value: await fetchRatio(plain, secure), unit: '×', aim: { least: 0.6 } }]
+    {
+      figure: 'produce, TLS ÷ plain, flush before ack',
+      value: await ratio(produce(plain), produce(secure)),
+      unit: '×',
+      aim: { least: 0.7 }
+    },
+    {
+      figure: '  page cache',
+      value: await ratio(produce(plain, cached), produce(secure, cached)),
+      unit: '×',
+      aim: { least: 0.7 }
+    },
+    { figure: 'consume, TLS ÷ plain', value: await fetchRatio(plain, secure), unit: '×', aim: { least: 0.6 } }
+  ]
 }
 
 function fetchRatio(plain: BenchContext, secure: BenchContext): Promise<number> {
   const load = { ...LOAD, partitions: 1, records: FETCH_RECORDS, durationMs: 30_000 }
-  return withTopic(plain, load, (inPlain) => withTopic(secure, load, async (inSecure) => {
-    for (const [context, topic] of [[plain, inPlain], [secure, inSecure]] as const) {
-      await benchProduce(context, { ...load, topic: topic.name })
-    }
-    return ratio(async () => (await fetchBySdk(plain, load, inPlain)).mbPerSecond,
-      async () => (await fetchBySdk(secure, load, inSecure)).mbPerSecond)
-  }))
+  return withTopic(plain, load, (inPlain) =>
+    withTopic(secure, load, async (inSecure) => {
+      for (const [context, topic] of [
+        [plain, inPlain],
+        [secure, inSecure]
+      ] as const) {
+        await benchProduce(context, { ...load, topic: topic.name })
+      }
+      return ratio(
+        async () => (await fetchBySdk(plain, load, inPlain)).mbPerSecond,
+        async () => (await fetchBySdk(secure, load, inSecure)).mbPerSecond
+      )
+    })
+  )
 }
 
 /** A user with one ACL, and the same with a thousand others in force. */
 async function withAcls(context: BenchContext, bootstrap: readonly string[], ca: string): Promise<Line> {
   const { admin } = context.weir
   const rule = (user: string, resourceName: string, operation: string): NewAcl => ({
-    principal: `User:${user}`, resourceType: 'TOPIC', resourceName, patternType: 'PREFIXED', operation })
+    principal: `User:${user}`,
+    resourceType: 'TOPIC',
+    resourceName,
+    patternType: 'PREFIXED',
+    operation
+  })
   // Half of them are for the topics that are written.
-  const others = Array.from({ length: ACLS }, (_, index) => (
-    rule(`user-${index}`, index % 2 === 0 ? TOPICS : `topic-${index}`, 'READ')))
+  const others = Array.from({ length: ACLS }, (_, index) =>
+    rule(`user-${index}`, index % 2 === 0 ? TOPICS : `topic-${index}`, 'READ')
+  )
   await admin.setUser('writer', 'writer')
   await admin.addAcls([rule('writer', TOPICS, 'ALL')])
   const weir: Weir = await connect({ bootstrap, tls: { ca }, user: 'writer', password: 'writer' })
@@ -142,34 +185,62 @@ async function withAcls(context: BenchContext, bootstrap: readonly string[], ca:
 }
 
 /** Calls `measure` while another process logs in. */
-async function duringLogins(command: readonly string[], connections: Connections, measure: () => Promise<number>
+async function duringLogins(
+  command: readonly string[],
+  connections: Connections,
+  measure: () => Promise<number>
 ): Promise<LoginReport & { readonly measured: number }> {
   const child = spawn(process.execPath, [...command, connections], { stdio: ['pipe', 'pipe', 'inherit'] })
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
   if ((await lines.next()).done === true) throw new Error('the process that logs in has ended early')
-  const measured = await measure().finally(() => { child.stdin.end() })
-  return { ...JSON.parse((await lines.next()).value as string) as LoginReport, measured }
+  const measured = await measure().finally(() => {
+    child.stdin.end()
+  })
+  return { ...(JSON.parse((await lines.next()).value as string) as LoginReport), measured }
 }
 
 async function besideLogins(
-  p99: () => Promise<number>, command: readonly string[], connections: Connections): Promise<readonly Line[]> {
+  p99: () => Promise<number>,
+  command: readonly string[],
+  connections: Connections
+): Promise<readonly Line[]> {
   const before = await p99()
   const { failed, measured, ms, succeeded } = await duringLogins(command, connections, p99)
-  const alone = (before + await p99()) / 2
+  const alone = (before + (await p99())) / 2
   return [
-    { figure: `produce p99 beside logins on ${connections} connections ÷ without`, value: measured / alone,
-      unit: '×', aim: { most: 2 }, note: `${alone.toFixed(1)} ms without` },
-    { figure: '  logins', value: succeeded / ms * 1000, unit: 'per second', aim: { least: 0.98 * LOGINS_PER_SECOND },
-      note: `${failed} failed` }]
+    {
+      figure: `produce p99 beside logins on ${connections} connections ÷ without`,
+      value: measured / alone,
+      unit: '×',
+      aim: { most: 2 },
+      note: `${alone.toFixed(1)} ms without`
+    },
+    {
+      figure: '  logins',
+      value: (succeeded / ms) * 1000,
+      unit: 'per second',
+      aim: { least: 0.98 * LOGINS_PER_SECOND },
+      note: `${failed} failed`
+    }
+  ]
 }
 
 /** Tells whether the brokers or the client limit the rate. */
 async function loginCost(cpuMs: () => number, command: readonly string[], connections: Connections): Promise<Line> {
-  const { cpuMs: clientMs, measured, ms, succeeded } = await duringLogins(command, connections, async () => {
+  const {
+    cpuMs: clientMs,
+    measured,
+    ms,
+    succeeded
+  } = await duringLogins(command, connections, async () => {
     const beforeMs = cpuMs()
     await sleep(RUN_MS)
     return cpuMs() - beforeMs
   })
-  return { figure: '  CPU of brokers for one login, without other load', value: measured / succeeded, unit: 'ms',
-    note: `client ${(clientMs / succeeded).toFixed(2)} ms, at ${Math.round(succeeded / ms * 1000)} per second` }
+  return {
+    figure: '  CPU of brokers for one login, without other load',
+    value: measured / succeeded,
+    unit: 'ms',
+    note: `client ${(clientMs / succeeded).toFixed(2)} ms, at ${Math.round((succeeded / ms) * 1000)} per second`
+  }
 }

@@ -71,18 +71,21 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
         }
       })
       for (const topic of added) {
-        await Promise.all(Array.from({ length: TOPIC_PARTITIONS }, (_, partition) => (
-          producer.send({ topic, partition, value: 'x' }))))
+        await Promise.all(
+          Array.from({ length: TOPIC_PARTITIONS }, (_, partition) => producer.send({ topic, partition, value: 'x' }))
+        )
       }
       await sleep(REST_MS)
       lines.push(
         { figure: `${count.toLocaleString('en-US')} partitions on one broker: created`, value: created, unit: 's' },
         { figure: '  started after a clean stop', value: await restart('SIGTERM'), unit: 's' },
-        { figure: '  started after SIGKILL', value: await restart('SIGKILL'), unit: 's' })
+        { figure: '  started after SIGKILL', value: await restart('SIGKILL'), unit: 's' }
+      )
       await sleep(REST_MS)
       lines.push(
         { figure: '  idle, with the scrub', value: await idleCpuPercent(pidsOf(cluster)), unit: '% of a core' },
-        { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' })
+        { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' }
+      )
     }
     return lines
   })
@@ -94,23 +97,30 @@ export function largeLogRow({ options }: Stage): Promise<Line[]> {
     await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 1 })
     const lines: Line[] = []
     for (const gigabytes of GIGABYTES) {
-      const records = gigabytes * 1e9 / RECORD_BYTES
+      const records = (gigabytes * 1e9) / RECORD_BYTES
       await fillStopped(cluster, weir, { topic, records }, options.say)
       const read = () => randomReadMs(cluster.kafkaBootstrap[0]!, topic, records)
       await read()
       lines.push(
         { figure: `random reads in ${gigabytes} GB, from the page cache, p50`, value: await read(), unit: 'ms' },
-        { figure: '  records from the disk, p50', value: dropPageCache(cluster, topic) ? await read() : undefined,
-          unit: 'ms' },
-        { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' })
+        {
+          figure: '  records from the disk, p50',
+          value: dropPageCache(cluster, topic) ? await read() : undefined,
+          unit: 'ms'
+        },
+        { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' }
+      )
     }
     return lines
   })
 }
 
 /** Appends to the log with the broker's own code while the broker is stopped: much faster than a producer. */
-async function fillStopped(cluster: LocalCluster, { admin }: Weir,
-  { records, topic }: { readonly topic: string; readonly records: number }, say: (text: string) => void
+async function fillStopped(
+  cluster: LocalCluster,
+  { admin }: Weir,
+  { records, topic }: { readonly topic: string; readonly records: number },
+  say: (text: string) => void
 ): Promise<void> {
   const [{ clusterId }, { partitions, topicId }] = [await admin.describeCluster(), await admin.describeTopic(topic)]
   await stopAll(cluster, 'SIGTERM')
@@ -121,7 +131,7 @@ async function fillStopped(cluster: LocalCluster, { admin }: Weir,
     const appended = log.append(bytes, partitions[0]!.leaderEpoch)
     if (!appended.ok) throw new Error(appended.fault.message)
     if (log.logEndOffset % APPENDS_AT_ONCE === 0) await log.flushNow()
-    if (log.logEndOffset * RECORD_BYTES % 1e9 === 0) say(`${log.logEndOffset * RECORD_BYTES / 1e9} GB`)
+    if ((log.logEndOffset * RECORD_BYTES) % 1e9 === 0) say(`${(log.logEndOffset * RECORD_BYTES) / 1e9} GB`)
   }
   await logs.close(logs.previousBrokerEpoch)
   await startAll(cluster)
@@ -135,11 +145,19 @@ async function randomReadMs(address: string, topic: string, records: number): Pr
   const took: number[] = []
   while (took.length < READS) {
     const fetchOffset = random.below(records)
-    took.push(1000 * await seconds(async () => {
-      const { responses } = await client.send(fetch, 11, { maxWaitMs: 0, minBytes: 0, maxBytes: 1,
-        topics: [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }] })
-      if ((responses[0]?.partitions[0]?.records?.length ?? 0) < RECORD_BYTES) throw new Error(`none at ${fetchOffset}`)
-    }))
+    took.push(
+      1000 *
+        (await seconds(async () => {
+          const { responses } = await client.send(fetch, 11, {
+            maxWaitMs: 0,
+            minBytes: 0,
+            maxBytes: 1,
+            topics: [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }]
+          })
+          if ((responses[0]?.partitions[0]?.records?.length ?? 0) < RECORD_BYTES)
+            throw new Error(`none at ${fetchOffset}`)
+        }))
+    )
   }
   client.close()
   return median(took)

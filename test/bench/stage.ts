@@ -15,7 +15,10 @@ import { otherLoad } from './process-figures.ts'
 
 const TIMEOUT_MS = 60_000
 
-export interface Limits { readonly disk: DiskLimits; readonly loopbackMbPerSecond: number }
+export interface Limits {
+  readonly disk: DiskLimits
+  readonly loopbackMbPerSecond: number
+}
 
 export interface StageOptions {
   readonly trials: number
@@ -52,7 +55,14 @@ export class Stage {
 
   async newCluster(brokerConfig: Readonly<Record<string, string>> = {}, secure = false): Promise<LocalCluster> {
     const cluster = await LocalCluster.start({
-      controllers: 3, brokers: 3, port: 'free', logLevel: 'warn', signal: this.#abort.signal, brokerConfig, secure })
+      controllers: 3,
+      brokers: 3,
+      port: 'free',
+      logLevel: 'warn',
+      signal: this.#abort.signal,
+      brokerConfig,
+      secure
+    })
     this.raise(pidsOf(cluster))
     return cluster
   }
@@ -61,13 +71,23 @@ export class Stage {
     const cluster = await this.cluster()
     this.#weir ??= connect({ bootstrap: cluster.bootstrap, timeoutMs: TIMEOUT_MS })
     return {
-      weir: await this.#weir, clock: systemClock(), timers: systemTimers(), random: systemRandom(),
-      network: grpcNetwork(), ownCpuSeconds, scrape, signal: this.#abort.signal, onProgress: () => undefined,
-      nodes: [...cluster.brokers, ...cluster.controllers].map(({ name, http }) => ({ name, http })) }
+      weir: await this.#weir,
+      clock: systemClock(),
+      timers: systemTimers(),
+      random: systemRandom(),
+      network: grpcNetwork(),
+      ownCpuSeconds,
+      scrape,
+      signal: this.#abort.signal,
+      onProgress: () => undefined,
+      nodes: [...cluster.brokers, ...cluster.controllers].map(({ name, http }) => ({ name, http }))
+    }
   }
 
   /** Begins to watch what other processes than the cluster's and this one take; the result tells it. */
-  async otherLoad(): Promise<() => number> { return otherLoad([process.pid, ...pidsOf(await this.cluster())]) }
+  async otherLoad(): Promise<() => number> {
+    return otherLoad([process.pid, ...pidsOf(await this.cluster())])
+  }
 
   raise(pids: readonly number[]): void {
     const { nice } = this.options
@@ -87,7 +107,9 @@ export class Stage {
   }
 
   /** Ends what is under way; `close` still tidies up. */
-  interrupt(): void { this.#abort.abort() }
+  interrupt(): void {
+    this.#abort.abort()
+  }
 }
 
 export function pidsOf({ brokers, controllers }: LocalCluster): number[] {

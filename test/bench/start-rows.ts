@@ -30,33 +30,50 @@ export async function startRow({ options }: Stage): Promise<Line[]> {
     ready.push(took.readyMs)
     first.push(took.firstMs)
     stopped.push(took.stoppedMs)
-    secure.push(await startSecurely() - took.readyMs)
-    options.say(`start ${run + 1}: ready ${Math.round(took.readyMs)} ms, first record ${Math.round(took.firstMs)} ms, `
-      + `--secure ${Math.round(secure.at(-1)!)} ms later`)
+    secure.push((await startSecurely()) - took.readyMs)
+    options.say(
+      `start ${run + 1}: ready ${Math.round(took.readyMs)} ms, first record ${Math.round(took.firstMs)} ms, ` +
+        `--secure ${Math.round(secure.at(-1)!)} ms later`
+    )
   }
   return [
     { figure: 'a broker: exec to all modules loaded', value: loadMs(), unit: 'ms', aim: { most: 350 } },
     { figure: 'weir up: exec to ready', value: median(ready), unit: 'ms', aim: { most: 3_000 } },
-    { figure: 'exec to first record acknowledged', value: median(first), unit: 'ms', aim: { most: 3_500 },
-      peer: KAFKA.startMs },
+    {
+      figure: 'exec to first record acknowledged',
+      value: median(first),
+      unit: 'ms',
+      aim: { most: 3_500 },
+      peer: KAFKA.startMs
+    },
     { figure: 'weir up --secure: ready so much later', value: median(secure), unit: 'ms', aim: { most: 1_000 } },
-    { figure: 'SIGTERM to all drained and gone', value: median(stopped), unit: 'ms' }]
+    { figure: 'SIGTERM to all drained and gone', value: median(stopped), unit: 'ms' }
+  ]
 }
 
 /** Without arguments a node loads everything, and ends with its usage. */
 function loadMs(): number {
-  return median(Array.from({ length: START_RUNS }, () => {
-    const beganMs = performance.now()
-    const { status } = spawnSync(process.execPath, [builtPath('broker/main.ts')], { timeout: 10_000 })
-    if (status !== EXIT.usage) throw new Error(`a broker without arguments ended with ${status}`)
-    return performance.now() - beganMs
-  }))
+  return median(
+    Array.from({ length: START_RUNS }, () => {
+      const beganMs = performance.now()
+      const { status } = spawnSync(process.execPath, [builtPath('broker/main.ts')], { timeout: 10_000 })
+      if (status !== EXIT.usage) throw new Error(`a broker without arguments ended with ${status}`)
+      return performance.now() - beganMs
+    })
+  )
 }
 
-interface Started { readonly child: ChildProcess; readonly readyMs: number; readonly bootstrap: readonly string[] }
+interface Started {
+  readonly child: ChildProcess
+  readonly readyMs: number
+  readonly bootstrap: readonly string[]
+}
 
 async function startOnce(): Promise<{
-  readonly readyMs: number; readonly firstMs: number; readonly stoppedMs: number }> {
+  readonly readyMs: number
+  readonly firstMs: number
+  readonly stoppedMs: number
+}> {
   const beganMs = performance.now()
   const { child, readyMs, bootstrap } = await up()
   const exited = once(child, 'exit')
@@ -91,10 +108,11 @@ async function up(...options: readonly string[]): Promise<Started> {
   for (let attempt = 1; ; attempt++) {
     const port = 20_000 + Math.floor(Math.random() * 100) * 100
     const beganMs = performance.now()
-    const child = spawn(process.execPath,
-      [builtPath('src/cli/main.ts'), 'up', '--ephemeral', ...options, '--port', String(port),
-        '--format', 'json'],
-      { stdio: ['ignore', 'pipe', 'ignore'] })
+    const child = spawn(
+      process.execPath,
+      [builtPath('src/cli/main.ts'), 'up', '--ephemeral', ...options, '--port', String(port), '--format', 'json'],
+      { stdio: ['ignore', 'pipe', 'ignore'] }
+    )
     const line = await Promise.race([once(child.stdout, 'data'), once(child, 'exit').then(() => undefined)])
     if (line !== undefined) {
       const { brokers } = JSON.parse(String(line[0])) as { readonly brokers: readonly { readonly grpc: string }[] }
@@ -111,12 +129,27 @@ export async function idleRow(stage: Stage): Promise<Line[]> {
   const cpuPercent = await idleCpuPercent(pidsOf(cluster), IDLE_MS)
   const most = (nodes: readonly { readonly pid: number }[]) => Math.max(...nodes.map(({ pid }) => rssMib(pid) ?? NaN))
   return [
-    { figure: 'RSS of an idle broker (largest)', value: most(cluster.brokers), unit: 'MiB', aim: { most: 120 },
-      peer: KAFKA.idleRssMib },
-    { figure: 'RSS of an idle controller (largest)', value: most(cluster.controllers), unit: 'MiB',
-      aim: { most: 120 } },
-    { figure: 'CPU of six idle processes', value: cpuPercent, unit: '% of a core', aim: { most: 13.6 },
-      peer: KAFKA.idleCpuPercent }]
+    {
+      figure: 'RSS of an idle broker (largest)',
+      value: most(cluster.brokers),
+      unit: 'MiB',
+      aim: { most: 120 },
+      peer: KAFKA.idleRssMib
+    },
+    {
+      figure: 'RSS of an idle controller (largest)',
+      value: most(cluster.controllers),
+      unit: 'MiB',
+      aim: { most: 120 }
+    },
+    {
+      figure: 'CPU of six idle processes',
+      value: cpuPercent,
+      unit: '% of a core',
+      aim: { most: 13.6 },
+      peer: KAFKA.idleCpuPercent
+    }
+  ]
 }
 
 /** `startCluster`, for tests of users. */
@@ -132,7 +165,12 @@ export async function inProcessRow(): Promise<Line[]> {
     stopped.push(performance.now() - endMs)
   }
   return [
-    { figure: 'startCluster: 3 + 3 nodes in one process, ready', value: median(ready), unit: 'ms',
-      aim: { most: 1_000 } },
-    { figure: 'close: nothing left behind', value: median(stopped), unit: 'ms', aim: { most: 300 } }]
+    {
+      figure: 'startCluster: 3 + 3 nodes in one process, ready',
+      value: median(ready),
+      unit: 'ms',
+      aim: { most: 1_000 }
+    },
+    { figure: 'close: nothing left behind', value: median(stopped), unit: 'ms', aim: { most: 300 } }
+  ]
 }

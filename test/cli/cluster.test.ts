@@ -13,12 +13,19 @@ import { FakeWeir, run } from './fake-process.ts'
 async function health(observed: readonly (ClusterObservation | Error)[], ...args: readonly string[]) {
   let calls = 0
   let nowMs = 0
-  const weir = new FakeWeir({ describeHealth: () => {
-    const next = observed[Math.min(calls++, observed.length - 1)]!
-    return next instanceof Error ? Promise.reject(next) : Promise.resolve(assessHealth(next))
-  } })
-  const ran = await run([addCluster], ['cluster', 'health', ...args], { weir, io: {
-    nowMs: () => nowMs, sleep: (ms) => Promise.resolve(void (nowMs += ms)) } })
+  const weir = new FakeWeir({
+    describeHealth: () => {
+      const next = observed[Math.min(calls++, observed.length - 1)]!
+      return next instanceof Error ? Promise.reject(next) : Promise.resolve(assessHealth(next))
+    }
+  })
+  const ran = await run([addCluster], ['cluster', 'health', ...args], {
+    weir,
+    io: {
+      nowMs: () => nowMs,
+      sleep: (ms) => Promise.resolve(void (nowMs += ms))
+    }
+  })
   return { ...ran, nowMs }
 }
 
@@ -30,16 +37,23 @@ describe('weir cluster health', () => {
     const warned = observation({ controller: { nearlyFull: true }, offsetsReplicas: { now: 1, wanted: 3 } })
     const ran = await health([warned], '--check')
     expect(ran.code).to.equal(0)
-    expect(ran.out).to.match(/health +good/).and.contain('warning: the volume of controller 2 is nearly full')
+    expect(ran.out)
+      .to.match(/health +good/)
+      .and.contain('warning: the volume of controller 2 is nearly full')
       .and.contain('warning: __consumer_offsets has 1 of 3 replicas')
     expect((await health([warned], '--format', 'json')).json()).to.deep.include({
-      healthy: true, nearlyFull: [2], offsetsReplicas: { now: 1, wanted: 3 } })
+      healthy: true,
+      nearlyFull: [2],
+      offsetsReplicas: { now: 1, wanted: 3 }
+    })
     expect((await health([observation()])).out).not.to.contain('warning')
   })
 
   it('names the brokers with failed replicas, and exits 4 only with --check', async () => {
     const ran = await health([failed])
-    expect(ran.out).to.match(/health +not good/).and.contain('2 cannot use the files of 2 replicas')
+    expect(ran.out)
+      .to.match(/health +not good/)
+      .and.contain('2 cannot use the files of 2 replicas')
     const checked = await health([failed], '--check', '--format', 'json')
     expect(checked.json()).to.deep.include({ healthy: false, failed: [{ id: 2, replicas: 2 }] })
     expect([ran.code, checked.code]).to.deep.equal([0, 4])

@@ -12,8 +12,12 @@ describe('weir completion', () => {
   it('makes bash complete commands, subcommands and options, also behind other options', async () => {
     const source = await script('bash')
     const offered = (...words: readonly string[]) => {
-      const { stderr, stdout } = spawnSync('bash', ['-c',
-        `${source}\nCOMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _weir; echo "\${COMPREPLY[@]}"`, 'bash', ...words])
+      const { stderr, stdout } = spawnSync('bash', [
+        '-c',
+        `${source}\nCOMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _weir; echo "\${COMPREPLY[@]}"`,
+        'bash',
+        ...words
+      ])
       expect(String(stderr)).to.equal('')
       return String(stdout).trim()
     }
@@ -27,7 +31,8 @@ describe('weir completion', () => {
   it('offers zsh and fish the same, with what each means', async () => {
     expect(await script('zsh')).to.contain(`('weir topic') next=('create:create a topic, or several' `)
     expect(await script('fish')).to.contain(
-      `-n '__weir_at '"'"'weir topic'"'"'' -a 'create' -d 'create a topic, or several'`)
+      `-n '__weir_at '"'"'weir topic'"'"'' -a 'create' -d 'create a topic, or several'`
+    )
   })
 
   it('knows no other shell', async () => {

@@ -28,16 +28,21 @@ describe('weir config check', () => {
 
   it('shows each value as the node understands it', async () => {
     const { json } = await check(CONTROLLER, '--format', 'json')
-    expect(json()).to.include({ node: 'controller' }).with.property('settings').that.deep.includes.members([
-      { key: 'node.id', value: '2', unit: 'id', line: 1 },
-      { key: 'controllers', value: '1@a:7101,2@b:7101', unit: null, line: 5 }])
+    expect(json())
+      .to.include({ node: 'controller' })
+      .with.property('settings')
+      .that.deep.includes.members([
+        { key: 'node.id', value: '2', unit: 'id', line: 1 },
+        { key: 'controllers', value: '1@a:7101,2@b:7101', unit: null, line: 5 }
+      ])
     expect((await check(`${CONTROLLER}http:\nraft.snapshot.bytes: 0x1000`)).out)
-      .to.match(/^ +8 +http +\(empty\)$/m).and.match(/^ +9 +raft.snapshot.bytes +4096 bytes$/m)
+      .to.match(/^ +8 +http +\(empty\)$/m)
+      .and.match(/^ +9 +raft.snapshot.bytes +4096 bytes$/m)
   })
 
   it('tells the files of brokers and controllers apart, and believes --node', async () => {
-    const nodeOf = async (text: string, ...args: readonly string[]) => (
-      /^as a (\w+)/.exec((await check(text, ...args)).out)?.[1])
+    const nodeOf = async (text: string, ...args: readonly string[]) =>
+      /^as a (\w+)/.exec((await check(text, ...args)).out)?.[1]
     expect(await nodeOf(CONTROLLER)).to.equal('controller')
     expect(await nodeOf(CONTROLLER, '--node', 'broker')).to.equal('broker')
     expect(await nodeOf(CONTROLLER.replace('0.0.0.0:7101', '0.0.0.0:7201'))).to.equal('broker')

@@ -22,14 +22,17 @@ const ESCAPED = String.raw`a\u001b[2J\u0007\r\u007f\u009b\u202eb`
 
 /** Runs a new command that takes no precautions. */
 function runNew(execute: (one: CommandRun) => Promise<void>, ...args: readonly string[]) {
-  const add: AddCommand = (program, cli) => { program.command('new').action(cli.action(execute)) }
+  const add: AddCommand = (program, cli) => {
+    program.command('new').action(cli.action(execute))
+  }
   return run([add], ['new', ...args], { answer: 'y' })
 }
 
 describe('control characters in the output of the command line', () => {
   it('are escaped in the client id that `weir group reset` prints, line breaks too', async () => {
     const members = [
-      { memberId: 'm', instanceId: '', clientId: `${HOSTILE}\nerror: x`, host: 'h', topics: [], partitions: [] }]
+      { memberId: 'm', instanceId: '', clientId: `${HOSTILE}\nerror: x`, host: 'h', topics: [], partitions: [] }
+    ]
     const weir = new FakeWeir({ resetGroup: () => Promise.resolve({ partitions: [], members }) })
     const { err } = await run([addGroup], ['group', 'reset', 'g', '--to', 'start'], { weir })
     expect(err).to.contain(String.raw`stop ${ESCAPED}\nerror: x at h`)
@@ -64,29 +67,47 @@ describe('control characters in the output of the command line', () => {
     const consume = async (isOutTerminal: boolean) => {
       const weir = new FakeWeir()
       weir.stored.push({
-        topic: 't', partition: 0, offset: 0, timestamp: 0, key: null, value: Buffer.from(`é\t${HOSTILE}`), headers: []
+        topic: 't',
+        partition: 0,
+        offset: 0,
+        timestamp: 0,
+        key: null,
+        value: Buffer.from(`é\t${HOSTILE}`),
+        headers: []
       })
-      return (await run([addConsume], ['consume', 't', '--max', '1', '--print', '%v'],
-        { weir, io: { isOutTerminal } })).out
+      return (await run([addConsume], ['consume', 't', '--max', '1', '--print', '%v'], { weir, io: { isOutTerminal } }))
+        .out
     }
     expect([await consume(false), await consume(true)]).to.deep.equal([`é\t${HOSTILE}\n`, `é\t${ESCAPED}\n`])
   })
 
   it('cannot bypass the escaping: no command writes to the streams of the process', () => {
-    const writers = sourceFiles().filter((file) => file.startsWith('src/cli/')
-      && /process\.std(out|err)|console\.|\bwrite(Out|Error)\b.* from '/.test(readFileSync(repoPath(file), 'utf8')))
+    const writers = sourceFiles().filter(
+      (file) =>
+        file.startsWith('src/cli/') &&
+        /process\.std(out|err)|console\.|\bwrite(Out|Error)\b.* from '/.test(readFileSync(repoPath(file), 'utf8'))
+    )
     // The progress bar moves the cursor itself; a drill's member writes to a pipe of its parent.
-    expect(writers).to.have.members(['src/cli/process-io.ts', 'src/cli/output/progress-bar.ts', 'src/cli/drill-member/main.ts'])
+    expect(writers).to.have.members([
+      'src/cli/process-io.ts',
+      'src/cli/output/progress-bar.ts',
+      'src/cli/drill-member/main.ts'
+    ])
   })
 })
 
 describe('control characters in the output of a node', () => {
   it('are escaped in log lines, which stay JSON with the same values', async () => {
     const url = (path: string) => JSON.stringify(new URL(`../../src/${path}.js`, import.meta.url).href)
-    const { stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', `
+    const { stderr } = await promisify(execFile)(process.execPath, [
+      '--input-type=module',
+      '-e',
+      `
       import { createLogger } from ${url('observe/logger')}
       import { writeError } from ${url('os/error-output')}
-      createLogger({ level: 'info', destination: { write: writeError } }).info('x', { id: process.argv[1] })`, HOSTILE])
+      createLogger({ level: 'info', destination: { write: writeError } }).info('x', { id: process.argv[1] })`,
+      HOSTILE
+    ])
     expect(stderr).to.contain(ESCAPED)
     expect(JSON.parse(stderr)).to.have.property('id', HOSTILE)
   })

@@ -3,8 +3,16 @@
 import { runCli, type AddCommand } from '../../src/cli/run-command-line.ts'
 import { CommandLine, type ProcessIo } from '../../src/cli/command-run.ts'
 import type {
-  Admin, ConnectOptions, ConsumedRecord, ConsumerOptions, GroupConsumer, OutgoingRecord, Position, ProducerOptions,
-  TopicDescription, Weir
+  Admin,
+  ConnectOptions,
+  ConsumedRecord,
+  ConsumerOptions,
+  GroupConsumer,
+  OutgoingRecord,
+  Position,
+  ProducerOptions,
+  TopicDescription,
+  Weir
 } from '../../src/client/types.ts'
 import type { WeirConsumer } from '../../src/client/consumer/consumer.ts'
 import { weirError, type WeirError } from '../../src/base/error-code.ts'
@@ -38,7 +46,9 @@ export async function run(commands: readonly AddCommand[], args: readonly string
       return Promise.resolve()
     },
     isOutTerminal: false,
-    note: (text) => { err += text },
+    note: (text) => {
+      err += text
+    },
     canAsk: world.answer !== undefined,
     bars: false,
     ask: (question) => {
@@ -55,7 +65,9 @@ export async function run(commands: readonly AddCommand[], args: readonly string
     },
     context: () => undefined,
     whyUnreachable: () => Promise.resolve(undefined),
-    onInterrupt: () => () => { /* nobody interrupts */ },
+    onInterrupt: () => () => {
+      /* nobody interrupts */
+    },
     nowMs: () => performance.now(),
     sleep: () => Promise.resolve(),
     ...world.io
@@ -84,8 +96,12 @@ export class FakeWeir {
 
   constructor(admin: Partial<Admin> = {}) {
     this.admin = {
-      describeTopic: (name) => Promise.resolve(topicOf(name, 3)), listTopics: () => Promise.resolve([]),
-      listTransactions: () => Promise.resolve([]), describeConfigs: () => Promise.resolve([]), ...admin }
+      describeTopic: (name) => Promise.resolve(topicOf(name, 3)),
+      listTopics: () => Promise.resolve([]),
+      listTransactions: () => Promise.resolve([]),
+      describeConfigs: () => Promise.resolve([]),
+      ...admin
+    }
   }
 
   producer(given: ProducerOptions) {
@@ -95,11 +111,21 @@ export class FakeWeir {
       partitionsOf: () => Promise.resolve({ count: () => 3, withoutKey: () => 0 }),
       sendGroup: (to: { readonly topic: string; readonly partition: number }, { records, settled }: RecordGroup) => {
         for (const [index, { headers, key, timestamp, value }] of [...recordsIn(records.build())].entries()) {
-          pending.add(this.#take({ ...to, key, value, headers, timestamp }).then(
-            (delivery) => { settled(index, 1, delivery) }, (error: WeirError) => { settled(index, 1, error) }))
+          pending.add(
+            this.#take({ ...to, key, value, headers, timestamp }).then(
+              (delivery) => {
+                settled(index, 1, delivery)
+              },
+              (error: WeirError) => {
+                settled(index, 1, error)
+              }
+            )
+          )
         }
       },
-      flush: async () => { await Promise.all(pending) }
+      flush: async () => {
+        await Promise.all(pending)
+      }
     }
   }
 
@@ -109,7 +135,7 @@ export class FakeWeir {
     await Promise.resolve()
     if (index === this.failAt) throw weirError('MESSAGE_TOO_LARGE', 'too large for max.message.bytes=1000', 'send less')
     const partition = record.partition ?? 0
-    const offset = this.producerOptions?.acks === 0 ? -1 : this.#offsets.get(partition) ?? 0
+    const offset = this.producerOptions?.acks === 0 ? -1 : (this.#offsets.get(partition) ?? 0)
     this.#offsets.set(partition, offset + 1)
     return { topic: record.topic, partition, offset, timestamp: record.timestamp ?? 0 }
   }
@@ -119,7 +145,9 @@ export class FakeWeir {
     const left = [...this.stored]
     const until = given.until
     return {
-      get finished() { return until !== undefined && left.length === 0 },
+      get finished() {
+        return until !== undefined && left.length === 0
+      },
       poll: () => Promise.resolve(left.splice(0, 2)),
       pollEach: (_: number, visit: (record: ConsumedRecord) => boolean) => {
         const records = left.splice(0, 2)
@@ -143,8 +171,17 @@ export class FakeWeir {
 
 export function topicOf(name: string, partitions: number): TopicDescription {
   return {
-    name, topicId: '0'.repeat(32), configs: {}, internal: false,
-    partitions: Array.from({ length: partitions }, (_, partition) => (
-      { partition, leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1, 2], isr: [1, 2] }))
+    name,
+    topicId: '0'.repeat(32),
+    configs: {},
+    internal: false,
+    partitions: Array.from({ length: partitions }, (_, partition) => ({
+      partition,
+      leader: 1,
+      leaderEpoch: 0,
+      partitionEpoch: 0,
+      replicas: [1, 2],
+      isr: [1, 2]
+    }))
   }
 }

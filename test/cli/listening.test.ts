@@ -13,7 +13,9 @@ import { failureOf } from '../support/failures.ts'
 const NOBODY = '127.0.0.1:1'
 
 describe('addresses and ports', () => {
-  const server = createServer((socket) => { socket.destroy() })
+  const server = createServer((socket) => {
+    socket.destroy()
+  })
   let port = 0
 
   before(async () => {
@@ -21,12 +23,15 @@ describe('addresses and ports', () => {
     await once(server, 'listening')
     port = (server.address() as AddressInfo).port
   })
-  after(() => { server.close() })
+  after(() => {
+    server.close()
+  })
 
   it('nobody can be reached where nothing listens and where there is no such host', async () => {
     expect(await whyUnreachable([NOBODY])).to.equal(`nothing listens at ${NOBODY}`)
     expect(await whyUnreachable([NOBODY, 'weir.invalid:7201'])).to.equal(
-      `nothing listens at ${NOBODY}, and there is no host of the name in weir.invalid:7201`)
+      `nothing listens at ${NOBODY}, and there is no host of the name in weir.invalid:7201`
+    )
   })
 
   it('one that listens is enough', async () => {

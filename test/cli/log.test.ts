@@ -28,8 +28,12 @@ const NOW = 1_700_000_000_000
 interface Verdict {
   readonly verdict: string
   readonly partitions: readonly {
-    readonly records: number; readonly endOffset: number; readonly segments: number
-    readonly problems: readonly string[]; readonly warnings: readonly string[] }[]
+    readonly records: number
+    readonly endOffset: number
+    readonly segments: number
+    readonly problems: readonly string[]
+    readonly warnings: readonly string[]
+  }[]
 }
 type Entry = Readonly<Record<string, unknown>>
 
@@ -37,28 +41,61 @@ async function openLog(dir: string): Promise<{ readonly logs: LogManager; readon
   const ports = { disk: nodeDisk(), clock: systemClock(), timers: systemTimers() }
   const logs = await LogManager.open({
     scrub: NO_SCRUB,
-    ...ports, dir, nodeId: 1, clusterId: 'c', cleaner: cleanerOf(ports),
-    random: systemRandom(), logger: createLogger({ level: 'silent', destination: { write: noop } }),
-    metrics: createMetrics(), flushConcurrency: 1,
-    tailCacheBytes: 0, checkpointIntervalMs: 60_000, retentionCheckIntervalMs: 60_000, minFreeBytes: 0 })
-  const log = await logs.open({ topic: 'a-b', partition: 2, topicId: '1'.repeat(32), config: {
-    segmentBytes: 800, segmentMs: 1e9, indexIntervalBytes: 200, segmentIndexBytes: 10_000, retentionMs: -1,
-    retentionBytes: -1, compaction: undefined, messageTimestampType: 'CreateTime', flushMode: 'sync',
-    fileDeleteDelayMs: 0, producerIdExpirationMs: 1e9, segmentJitterMs: 0, flushMessages: 1, flushMs: 0 } })
+    ...ports,
+    dir,
+    nodeId: 1,
+    clusterId: 'c',
+    cleaner: cleanerOf(ports),
+    random: systemRandom(),
+    logger: createLogger({ level: 'silent', destination: { write: noop } }),
+    metrics: createMetrics(),
+    flushConcurrency: 1,
+    tailCacheBytes: 0,
+    checkpointIntervalMs: 60_000,
+    retentionCheckIntervalMs: 60_000,
+    minFreeBytes: 0
+  })
+  const log = await logs.open({
+    topic: 'a-b',
+    partition: 2,
+    topicId: '1'.repeat(32),
+    config: {
+      segmentBytes: 800,
+      segmentMs: 1e9,
+      indexIntervalBytes: 200,
+      segmentIndexBytes: 10_000,
+      retentionMs: -1,
+      retentionBytes: -1,
+      compaction: undefined,
+      messageTimestampType: 'CreateTime',
+      flushMode: 'sync',
+      fileDeleteDelayMs: 0,
+      producerIdExpirationMs: 1e9,
+      segmentJitterMs: 0,
+      flushMessages: 1,
+      flushMs: 0
+    }
+  })
   return { logs, log }
 }
 
 function record(index: number): NewRecord {
   return {
-    key: null, value: Buffer.from(`value ${index}`), timestamp: NOW + index, headers: [{ key: 'h', value: null }] }
+    key: null,
+    value: Buffer.from(`value ${index}`),
+    timestamp: NOW + index,
+    headers: [{ key: 'h', value: null }]
+  }
 }
 
 /** A data directory as a broker leaves it after a clean stop: one partition, several segments, all indexes. */
 async function writeBroker(dir: string): Promise<string> {
   const { logs, log } = await openLog(dir)
   for (let offset = 0; offset < RECORDS; offset += 2) {
-    const result = log.append(buildBatch([record(offset), record(offset + 1)], { codec: codecByName('none')! }),
-      offset < 30 ? 0 : 3)
+    const result = log.append(
+      buildBatch([record(offset), record(offset + 1)], { codec: codecByName('none')! }),
+      offset < 30 ? 0 : 3
+    )
     expect(result.ok).to.equal(true)
   }
   await logs.close(9)
@@ -79,8 +116,14 @@ describe('weir log', () => {
     const broker = dir()
     cpSync(whole, broker, { recursive: true })
     const partition = join(broker, 'a-b-2')
-    return { broker, partition,
-      logs: () => readdirSync(partition).filter((name) => name.endsWith('.log')).map((name) => join(partition, name)) }
+    return {
+      broker,
+      partition,
+      logs: () =>
+        readdirSync(partition)
+          .filter((name) => name.endsWith('.log'))
+          .map((name) => join(partition, name))
+    }
   }
 
   async function verify(path: string): Promise<{ readonly code: number | undefined; readonly verdict: Verdict }> {
@@ -105,7 +148,10 @@ describe('weir log', () => {
   async function dump(...args: readonly string[]): Promise<Entry[]> {
     const ran = await run([addLog], ['log', 'dump', ...args, '--format', 'json'])
     expect(ran.code, ran.err).to.equal(0)
-    return ran.out.trimEnd().split('\n').map((line) => JSON.parse(line) as Entry)
+    return ran.out
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Entry)
   }
 
   it('verify finds what a broker wrote whole, from any directory above it', async () => {
@@ -186,8 +232,12 @@ describe('weir log', () => {
   })
 
   it('verify sees an index that says something else than the batches', async () => {
-    for (const [suffix, at, part] of [['.index', 3, 'offset'], ['.index', 7, 'where no batch begins'],
-      ['.timeindex', 7, 'the batches say'], ['.timeindex', 11, 'where no batch ends']] as const) {
+    for (const [suffix, at, part] of [
+      ['.index', 3, 'offset'],
+      ['.index', 7, 'where no batch begins'],
+      ['.timeindex', 7, 'the batches say'],
+      ['.timeindex', 11, 'where no batch ends']
+    ] as const) {
       const { broker, logs } = copy()
       flip(logs()[0]!.replace('.log', suffix), at)
       await isRed(broker, suffix, part)
@@ -202,8 +252,10 @@ describe('weir log', () => {
     const rest = bytes.subarray(positions[1], positions.at(-1))
     rmSync(logs[1]!)
     for (const suffix of ['.index', '.timeindex']) rmSync(logs[1]!.replace('.log', suffix))
-    writeFileSync(join(partition, replacementFileName(from, to)),
-      Buffer.concat([rest, emptiedBatch(bytes, positions.at(-1)!)]))
+    writeFileSync(
+      join(partition, replacementFileName(from, to)),
+      Buffer.concat([rest, emptiedBatch(bytes, positions.at(-1)!)])
+    )
     return { from, to }
   }
 
@@ -258,11 +310,22 @@ describe('weir log', () => {
     const { logs } = copy()
     const batches = (await Promise.all(logs().map((log) => dump(log)))).flat()
     expect(batches).to.have.length(RECORDS / 2)
-    expect(batches[0]).to.include({ kind: 'batch', position: 0, baseOffset: 0, lastOffset: 1, records: 2,
-      leaderEpoch: 0, codec: 'none', maxTimestamp: NOW + 1, producerId: -1, control: false })
+    expect(batches[0]).to.include({
+      kind: 'batch',
+      position: 0,
+      baseOffset: 0,
+      lastOffset: 1,
+      records: 2,
+      leaderEpoch: 0,
+      codec: 'none',
+      maxTimestamp: NOW + 1,
+      producerId: -1,
+      control: false
+    })
     const entries = await dump('--records', ...logs())
-    expect(entries.filter(({ kind }) => kind === 'record').map(({ offset, value }) => [offset, value]))
-      .to.deep.equal(Array.from({ length: RECORDS }, (_, index) => [index, `value ${index}`]))
+    expect(entries.filter(({ kind }) => kind === 'record').map(({ offset, value }) => [offset, value])).to.deep.equal(
+      Array.from({ length: RECORDS }, (_, index) => [index, `value ${index}`])
+    )
   })
 
   it('dump goes on behind a damaged batch, and says where it cannot', async () => {
@@ -290,11 +353,22 @@ describe('weir log', () => {
     expect(index.filter(({ offset, position }) => !ends.has(place(offset, position)))).to.deep.equal([])
     expect((await dump(log!.replace('.log', '.timeindex')))[0]).to.have.keys('file', 'kind', 'timestamp', 'offset')
     const epochs = await dump(join(partition, 'leader-epoch-checkpoint'))
-    expect(epochs.map(({ epoch, startOffset }) => [epoch, startOffset])).to.deep.equal([[0, 0], [3, 30]])
-    expect((await dump(join(broker, 'recovery-point-offset-checkpoint')))[0])
-      .to.include({ kind: 'offset', topic: 'a-b', partition: 2, offset: RECORDS })
-    expect(await dump(join(broker, 'meta.properties'))).to.deep.include(
-      { file: join(broker, 'meta.properties'), kind: 'property', key: 'cluster.id', value: 'c' })
+    expect(epochs.map(({ epoch, startOffset }) => [epoch, startOffset])).to.deep.equal([
+      [0, 0],
+      [3, 30]
+    ])
+    expect((await dump(join(broker, 'recovery-point-offset-checkpoint')))[0]).to.include({
+      kind: 'offset',
+      topic: 'a-b',
+      partition: 2,
+      offset: RECORDS
+    })
+    expect(await dump(join(broker, 'meta.properties'))).to.deep.include({
+      file: join(broker, 'meta.properties'),
+      kind: 'property',
+      key: 'cluster.id',
+      value: 'c'
+    })
   })
 
   it('dump refuses files it does not know, and files that are not there', async () => {

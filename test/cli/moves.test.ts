@@ -8,7 +8,13 @@ import type { Admin, BrokerDescription, ClusterDescription, PartitionMove } from
 import { FakeWeir, run } from './fake-process.ts'
 
 const MOVE: PartitionMove = {
-  topic: 'a', partition: 1, replicas: [4, 2, 1], adding: [4], removing: [1], isr: [1, 2] }
+  topic: 'a',
+  partition: 1,
+  replicas: [4, 2, 1],
+  adding: [4],
+  removing: [1],
+  isr: [1, 2]
+}
 
 /** `a` 1 moves for as many looks as `looks` has; then it is on 4 and 2. */
 function cluster(looks: readonly PartitionMove[]) {
@@ -20,8 +26,10 @@ function cluster(looks: readonly PartitionMove[]) {
       return Promise.resolve(moves.map(({ topic, partition }) => ({ topic, partition, error: undefined })))
     },
     listMoves: () => Promise.resolve(left.splice(0, 1)),
-    listPartitions: () => Promise.resolve([
-      { topic: 'a', partition: 1, leader: 4, leaderEpoch: 1, partitionEpoch: 3, replicas: [4, 2], isr: [4, 2] }])
+    listPartitions: () =>
+      Promise.resolve([
+        { topic: 'a', partition: 1, leader: 4, leaderEpoch: 1, partitionEpoch: 3, replicas: [4, 2], isr: [4, 2] }
+      ])
   })
   return { weir, asked }
 }
@@ -39,8 +47,7 @@ describe('weir partition move', () => {
     const { weir } = cluster(Array.from({ length: 100 }, () => MOVE))
     let nowMs = 0
     const io = { nowMs: () => nowMs, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) }
-    const ran = await run([addPartition], ['partition', 'move', 'a:1', '--to', '4,2', '--timeout', '1s'],
-      { weir, io })
+    const ran = await run([addPartition], ['partition', 'move', 'a:1', '--to', '4,2', '--timeout', '1s'], { weir, io })
     expect(ran.code).to.equal(3)
     expect(ran.err).to.contain('the move goes on')
   })
@@ -60,8 +67,8 @@ describe('weir node decommission', () => {
     const answers = [2, 2, 0]
     const asked: number[] = []
     const weir = new FakeWeir({
-      describeCluster: () => Promise.resolve(
-        { brokers: [{ id: 3, replicas: 2 } as BrokerDescription] } as unknown as ClusterDescription),
+      describeCluster: () =>
+        Promise.resolve({ brokers: [{ id: 3, replicas: 2 } as BrokerDescription] } as unknown as ClusterDescription),
       decommissionBroker: (id) => {
         asked.push(id)
         return Promise.resolve({ remaining: answers.shift()!, forgotten: false, leaderless: 0, firstLeaderless: [] })
@@ -76,19 +83,27 @@ describe('weir node decommission', () => {
   })
 
   it('ends as soon as only partitions are left that cannot move, and names them', async () => {
-    const left = [{ remaining: 2, leaderless: 1 }, { remaining: 1, leaderless: 1 }]
+    const left = [
+      { remaining: 2, leaderless: 1 },
+      { remaining: 1, leaderless: 1 }
+    ]
     const weir = new FakeWeir({
-      describeCluster: () => Promise.resolve(
-        { brokers: [{ id: 3, replicas: 2 } as BrokerDescription] } as unknown as ClusterDescription),
-      decommissionBroker: () => Promise.resolve({
-        ...left.shift()!, forgotten: false, firstLeaderless: [{ topic: 'alone', partition: 4, isr: [3] }] })
+      describeCluster: () =>
+        Promise.resolve({ brokers: [{ id: 3, replicas: 2 } as BrokerDescription] } as unknown as ClusterDescription),
+      decommissionBroker: () =>
+        Promise.resolve({
+          ...left.shift()!,
+          forgotten: false,
+          firstLeaderless: [{ topic: 'alone', partition: 4, isr: [3] }]
+        })
     })
     const ran = await run([addNode], ['node', 'decommission', '3', '--yes'], { weir })
     expect(left).to.deep.equal([])
     expect(ran.code).to.equal(1)
     const [first, second, third] = ran.err.split('\n')
     expect(first).to.equal(
-      'alone:4 cannot move from broker 3: no running broker has all their records; the others move on')
+      'alone:4 cannot move from broker 3: no running broker has all their records; the others move on'
+    )
     expect(second).to.equal('error: alone:4 cannot move from broker 3: no running broker has all their records')
     expect(third).to.contain('start broker 3').and.to.contain('--unclean').and.to.contain('weir topic delete')
   })
@@ -96,8 +111,15 @@ describe('weir node decommission', () => {
 
 describe('weir node drain', () => {
   it('ends at once when what is left has no other replica, and names it', async () => {
-    const partition = (topic: string, leader: number, replicas: readonly number[]) => (
-      { topic, partition: 0, leader, leaderEpoch: 1, partitionEpoch: 1, replicas, isr: replicas })
+    const partition = (topic: string, leader: number, replicas: readonly number[]) => ({
+      topic,
+      partition: 0,
+      leader,
+      leaderEpoch: 1,
+      partitionEpoch: 1,
+      replicas,
+      isr: replicas
+    })
     const weir = new FakeWeir({
       drainBroker: () => Promise.resolve({ moved: 1, remaining: 1 }),
       listPartitions: () => Promise.resolve([partition('alone', 3, [3]), partition('moved', 2, [3, 2])])

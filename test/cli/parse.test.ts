@@ -4,8 +4,18 @@ import { expect } from 'chai'
 
 import {
   parseDirectory,
-  collectPair, parseAddresses, parseDuration, parseEndPosition, parseIds, parseInteger, parsePair, parsePosition,
-  parseTime, parseTopicPartition, unescaped, UsageError
+  collectPair,
+  parseAddresses,
+  parseDuration,
+  parseEndPosition,
+  parseIds,
+  parseInteger,
+  parsePair,
+  parsePosition,
+  parseTime,
+  parseTopicPartition,
+  unescaped,
+  UsageError
 } from '../../src/cli/parse.ts'
 
 function refuses(parse: (text: string) => unknown, texts: readonly string[]): void {
@@ -28,8 +38,9 @@ describe('parseIds', () => {
 
 describe('parseDuration', () => {
   it('reads numbers with units', () => {
-    expect(['500ms', '5s', '2m', '1.5s', '24h', '1ms'].map(parseDuration))
-      .to.deep.equal([500, 5_000, 120_000, 1_500, 86_400_000, 1])
+    expect(['500ms', '5s', '2m', '1.5s', '24h', '1ms'].map(parseDuration)).to.deep.equal([
+      500, 5_000, 120_000, 1_500, 86_400_000, 1
+    ])
   })
 
   it('refuses what is none, nothing at all, and more than a day', () => {
@@ -87,8 +98,17 @@ describe('parseTime', () => {
   })
 
   it('refuses days that are none, unknown zones, and years before 1970', () => {
-    refuses(parseTime, ['2026-02-30', '2026-01-31T08:00 Mars/Base', '2026-01-31T08:00+1', '2026-13-01',
-      '2026-01-32', '1969-12-31', '31.1.2026', 'today', '2026-01-31T25:00'])
+    refuses(parseTime, [
+      '2026-02-30',
+      '2026-01-31T08:00 Mars/Base',
+      '2026-01-31T08:00+1',
+      '2026-13-01',
+      '2026-01-32',
+      '1969-12-31',
+      '31.1.2026',
+      'today',
+      '2026-01-31T25:00'
+    ])
   })
 })
 
@@ -108,7 +128,10 @@ describe('pairs', () => {
 
   it('gather; a key with two values is refused, one that is a trap in JavaScript is a key', () => {
     const pairs = collectPair('__proto__=1', collectPair('a=1'))
-    expect(Object.entries(pairs)).to.deep.equal([['a', '1'], ['__proto__', '1']])
+    expect(Object.entries(pairs)).to.deep.equal([
+      ['a', '1'],
+      ['__proto__', '1']
+    ])
     expect(collectPair('a=1', { a: '1' })).to.deep.equal({ a: '1' })
     expect(() => collectPair('a=2', { a: '1' })).to.throw(UsageError, 'twice')
   })

@@ -15,16 +15,30 @@ function listing(topic: string, partition: number, leader: number) {
 
 function logDir(...compactions: readonly (CompactionProgress | null)[]): LogDirDescription {
   return {
-    path: '/data', totalBytes: -1, usableBytes: -1,
-    replicas: compactions.map((compaction, partition) => (
-      { topic: 'a', partition, sizeBytes: 5000, offsetLag: 0, compaction })) }
+    path: '/data',
+    totalBytes: -1,
+    usableBytes: -1,
+    replicas: compactions.map((compaction, partition) => ({
+      topic: 'a',
+      partition,
+      sizeBytes: 5000,
+      offsetLag: 0,
+      compaction
+    }))
+  }
 }
 
 describe('weir partition list --compaction', () => {
   it('shows what each leader says, and does without those that are silent', async () => {
     const weir = new FakeWeir({
-      listPartitions: () => Promise.resolve([
-        listing('a', 0, 1), listing('a', 1, 2), listing('a', 2, 3), listing('a', 3, -1), listing('a', 4, 1)]),
+      listPartitions: () =>
+        Promise.resolve([
+          listing('a', 0, 1),
+          listing('a', 1, 2),
+          listing('a', 2, 3),
+          listing('a', 3, -1),
+          listing('a', 4, 1)
+        ]),
       describeLogDir: (id) => {
         if (id === 3) return Promise.reject(new WeirError(fault('REQUEST_TIMED_OUT', 'no answer')))
         return Promise.resolve(logDir({ ...PROGRESS, running: id === 1 }, { ...PROGRESS, failure: 'disk full' }, null))
@@ -33,11 +47,17 @@ describe('weir partition list --compaction', () => {
     const ran = await run([addPartition], ['partition', 'list', '--compaction'], { weir })
     expect(ran.err).to.equal('broker 3 does not say how far it is: no answer\n')
     expect(ran.out.split('\n').map((line) => line.replaceAll(/ +/g, ' '))).to.deep.equal([
-      'TOPIC PARTITION LEADER COMPACTED TO TO COMPACT STATE', 'a 0 1 70 2.0 KiB compacting',
-      'a 1 2 70 2.0 KiB failed: disk full', ''])
+      'TOPIC PARTITION LEADER COMPACTED TO TO COMPACT STATE',
+      'a 0 1 70 2.0 KiB compacting',
+      'a 1 2 70 2.0 KiB failed: disk full',
+      ''
+    ])
     const machine = await run([addPartition], ['partition', 'list', '--compaction', '--format', 'json'], { weir })
-    expect(machine.json()).to.deep.equal({ partitions: [
-      { topic: 'a', partition: 0, leader: 1, ...PROGRESS, running: true },
-      { topic: 'a', partition: 1, leader: 2, ...PROGRESS, failure: 'disk full' }] })
+    expect(machine.json()).to.deep.equal({
+      partitions: [
+        { topic: 'a', partition: 0, leader: 1, ...PROGRESS, running: true },
+        { topic: 'a', partition: 1, leader: 2, ...PROGRESS, failure: 'disk full' }
+      ]
+    })
   })
 })

@@ -4,7 +4,14 @@ import { expect } from 'chai'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import {
-  chmodSync, closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSync
+  chmodSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync
 } from 'node:fs'
 import { join } from 'node:path'
 
@@ -20,14 +27,20 @@ const MAIN = builtPath('src/cli/main.ts')
 /** No node listens there: port 1 is not for us. */
 const NOBODY = '127.0.0.1:1'
 
-interface Process { readonly pid: number }
+interface Process {
+  readonly pid: number
+}
 interface Up {
   readonly readyMs: number
   readonly data: string
   readonly controllers: readonly Process[]
   readonly brokers: readonly Process[]
 }
-interface Ended { readonly code: number | null; readonly out: string; readonly err: string }
+interface Ended {
+  readonly code: number | null
+  readonly out: string
+  readonly err: string
+}
 
 function start(args: readonly string[], env: Readonly<Record<string, string>> = {}): ChildProcess {
   return spawn(process.execPath, [MAIN, ...args], { stdio: ['pipe', 'pipe', 'pipe'], env: { ...process.env, ...env } })
@@ -38,9 +51,13 @@ async function weir(...args: readonly string[]): Promise<Ended> {
   child.stdin!.end()
   let out = ''
   let err = ''
-  child.stdout!.setEncoding('utf8').on('data', (text: string) => { out += text })
-  child.stderr!.setEncoding('utf8').on('data', (text: string) => { err += text })
-  const [code] = await once(child, 'close') as [number | null]
+  child.stdout!.setEncoding('utf8').on('data', (text: string) => {
+    out += text
+  })
+  child.stderr!.setEncoding('utf8').on('data', (text: string) => {
+    err += text
+  })
+  const [code] = (await once(child, 'close')) as [number | null]
   return { code, out, err }
 }
 
@@ -56,7 +73,10 @@ function isAlive(pid: number): boolean {
 }
 
 async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => { setTimeout(resolve, 10) })
+  while (!holds())
+    await new Promise((resolve) => {
+      setTimeout(resolve, 10)
+    })
 }
 
 describe('weir as a process', () => {
@@ -64,9 +84,11 @@ describe('weir as a process', () => {
 
   it('exits 0 when done, 2 on wrong usage, 3 when nobody answers', async () => {
     const [done, usage, late, config] = await Promise.all([
-      weir('config', 'list', '--node', 'broker', '--format', 'json'), weir('topik', 'list'),
+      weir('config', 'list', '--node', 'broker', '--format', 'json'),
+      weir('topik', 'list'),
       weir('topic', 'list', '--bootstrap', NOBODY, '--timeout', '300ms', '--format', 'json'),
-      weir('broker', '--config', 'no-such-file.json')])
+      weir('broker', '--config', 'no-such-file.json')
+    ])
     expect(done.code, done.err).to.equal(0)
     expect(JSON.parse(done.out)).to.have.property('keys')
     expect(usage).to.include({ code: 2, out: '' }).and.have.property('err').contain('topic')
@@ -81,7 +103,9 @@ describe('weir as a process', () => {
     const child = spawn(process.execPath, [MAIN, 'config', 'list'], { stdio: ['ignore', full, 'pipe'] })
     closeSync(full)
     let err = ''
-    child.stderr!.setEncoding('utf8').on('data', (text: string) => { err += text })
+    child.stderr!.setEncoding('utf8').on('data', (text: string) => {
+      err += text
+    })
     expect(await once(child, 'close')).to.deep.equal([1, null])
     expect(err).to.match(/^error: the output cannot be written: ENOSPC.*\n$/)
   })
@@ -95,28 +119,48 @@ describe('weir as a process', () => {
     for (const file of ['weir', 'node']) chmodSync(join(bin, file), 0o755)
     const child = spawn(command, ['topic', 'a b'], { env: { PATH: `${bin}:${process.env['PATH']}` } })
     let out = ''
-    child.stdout.setEncoding('utf8').on('data', (text: string) => { out += text })
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      out += text
+    })
     await once(child, 'close')
     expect(out.trimEnd().split('\n')).to.deep.equal([...NODE_FLAGS, command, 'topic', 'a b'])
     expect(readFileSync(MAIN, 'utf8').split('\n')[0]).to.match(/^#!\S+$/)
   })
 
   it('as a node serves and drains while its log lines cannot be written', async () => {
-    const { controllers: [ports] } = await freePorts({ controllers: 1, brokers: 0 })
+    const {
+      controllers: [ports]
+    } = await freePorts({ controllers: 1, brokers: 0 })
     const [address, http] = [`127.0.0.1:${ports!.grpc}`, `127.0.0.1:${ports!.http}`]
     const place = dir()
     const config = join(place, 'config.json')
     mkdirSync(join(place, 'data'))
-    writeFileSync(config, JSON.stringify({
-      'node.id': 1, 'cluster.id': 'c', 'listen': address, http, 'data.dir': join(place, 'data'),
-      'controllers': `1@${address}` }))
+    writeFileSync(
+      config,
+      JSON.stringify({
+        'node.id': 1,
+        'cluster.id': 'c',
+        listen: address,
+        http,
+        'data.dir': join(place, 'data'),
+        controllers: `1@${address}`
+      })
+    )
     const full = openSync('/dev/full', 'w')
     const child = spawn(process.execPath, [MAIN, 'controller', '--config', config], {
-      stdio: ['ignore', 'ignore', full] })
+      stdio: ['ignore', 'ignore', full]
+    })
     closeSync(full)
     const ended = once(child, 'exit')
-    const isReady = () => fetch(`http://${http}/health`).then(({ ok }) => ok, () => false)
-    while (child.exitCode === null && !await isReady()) await new Promise((resolve) => { setTimeout(resolve, 20) })
+    const isReady = () =>
+      fetch(`http://${http}/health`).then(
+        ({ ok }) => ok,
+        () => false
+      )
+    while (child.exitCode === null && !(await isReady()))
+      await new Promise((resolve) => {
+        setTimeout(resolve, 20)
+      })
     expect(await (await fetch(`http://${http}/metrics`)).text()).to.contain('weir_log_lines_lost_total 0')
     child.kill('SIGTERM')
     expect(await ended).to.deep.equal([0, null])
@@ -124,8 +168,20 @@ describe('weir as a process', () => {
 
   it('has every command of this release', async () => {
     const { out } = await weir('--help')
-    for (const verb of ['up', 'controller', 'broker', 'topic', 'produce', 'consume', 'cluster', 'node', 'quorum',
-      'partition', 'log', 'config']) {
+    for (const verb of [
+      'up',
+      'controller',
+      'broker',
+      'topic',
+      'produce',
+      'consume',
+      'cluster',
+      'node',
+      'quorum',
+      'partition',
+      'log',
+      'config'
+    ]) {
       expect(out).to.match(new RegExp(`^  ${verb} `, 'm'))
     }
   })
@@ -137,7 +193,9 @@ describe('a local cluster @slow', () => {
   it('serves, survives the death of a node, and keeps its data over a restart', async () => {
     const data = dir()
     const notes: string[] = []
-    const onNote = (text: string) => { notes.push(text) }
+    const onNote = (text: string) => {
+      notes.push(text)
+    }
     const options = { controllers: 1, brokers: 1, data, port: 'free', onNote } as const
     const cluster = await LocalCluster.start(options)
     const [broker] = cluster.brokers
@@ -176,8 +234,14 @@ describe('a local cluster @slow', () => {
 
   it('starts an even number of controllers, with a warning', async () => {
     const notes: string[] = []
-    const cluster = await LocalCluster.start(
-      { controllers: 2, brokers: 1, port: 'free', onNote: (text) => { notes.push(text) } })
+    const cluster = await LocalCluster.start({
+      controllers: 2,
+      brokers: 1,
+      port: 'free',
+      onNote: (text) => {
+        notes.push(text)
+      }
+    })
     cluster.killAll()
     await cluster.close()
     expect(cluster.controllers).to.have.length(2)
@@ -185,9 +249,17 @@ describe('a local cluster @slow', () => {
   })
 
   it('says why it cannot start, and leaves nothing behind', async () => {
-    const error = await failureOf(LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', brokerConfig: { 'max.parked.requests': 'many' } }))
-    expect((error as Error).message).to.contain('broker 1').and.to.contain('exit code 2')
+    const error = await failureOf(
+      LocalCluster.start({
+        controllers: 1,
+        brokers: 1,
+        port: 'free',
+        brokerConfig: { 'max.parked.requests': 'many' }
+      })
+    )
+    expect((error as Error).message)
+      .to.contain('broker 1')
+      .and.to.contain('exit code 2')
     expect((error as { readonly hint: string }).hint).to.contain('max.parked.requests')
     const [, log] = /the end of (.*):$/m.exec((error as { readonly hint: string }).hint)!
     expect(existsSync(log!), 'its temporary directory').to.equal(false)
@@ -196,15 +268,25 @@ describe('a local cluster @slow', () => {
   it('ends with `weir up`, however that one ends, and leaves nothing behind', async () => {
     for (const end of ['SIGTERM', 'SIGHUP', 'SIGKILL', 'its parent'] as const) {
       // A base that no other test uses, away from the default.
-      const child = start(['up', '--controllers', '1', '--brokers', '1', '--port', '23700', '--format', 'json'],
-        end === 'its parent' ? { WEIR_PARENT_PIPE: '1' } : {})
-      const [line] = await once(child.stdout!.setEncoding('utf8'), 'data') as [string]
+      const child = start(
+        ['up', '--controllers', '1', '--brokers', '1', '--port', '23700', '--format', 'json'],
+        end === 'its parent' ? { WEIR_PARENT_PIPE: '1' } : {}
+      )
+      const [line] = (await once(child.stdout!.setEncoding('utf8'), 'data')) as [string]
       const up = JSON.parse(line) as Up
-      expect(up.controllers).to.deep.equal(
-        [{ id: 1, grpc: '127.0.0.1:23701', http: '127.0.0.1:24001', pid: up.controllers[0]!.pid }])
-      expect(up.brokers).to.deep.equal([{
-        id: 1, grpc: '127.0.0.1:23801', kafka: '127.0.0.1:25692', http: '127.0.0.1:23901', pid: up.brokers[0]!.pid,
-        dir: `${up.data}/broker-1` }])
+      expect(up.controllers).to.deep.equal([
+        { id: 1, grpc: '127.0.0.1:23701', http: '127.0.0.1:24001', pid: up.controllers[0]!.pid }
+      ])
+      expect(up.brokers).to.deep.equal([
+        {
+          id: 1,
+          grpc: '127.0.0.1:23801',
+          kafka: '127.0.0.1:25692',
+          http: '127.0.0.1:23901',
+          pid: up.brokers[0]!.pid,
+          dir: `${up.data}/broker-1`
+        }
+      ])
       expect(up.readyMs).to.be.a('number')
       expect(JSON.parse(readFileSync(`${up.data}/broker-1/config.json`, 'utf8'))).to.include({ 'node.id': 1 })
       const pids = [...up.controllers, ...up.brokers].map(({ pid }) => pid)
@@ -215,7 +297,7 @@ describe('a local cluster @slow', () => {
       }
       if (end === 'its parent') child.stdin!.end()
       else child.kill(end)
-      const [code] = await once(child, 'close') as [number | null]
+      const [code] = (await once(child, 'close')) as [number | null]
       expect(code, end).to.equal(end === 'SIGKILL' ? null : 0)
       await until(() => !pids.some(isAlive))
       expect(existsSync(up.data), `data that nobody asked to keep, after ${end}`).to.equal(false)
@@ -226,7 +308,9 @@ describe('a local cluster @slow', () => {
     const temporary = dir()
     const child = start(['drill', 'kill-leader', '--trials', '1000'], { TMPDIR: temporary })
     let said = ''
-    child.stderr!.setEncoding('utf8').on('data', (text: string) => { said += text })
+    child.stderr!.setEncoding('utf8').on('data', (text: string) => {
+      said += text
+    })
     await until(() => said.includes('ready in'))
     expect(readdirSync(temporary)).to.have.length(1)
     child.kill('SIGHUP')
@@ -243,8 +327,11 @@ describe('a local cluster @slow', () => {
       const read = () => files.map((file) => readFileSync(join(data, file), 'utf8'))
       const before = read()
       const second = await weir('up', '--controllers', '1', '--brokers', '2', '--data', data, '--port', '23700')
-      expect(second).to.include({ code: 2, out: '' }).and.to.have.property('err')
-        .contain(`${data} is in use`).and.contain(`process ${process.pid}`)
+      expect(second)
+        .to.include({ code: 2, out: '' })
+        .and.to.have.property('err')
+        .contain(`${data} is in use`)
+        .and.contain(`process ${process.pid}`)
       expect(read()).to.deep.equal(before)
       expect(existsSync(join(data, 'broker-2'))).to.equal(false)
       // What was started again finds the others.
@@ -259,7 +346,9 @@ describe('a local cluster @slow', () => {
 })
 
 async function withClient(
-  cluster: LocalCluster, use: (client: Awaited<ReturnType<typeof connect>>) => Promise<void>): Promise<void> {
+  cluster: LocalCluster,
+  use: (client: Awaited<ReturnType<typeof connect>>) => Promise<void>
+): Promise<void> {
   const client = await connect({ bootstrap: cluster.bootstrap })
   try {
     await use(client)

@@ -9,15 +9,19 @@ import { run, type FakeWeir } from './fake-process.ts'
 describe('weir produce, order of records', () => {
   let cluster: Cluster
 
-  before(async () => { cluster = await startCluster({ controllers: 1, brokers: 1 }) })
+  before(async () => {
+    cluster = await startCluster({ controllers: 1, brokers: 1 })
+  })
   after(() => cluster.close())
 
   /** Resolves with the numbers that the values begin with, by partition. */
   async function produce(topic: string, partitions: number, args: readonly string[], input: string) {
     const weir = await cluster.connect()
     await weir.admin.createTopic({ name: topic, partitions, replicationFactor: 1 })
-    const ran = await run(
-      [addProduce], ['produce', topic, ...args], { weir: await cluster.connect() as unknown as FakeWeir, input })
+    const ran = await run([addProduce], ['produce', topic, ...args], {
+      weir: (await cluster.connect()) as unknown as FakeWeir,
+      input
+    })
     expect(ran.code, ran.err).to.equal(0)
     const stored = Array.from({ length: partitions }, (): number[] => [])
     for await (const { partition, value } of weir.consumer({ topics: [topic], from: 'start', until: 'end' })) {
@@ -36,8 +40,10 @@ describe('weir produce, order of records', () => {
   })
 
   it('keeps the order in each of several partitions, and spreads the records without a key', async () => {
-    const lines = Array.from({ length: 20_000 }, (_, index) => (
-      `${index % 10 === 0 ? `key-${index}:` : ''}${index} ${'x'.repeat(100)}\n`))
+    const lines = Array.from(
+      { length: 20_000 },
+      (_, index) => `${index % 10 === 0 ? `key-${index}:` : ''}${index} ${'x'.repeat(100)}\n`
+    )
     const stored = await produce('many', 2, ['--key-separator', ':'], lines.join(''))
     expect(stored.flat()).to.have.length(lines.length)
     for (const numbers of stored) {

@@ -19,35 +19,53 @@ function refusing(reason: Error): FakeWeir {
 
 describe('weir config', () => {
   const setting = {
-    key: 'retention.ms', value: '1000', source: 'topic', type: 'int', unit: 'ms', doc: '', defaultValue: '604800000',
-    readOnly: false }
+    key: 'retention.ms',
+    value: '1000',
+    source: 'topic',
+    type: 'int',
+    unit: 'ms',
+    doc: '',
+    defaultValue: '604800000',
+    readOnly: false
+  }
   const asked: unknown[] = []
   const weir = new FakeWeir({
-    describeConfigs: () => Promise.resolve([
-      setting, { ...setting, key: 'segment.ms', value: '604800000', source: 'default' }]),
+    describeConfigs: () =>
+      Promise.resolve([setting, { ...setting, key: 'segment.ms', value: '604800000', source: 'default' }]),
     alterConfigs: (...args) => {
       asked.push(args)
       return Promise.resolve()
-    } })
+    }
+  })
 
   it('describe shows what holds and where it was set', async () => {
-    const rowsOf = async (...args: readonly string[]) => (
-      (await run(COMMANDS, ['config', 'describe', 'topic', 'a', ...args], { weir })).out.trimEnd().split('\n').slice(1)
-        .map((line) => line.split(/ {2,}/)))
+    const rowsOf = async (...args: readonly string[]) =>
+      (await run(COMMANDS, ['config', 'describe', 'topic', 'a', ...args], { weir })).out
+        .trimEnd()
+        .split('\n')
+        .slice(1)
+        .map((line) => line.split(/ {2,}/))
     const changed = ['retention.ms', '1000', 'the topic', '604800000']
     expect(await rowsOf()).to.deep.equal([changed, ['segment.ms', '604800000', '-', '-']])
     expect(await rowsOf('--changed')).to.deep.equal([changed])
   })
 
   it('alter changes one broker, or all; a topic must be named', async () => {
-    const alter = async (...args: readonly string[]) => (
-      (await run(COMMANDS, ['config', 'alter', ...args, '--set', 'a.b=1'], { weir })).code)
+    const alter = async (...args: readonly string[]) =>
+      (await run(COMMANDS, ['config', 'alter', ...args, '--set', 'a.b=1'], { weir })).code
     expect(await alter('topic')).to.equal(2)
     expect(await alter('broker')).to.equal(0)
     expect(await alter('broker', '2', '--dry-run')).to.equal(0)
     expect(asked).to.deep.equal([
-      [{ scope: 'broker', name: '' }, { set: { 'a.b': '1' }, unset: [], validateOnly: false }],
-      [{ scope: 'broker', name: '2' }, { set: { 'a.b': '1' }, unset: [], validateOnly: true }]])
+      [
+        { scope: 'broker', name: '' },
+        { set: { 'a.b': '1' }, unset: [], validateOnly: false }
+      ],
+      [
+        { scope: 'broker', name: '2' },
+        { set: { 'a.b': '1' }, unset: [], validateOnly: true }
+      ]
+    ])
   })
 })
 
@@ -57,8 +75,9 @@ describe('global options', () => {
     const ran = await run(COMMANDS, ['topic', 'list'], { io, weir: new FakeWeir(topics) })
     expect(ran.code).to.equal(3)
     expect(ran.err).to.contain('nothing listens at h:1').and.contain('`weir up`')
-    expect((await run(COMMANDS, ['topic', 'list', '--timeout', '1s'], { io, weir: new FakeWeir(topics) })).code)
-      .to.equal(0)
+    expect(
+      (await run(COMMANDS, ['topic', 'list', '--timeout', '1s'], { io, weir: new FakeWeir(topics) })).code
+    ).to.equal(0)
   })
 
   it('help that was asked for is no error', async () => {
@@ -69,7 +88,8 @@ describe('global options', () => {
   it('may stand before or after the command', async () => {
     for (const args of [
       ['--bootstrap', 'h:1,i:2', '--timeout', '2m', '--format', 'json', 'topic', 'list'],
-      ['topic', '--timeout', '2m', 'list', '--format=json', '--bootstrap', 'h:1,i:2']]) {
+      ['topic', '--timeout', '2m', 'list', '--format=json', '--bootstrap', 'h:1,i:2']
+    ]) {
       const weir = new FakeWeir(topics)
       const ran = await run(COMMANDS, args, { weir })
       expect(ran.code, ran.err).to.equal(0)
@@ -82,8 +102,10 @@ describe('global options', () => {
   it('have the defaults of the contract', async () => {
     const weir = new FakeWeir(topics)
     expect((await run(COMMANDS, ['topic', 'list'], { weir })).code).to.equal(0)
-    expect(weir.connectedWith).to.deep.equal(
-      { bootstrap: ['127.0.0.1:7201', '127.0.0.1:7202', '127.0.0.1:7203'], timeoutMs: 5_000 })
+    expect(weir.connectedWith).to.deep.equal({
+      bootstrap: ['127.0.0.1:7201', '127.0.0.1:7202', '127.0.0.1:7203'],
+      timeoutMs: 5_000
+    })
   })
 
   it('take the bootstrap from WEIR_BOOTSTRAP; the option wins', async () => {
@@ -103,11 +125,17 @@ describe('global options', () => {
 
 describe('wrong usage', () => {
   const wrong: readonly (readonly [readonly string[], string])[] = [
-    [['topci'], 'topic'], [['topic', 'lst'], 'list'], [['topic', 'list', '--fromat', 'json'], '--format'],
-    [['topic', 'list', 'extra'], 'too many arguments'], [['topic', 'create'], 'name'],
-    [['topic', 'create', 'x', '-p', 'three'], 'three'], [['topic', 'create', 'x', '--config', 'k'], 'K=V'],
-    [['topic', 'list', '--timeout', '5'], '500ms'], [['topic', 'list', '--bootstrap', 'nowhere'], 'nowhere'],
-    [['--format', 'xml', 'topic', 'list'], 'text, json'], [['config', 'list', '--node', 'disk'], 'broker']
+    [['topci'], 'topic'],
+    [['topic', 'lst'], 'list'],
+    [['topic', 'list', '--fromat', 'json'], '--format'],
+    [['topic', 'list', 'extra'], 'too many arguments'],
+    [['topic', 'create'], 'name'],
+    [['topic', 'create', 'x', '-p', 'three'], 'three'],
+    [['topic', 'create', 'x', '--config', 'k'], 'K=V'],
+    [['topic', 'list', '--timeout', '5'], '500ms'],
+    [['topic', 'list', '--bootstrap', 'nowhere'], 'nowhere'],
+    [['--format', 'xml', 'topic', 'list'], 'text, json'],
+    [['config', 'list', '--node', 'disk'], 'broker']
   ]
 
   for (const [args, part] of wrong) {
@@ -140,8 +168,12 @@ describe('wrong usage', () => {
 
 describe('an error of the cluster', () => {
   const codes: readonly (readonly [ErrorName, number])[] = [
-    ['UNKNOWN_TOPIC_OR_PARTITION', 1], ['POLICY_VIOLATION', 1], ['NOT_ENOUGH_REPLICAS', 1], ['UNKNOWN_SERVER_ERROR', 1],
-    ['REQUEST_TIMED_OUT', 3], ['NETWORK_EXCEPTION', 3]
+    ['UNKNOWN_TOPIC_OR_PARTITION', 1],
+    ['POLICY_VIOLATION', 1],
+    ['NOT_ENOUGH_REPLICAS', 1],
+    ['UNKNOWN_SERVER_ERROR', 1],
+    ['REQUEST_TIMED_OUT', 3],
+    ['NETWORK_EXCEPTION', 3]
   ]
 
   for (const [name, code] of codes) {
@@ -156,8 +188,9 @@ describe('an error of the cluster', () => {
   }
 
   it('without a hint has none', async () => {
-    const ran = await run(COMMANDS, ['topic', 'list', '--format', 'json'],
-      { weir: refusing(new WeirError({ code: 3, message: 'm' })) })
+    const ran = await run(COMMANDS, ['topic', 'list', '--format', 'json'], {
+      weir: refusing(new WeirError({ code: 3, message: 'm' }))
+    })
     expect(ran.json()).to.deep.equal({ error: { code: 'UNKNOWN_TOPIC_OR_PARTITION', message: 'm' } })
   })
 
@@ -166,7 +199,12 @@ describe('an error of the cluster', () => {
   })
 
   it('when nobody ever answers exits 3 at the deadline', async () => {
-    const never = { connect: () => new Promise<never>(() => { /* nobody answers */ }) }
+    const never = {
+      connect: () =>
+        new Promise<never>(() => {
+          /* nobody answers */
+        })
+    }
     const ran = await run(COMMANDS, ['topic', 'list', '--timeout', '20ms', '--bootstrap', 'h:1'], { io: never })
     expect(ran.code).to.equal(3)
     expect(ran.err).to.contain('h:1').and.to.contain('20 ms')
@@ -175,7 +213,10 @@ describe('an error of the cluster', () => {
   it('is not caused by the time that loading the SDK takes', async () => {
     // The timer of the load is longer than --timeout, so it fires after a deadline that was started too early.
     let loading: Promise<void> | undefined
-    const loadSdk = () => loading ??= new Promise((resolve) => { setTimeout(resolve, 60) })
+    const loadSdk = () =>
+      (loading ??= new Promise((resolve) => {
+        setTimeout(resolve, 60)
+      }))
     const connect = () => loadSdk().then(() => new FakeWeir() as unknown as Weir)
     expect((await run(COMMANDS, ['topic', 'list', '--timeout', '20ms'], { io: { loadSdk, connect } })).code).to.equal(0)
   })
@@ -189,11 +230,13 @@ describe('an error of the cluster', () => {
 describe('weir config list', () => {
   it('shows every key of every table, with the same defaults', async () => {
     const { keys } = (await run(COMMANDS, ['config', 'list', '--format', 'json'])).json() as {
-      readonly keys: readonly { readonly node: string; readonly key: string; readonly default: string | null }[] }
+      readonly keys: readonly { readonly node: string; readonly key: string; readonly default: string | null }[]
+    }
     expect(keys.map(({ node, key }) => `${node} ${key}`)).to.have.members([
       ...Object.keys(BROKER_KEYS).map((key) => `broker ${key}`),
       ...Object.keys(CONTROLLER_KEYS).map((key) => `controller ${key}`),
-      ...Object.keys(TOPIC_KEYS).map((key) => `topic ${key}`)])
+      ...Object.keys(TOPIC_KEYS).map((key) => `topic ${key}`)
+    ])
     expect(keys.find(({ node, key }) => node === 'topic' && key === 'flush.mode')?.default).to.equal('sync')
     expect(keys.find(({ node, key }) => node === 'broker' && key === 'node.id')?.default).to.equal(null)
   })

@@ -17,7 +17,14 @@ function roundTrip(value: Uint8Array | null): Uint8Array | null {
 
 function record(more: Partial<ConsumedRecord>): ConsumedRecord {
   return {
-    topic: 't', partition: 1, offset: 7, timestamp: 1_700_000_000_000, key: null, value: null, headers: [], ...more
+    topic: 't',
+    partition: 1,
+    offset: 7,
+    timestamp: 1_700_000_000_000,
+    key: null,
+    value: null,
+    headers: [],
+    ...more
   }
 }
 
@@ -31,10 +38,21 @@ describe('bytes as JSON', () => {
 
   it('come back as they were: marks, zeros, separators, surrogates in disguise', () => {
     const cases = [
-      bytes('\uFEFF'), bytes('\uFEFFx'), bytes('a\u0000b'), bytes('\u2028\u2029'), bytes('"\\\n\r\t'), bytes('😀'),
-      bytes('{"base64":"AA=="}'), bytes('null'), bytes(''), bytes('\uFFFD'),
-      Uint8Array.of(0xed, 0xa0, 0x80), Uint8Array.of(0xc0, 0x80), Uint8Array.of(0xf4, 0x90, 0x80, 0x80),
-      Uint8Array.of(0xef, 0xbb, 0xbf, 0xff), Uint8Array.of(0x80)
+      bytes('\uFEFF'),
+      bytes('\uFEFFx'),
+      bytes('a\u0000b'),
+      bytes('\u2028\u2029'),
+      bytes('"\\\n\r\t'),
+      bytes('😀'),
+      bytes('{"base64":"AA=="}'),
+      bytes('null'),
+      bytes(''),
+      bytes('\uFFFD'),
+      Uint8Array.of(0xed, 0xa0, 0x80),
+      Uint8Array.of(0xc0, 0x80),
+      Uint8Array.of(0xf4, 0x90, 0x80, 0x80),
+      Uint8Array.of(0xef, 0xbb, 0xbf, 0xff),
+      Uint8Array.of(0x80)
     ]
     for (const value of cases) expect(roundTrip(value)).to.deep.equal(value)
     expect(roundTrip(null)).to.equal(null)
@@ -52,8 +70,18 @@ describe('bytes as JSON', () => {
   })
 
   it('refuse what is no form of bytes', () => {
-    for (const json of [1, true, [], {}, { base64: 1 }, { base64: 'A' }, { base64: '!!!!' }, { base64: 'AA==', x: 1 },
-      '\ud800', 'a\udc00b']) {
+    for (const json of [
+      1,
+      true,
+      [],
+      {},
+      { base64: 1 },
+      { base64: 'A' },
+      { base64: '!!!!' },
+      { base64: 'AA==', x: 1 },
+      '\ud800',
+      'a\udc00b'
+    ]) {
       expect(() => bytesOfJson(json, 'the key'), JSON.stringify(json)).to.throw(UsageError, 'the key')
     }
   })
@@ -62,14 +90,24 @@ describe('bytes as JSON', () => {
 describe('a record as a line', () => {
   it('has the fields of the contract, in order', () => {
     expect(lineOfRecord(record({ key: bytes('k'), value: bytes('v'), headers: [{ key: 'h', value: null }] }))).to.equal(
-      '{"topic":"t","partition":1,"offset":7,"timestamp":1700000000000,"key":"k","value":"v",'
-      + '"headers":[{"key":"h","value":null}]}')
+      '{"topic":"t","partition":1,"offset":7,"timestamp":1700000000000,"key":"k","value":"v",' +
+        '"headers":[{"key":"h","value":null}]}'
+    )
   })
 
   it('is read back whole: nulls, empty values, headers in order, twice, and null', () => {
-    const headers = [{ key: 'b', value: bytes('1') }, { key: 'a', value: null }, { key: 'b', value: bytes('') },
-      { key: '', value: Uint8Array.of(0xff) }, { key: '__proto__', value: bytes('p') }]
-    const pairs = [[null, bytes('')], [bytes(''), null], [Uint8Array.of(0xfe), bytes('\uFEFF')]] as const
+    const headers = [
+      { key: 'b', value: bytes('1') },
+      { key: 'a', value: null },
+      { key: 'b', value: bytes('') },
+      { key: '', value: Uint8Array.of(0xff) },
+      { key: '__proto__', value: bytes('p') }
+    ]
+    const pairs = [
+      [null, bytes('')],
+      [bytes(''), null],
+      [Uint8Array.of(0xfe), bytes('\uFEFF')]
+    ] as const
     for (const [key, value] of pairs) {
       const back = recordOfLine(lineOfRecord(record({ key, value, headers })))
       expect(plain(back.key)).to.deep.equal(key)
@@ -82,26 +120,41 @@ describe('a record as a line', () => {
 
   it('may be short, and may have its headers in a map', () => {
     expect(recordOfLine('{}')).to.deep.equal({ key: null, value: null, headers: [] })
-    expect(recordOfLine('{"headers":{"a":"1","b":null}}').headers)
-      .to.deep.equal([{ key: 'a', value: bytes('1') }, { key: 'b', value: null }])
+    expect(recordOfLine('{"headers":{"a":"1","b":null}}').headers).to.deep.equal([
+      { key: 'a', value: bytes('1') },
+      { key: 'b', value: null }
+    ])
   })
 
   it('names what is wrong with it', () => {
     const wrong: [string, string][] = [
-      ['', 'no JSON'], ['{}\r{}', 'no JSON'],
-      ['{', 'no JSON'], ['[]', 'object'], ['"x"', 'object'], ['{"vlaue":"x"}', 'vlaue'],
-      ['{"key":1}', 'the key'], ['{"timestamp":"now"}', 'timestamp'], ['{"timestamp":1.5}', 'timestamp'],
-      ['{"timestamp":-1}', 'timestamp'], ['{"partition":-1}', 'partition'], ['{"headers":"x"}', 'headers'],
-      ['{"headers":[{"value":"x"}]}', 'header 0'], ['{"headers":[{"key":"a","vlaue":"x"}]}', 'header 0'],
+      ['', 'no JSON'],
+      ['{}\r{}', 'no JSON'],
+      ['{', 'no JSON'],
+      ['[]', 'object'],
+      ['"x"', 'object'],
+      ['{"vlaue":"x"}', 'vlaue'],
+      ['{"key":1}', 'the key'],
+      ['{"timestamp":"now"}', 'timestamp'],
+      ['{"timestamp":1.5}', 'timestamp'],
+      ['{"timestamp":-1}', 'timestamp'],
+      ['{"partition":-1}', 'partition'],
+      ['{"headers":"x"}', 'headers'],
+      ['{"headers":[{"value":"x"}]}', 'header 0'],
+      ['{"headers":[{"key":"a","vlaue":"x"}]}', 'header 0'],
       [String.raw`{"headers":[{"key":"\ud800","value":null}]}`, 'surrogate']
     ]
     for (const [line, part] of wrong) expect(() => recordOfLine(line), line).to.throw(UsageError, part)
   })
 
   it('of a consumer that failed is known as such', () => {
-    expect(() => recordOfLine('{"error":{"code":"REQUEST_TIMED_OUT","message":"late"}}'))
-      .to.throw(SourceError, 'REQUEST_TIMED_OUT: late')
+    expect(() => recordOfLine('{"error":{"code":"REQUEST_TIMED_OUT","message":"late"}}')).to.throw(
+      SourceError,
+      'REQUEST_TIMED_OUT: late'
+    )
   })
 })
 
-function plain(value: Uint8Array | null): Uint8Array | null { return value === null ? null : Uint8Array.from(value) }
+function plain(value: Uint8Array | null): Uint8Array | null {
+  return value === null ? null : Uint8Array.from(value)
+}

@@ -18,12 +18,18 @@ const NODES = [...CLUSTER, '--controllers', 'c:7101', '--brokers', 'a:7201,b:720
 describe('the certificates of weir secure', () => {
   const newDir = scratch('secure-certificates')
   let dir: string
-  beforeEach(() => { dir = newDir() })
+  beforeEach(() => {
+    dir = newDir()
+  })
 
   const secure = (command: string, ...args: readonly string[]) => run([addSecure], ['secure', command, dir, ...args])
   const namesOf = (node: string) => new X509Certificate(readFileSync(join(dir, `${node}.pem`))).subjectAltName
-  const files = () => Object.fromEntries(readdirSync(dir, { recursive: true, encoding: 'utf8' })
-    .filter((name) => statSync(join(dir, name)).isFile()).map((name) => [name, readFileSync(join(dir, name), 'utf8')]))
+  const files = () =>
+    Object.fromEntries(
+      readdirSync(dir, { recursive: true, encoding: 'utf8' })
+        .filter((name) => statSync(join(dir, name)).isFile())
+        .map((name) => [name, readFileSync(join(dir, name), 'utf8')])
+    )
 
   function openssl(test: Mocha.Context, ...args: readonly string[]): string {
     const { error, stderr, stdout } = spawnSync('openssl', args, { cwd: dir, encoding: 'utf8' })
@@ -31,13 +37,19 @@ describe('the certificates of weir secure', () => {
     return stdout + stderr
   }
 
-  for (const [moved, what] of [['ca.key', 'key'], ['ca.pem', 'certificate']] as const) {
+  for (const [moved, what] of [
+    ['ca.key', 'key'],
+    ['ca.pem', 'certificate']
+  ] as const) {
     it(`are left as they are when the ${what} of the CA was moved away`, async () => {
       await secure('init', ...NODES)
       renameSync(join(dir, moved), join(newDir(), moved))
       const before = files()
       for (const [command, ...args] of [
-        ['client', 'alice'], ['init', ...NODES], ['node', 'broker-3', ...CLUSTER, '--hosts', 'd']]) {
+        ['client', 'alice'],
+        ['init', ...NODES],
+        ['node', 'broker-3', ...CLUSTER, '--hosts', 'd']
+      ]) {
         const { code, err } = await secure(command!, ...args)
         expect(files(), command).to.deep.equal(before)
         expect([code, err.includes(join(dir, moved))], err).to.deep.equal([1, true])
@@ -60,8 +72,8 @@ describe('the certificates of weir secure', () => {
 
   it('pass strict verification, and those of clients only as clients', async function () {
     await secure('init', ...NODES)
-    const verify = (purpose: string, file: string) => (
-      openssl(this, 'verify', '-x509_strict', '-purpose', purpose, '-CAfile', 'ca.pem', file))
+    const verify = (purpose: string, file: string) =>
+      openssl(this, 'verify', '-x509_strict', '-purpose', purpose, '-CAfile', 'ca.pem', file)
     expect(verify('sslserver', 'broker-1.pem')).to.equal('broker-1.pem: OK\n')
     expect(verify('sslclient', 'broker-1.pem')).to.equal('broker-1.pem: OK\n')
     expect(verify('sslclient', 'clients/admin.pem')).to.equal('clients/admin.pem: OK\n')
@@ -69,10 +81,30 @@ describe('the certificates of weir secure', () => {
   })
 
   it('add a key identifier to the CA of an earlier release, and both copies trust old and new', async function () {
-    openssl(this, 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'ca.key',
-      '-out', 'ca.pem', '-subj', '/CN=Weir authority 01234567', '-config', '/dev/null',
-      ...['basicConstraints=critical,CA:true,pathlen:0', 'keyUsage=critical,keyCertSign,cRLSign',
-        'subjectKeyIdentifier=none', 'authorityKeyIdentifier=none'].flatMap((extension) => ['-addext', extension]))
+    openssl(
+      this,
+      'req',
+      '-x509',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:P-256',
+      '-nodes',
+      '-keyout',
+      'ca.key',
+      '-out',
+      'ca.pem',
+      '-subj',
+      '/CN=Weir authority 01234567',
+      '-config',
+      '/dev/null',
+      ...[
+        'basicConstraints=critical,CA:true,pathlen:0',
+        'keyUsage=critical,keyCertSign,cRLSign',
+        'subjectKeyIdentifier=none',
+        'authorityKeyIdentifier=none'
+      ].flatMap((extension) => ['-addext', extension])
+    )
     copyFileSync(join(dir, 'ca.pem'), join(dir, 'old-ca.pem'))
     const old = await customCertificate(dir, 'CN=old')
     expect((await secure('init', ...NODES)).out).to.include('Added a key identifier')
@@ -90,8 +122,9 @@ describe('the certificates of weir secure', () => {
     expect(namesOf('broker-1')).to.equal('DNS:a, DNS:a.example.com, URI:weir://prod/broker/1')
     expect(namesOf('broker-2')).to.equal('DNS:b, IP Address:FD00:0:0:0:0:0:0:2, URI:weir://prod/broker/2')
     await secure('init', ...NODES, '--kafka', 'balancer:9092')
-    expect(['broker-1', 'broker-2', 'controller-1'].map((node) => namesOf(node)!.includes('DNS:balancer')))
-      .to.deep.equal([true, true, false])
+    expect(
+      ['broker-1', 'broker-2', 'controller-1'].map((node) => namesOf(node)!.includes('DNS:balancer'))
+    ).to.deep.equal([true, true, false])
     await secure('init', ...NODES, '--kafka', 'b:9092')
     expect(namesOf('broker-1')).to.equal('DNS:a, URI:weir://prod/broker/1')
   })
@@ -115,11 +148,15 @@ describe('the certificates of weir secure', () => {
     const { 'broker-7.pem': added, ...others } = files()
     expect(others).to.deep.equal(before)
     expect(new X509Certificate(added!).verify(new X509Certificate(before['ca.pem']!).publicKey)).to.equal(true)
-    expect(namesOf('broker-7'))
-      .to.equal('DNS:d.example.com, IP Address:10.0.0.7, IP Address:0:0:0:0:0:0:0:1, URI:weir://prod/broker/7')
+    expect(namesOf('broker-7')).to.equal(
+      'DNS:d.example.com, IP Address:10.0.0.7, IP Address:0:0:0:0:0:0:0:1, URI:weir://prod/broker/7'
+    )
     for (const args of [
-      ['../broker-7', ...CLUSTER, '--hosts', 'd'], ['controller-0', ...CLUSTER, '--hosts', 'd'],
-      ['broker-8', ...CLUSTER, '--hosts', 'd:7201'], ['broker-8', '--cluster-id', 'a/b', '--hosts', 'd']]) {
+      ['../broker-7', ...CLUSTER, '--hosts', 'd'],
+      ['controller-0', ...CLUSTER, '--hosts', 'd'],
+      ['broker-8', ...CLUSTER, '--hosts', 'd:7201'],
+      ['broker-8', '--cluster-id', 'a/b', '--hosts', 'd']
+    ]) {
       expect((await secure('node', ...args)).code, args.join(' ')).to.equal(2)
     }
   })

@@ -21,13 +21,22 @@ describe('weir secure', () => {
     const dir = newDir()
     const ran = await run([addSecure], ['secure', 'init', dir, ...INIT, '--format', 'json'])
     const { client, nodes } = ran.json() as {
-      readonly client: string; readonly nodes: Readonly<Record<string, Readonly<Record<string, string>>>> }
+      readonly client: string
+      readonly nodes: Readonly<Record<string, Readonly<Record<string, string>>>>
+    }
     expect(Object.keys(nodes)).to.deep.equal(['controller-1', 'broker-1', 'broker-2'])
     for (const [key, value] of Object.entries(nodes['broker-2']!)) {
       expect(parseValue(key, lookup(BROKER_KEYS, key)!, value).ok, `${key}=${value}`).to.equal(true)
     }
-    for (const secret of ['ca.key', 'broker-1.pem', 'clients/admin.pem', 'clients/admin.json',
-      'clients/admin.properties', 'clients/admin.conf', 'clients/admin.env']) {
+    for (const secret of [
+      'ca.key',
+      'broker-1.pem',
+      'clients/admin.pem',
+      'clients/admin.json',
+      'clients/admin.properties',
+      'clients/admin.conf',
+      'clients/admin.env'
+    ]) {
       expect(statSync(join(dir, secret)).mode & 0o777, secret).to.equal(0o600)
     }
     const { validTo } = new X509Certificate(readFileSync(join(dir, 'broker-1.pem')))
@@ -37,7 +46,8 @@ describe('weir secure', () => {
     expect((await run([addTopic], ['topic', 'list', '--client', client], { weir })).code).to.equal(0)
     expect(weir.connectedWith).to.deep.include({
       bootstrap: ['a:7201', '[::1]:7201'],
-      tls: { ca: join(dir, 'ca.pem'), cert: join(dir, 'clients/admin.pem') } })
+      tls: { ca: join(dir, 'ca.pem'), cert: join(dir, 'clients/admin.pem') }
+    })
     expect((await run([addSecure], ['secure', 'client', dir, 'alice'])).out).to.include(join(dir, 'clients/alice.json'))
     expect((await run([addSecure], ['secure', 'client', dir, '../alice'])).code).to.equal(2)
     expect((await run([addSecure], ['secure', 'client', newDir(), 'alice'])).err).to.include('weir secure init')
@@ -57,16 +67,21 @@ describe('weir secure', () => {
     writeFileSync(file, JSON.stringify({ bootstrap: ['a:1'] }))
     const weir = new FakeWeir()
     process.env['WEIR_CLIENT'] = file
-    await run([addTopic], ['topic', 'list'], { weir }).finally(() => { delete process.env['WEIR_CLIENT'] })
+    await run([addTopic], ['topic', 'list'], { weir }).finally(() => {
+      delete process.env['WEIR_CLIENT']
+    })
     expect(weir.connectedWith).to.deep.include({ bootstrap: ['a:1'] })
   })
 
   it('refuses client files that it does not understand, and names the file', async () => {
     const file = join(newDir(), 'client.json')
     for (const [text, wrong] of [
-      ['{', 'JSON'], ['[]', 'bootstrap'], ['{"bootstrap":["a:1"],"tsl":{}}', 'tsl'],
+      ['{', 'JSON'],
+      ['[]', 'bootstrap'],
+      ['{"bootstrap":["a:1"],"tsl":{}}', 'tsl'],
       ['{"bootstrap":["a:1"],"user":5}', 'user'],
-      ['{"bootstrap":["a:1"],"tls":{"certificate":"x"}}', 'tls.certificate']] as const) {
+      ['{"bootstrap":["a:1"],"tls":{"certificate":"x"}}', 'tls.certificate']
+    ] as const) {
       writeFileSync(file, text)
       const { code, err } = await run([addTopic], ['topic', 'list', '--client', file], { weir: new FakeWeir() })
       expect([code, err.includes(file), err.includes(wrong)], text).to.deep.equal([1, true, true])

@@ -14,9 +14,17 @@ describe('progress of a start', () => {
   function watched() {
     const node = { log: '', readBytes: 0 }
     const shown: string[] = []
-    const logger = createLogger({ level: 'info', destination: { write: (line) => { node.log += line } } })
-    const progress = new StartProgress(
-      { log: () => node.log, readBytes: () => node.readBytes }, 0, (text) => { shown.push(text) })
+    const logger = createLogger({
+      level: 'info',
+      destination: {
+        write: (line) => {
+          node.log += line
+        }
+      }
+    })
+    const progress = new StartProgress({ log: () => node.log, readBytes: () => node.readBytes }, 0, (text) => {
+      shown.push(text)
+    })
     return { node, shown, logger, progress }
   }
 

@@ -41,37 +41,56 @@ describe('weir produce', () => {
   it('sends a record a line, without the ends of lines', async () => {
     const weir = new FakeWeir()
     const ran = await produce(weir, ['--format', 'json'], Buffer.from('one\n\ntwo\r\n\xff\x00', 'latin1'))
-    expect(sent(weir)).to.deep.equal([[null, 'one'], [null, ''], [null, 'two'], [null, '\xff\x00']])
+    expect(sent(weir)).to.deep.equal([
+      [null, 'one'],
+      [null, ''],
+      [null, 'two'],
+      [null, '\xff\x00']
+    ])
     expect(ran.err).to.contain('line 4 is no UTF-8')
     expect(ran.code).to.equal(0)
-    expect(ran.json()).to.deep.include(
-      { records: 4, bytes: 8, partitions: { 0: { baseOffset: 0, lastOffset: 3, records: 4 } } })
+    expect(ran.json()).to.deep.include({
+      records: 4,
+      bytes: 8,
+      partitions: { 0: { baseOffset: 0, lastOffset: 3, records: 4 } }
+    })
     expect((ran.json() as { readonly ms: unknown }).ms).to.be.a('number')
   })
 
   it('splits keys from values at the first separator', async () => {
     const weir = new FakeWeir()
     await produce(weir, ['--key-separator', String.raw`\t`], 'k\tv\tw\n\tempty key\nno key\n')
-    expect(sent(weir)).to.deep.equal([['k', 'v\tw'], ['', 'empty key'], [null, 'no key']])
+    expect(sent(weir)).to.deep.equal([
+      ['k', 'v\tw'],
+      ['', 'empty key'],
+      [null, 'no key']
+    ])
   })
 
   it('reads a file, and JSON Lines with all there is in them', async () => {
     const weir = new FakeWeir()
     const file = join(dir(), 'in.jsonl')
-    writeFileSync(file, '\uFEFF{"key":"k","value":{"base64":"/w=="},"headers":[{"key":"h","value":null}],'
-      + '"timestamp":5,"partition":2}\n\n{"value":"v"}\n')
+    writeFileSync(
+      file,
+      '\uFEFF{"key":"k","value":{"base64":"/w=="},"headers":[{"key":"h","value":null}],' +
+        '"timestamp":5,"partition":2}\n\n{"value":"v"}\n'
+    )
     expect((await produce(weir, ['--jsonl', '--file', file], '')).code).to.equal(0)
-    expect(sent(weir)).to.have.deep.members([['k', '\xff'], [null, 'v']])
+    expect(sent(weir)).to.have.deep.members([
+      ['k', '\xff'],
+      [null, 'v']
+    ])
     const [full, short] = weir.sent.toSorted((a, b) => a.timestamp! - b.timestamp!)
-    expect(full).to.deep.include(
-      { topic: 't', partition: 2, timestamp: 5, headers: [{ key: 'h', value: null }] })
+    expect(full).to.deep.include({ topic: 't', partition: 2, timestamp: 5, headers: [{ key: 'h', value: null }] })
     expect(short).to.have.property('partition', 0)
     expect(Date.now() - short!.timestamp!).to.be.within(0, 60_000)
   })
 
   it('sends nothing of a file with a line that is no record, or that the topic refuses', async () => {
-    const weir = new FakeWeir({ describeConfigs: () => Promise.resolve([
-      setting('max.message.bytes', '100'), setting('message.timestamp.after.max.ms', '1000')]) })
+    const weir = new FakeWeir({
+      describeConfigs: () =>
+        Promise.resolve([setting('max.message.bytes', '100'), setting('message.timestamp.after.max.ms', '1000')])
+    })
     const file = join(dir(), 'in')
     const wrong: readonly (readonly [readonly string[], string, string])[] = [
       [['--jsonl'], '{"value":"a"}\nbad\n', 'line 2: no JSON'],
@@ -99,7 +118,10 @@ describe('weir produce', () => {
     expect(refused.err).to.contain('line 2: no JSON').and.contain('nothing was sent')
     writeFileSync(file, 'read before\n{"value":"a"}\n{}\n')
     expect((await produce(weir, ['--jsonl'], '', { io })).code).to.equal(0)
-    expect(sent(weir)).to.deep.equal([[null, 'a'], [null, null]])
+    expect(sent(weir)).to.deep.equal([
+      [null, 'a'],
+      [null, null]
+    ])
     closeSync(fd)
   })
 
@@ -122,8 +144,13 @@ describe('weir produce', () => {
     const weir = new FakeWeir()
     const args = ['--acks', '0', '--compression', 'zstd', '--timeout', '7s', '--format', 'json']
     const ran = await produce(weir, args, 'x\n')
-    expect(weir.producerOptions).to.deep.equal(
-      { acks: 0, compression: 'zstd', maxBlockMs: 7_000, deliveryTimeoutMs: 7_000, requestTimeoutMs: 7_000 })
+    expect(weir.producerOptions).to.deep.equal({
+      acks: 0,
+      compression: 'zstd',
+      maxBlockMs: 7_000,
+      deliveryTimeoutMs: 7_000,
+      requestTimeoutMs: 7_000
+    })
     expect(ran.json()).to.have.deep.property('partitions', { 0: { baseOffset: -1, lastOffset: -1, records: 1 } })
   })
 
@@ -149,26 +176,46 @@ describe('weir produce', () => {
     expect(ran.err).to.contain('1 records before it are in t').and.contain('--skip-lines 1')
     const mended = '{"value":"a"}\n{"value":"b"}\n{"value":"c"}\n'
     expect((await produce(weir, ['--jsonl', '--skip-lines', '1'], mended)).code).to.equal(0)
-    expect(sent(weir)).to.deep.equal([[null, 'a'], [null, 'b'], [null, 'c']])
+    expect(sent(weir)).to.deep.equal([
+      [null, 'a'],
+      [null, 'b'],
+      [null, 'c']
+    ])
     expect((await produce(new FakeWeir(), ['--jsonl'], Uint8Array.of(0x22, 0xff, 0x22))).err).to.contain('no UTF-8')
   })
 
   it('fails when the program that writes its input has failed', async () => {
     const weir = new FakeWeir()
-    const ran = await produce(weir, ['--jsonl'],
-      '{"value":"a"}\n{"error":{"code":"NETWORK_EXCEPTION","message":"gone"}}\n')
+    const ran = await produce(
+      weir,
+      ['--jsonl'],
+      '{"value":"a"}\n{"error":{"code":"NETWORK_EXCEPTION","message":"gone"}}\n'
+    )
     expect(ran.code).to.equal(1)
     expect(ran.err).to.contain('NETWORK_EXCEPTION: gone')
   })
 
   it('refuses a partition that is not there before it reads', async () => {
     const weir = new FakeWeir()
-    const unread = { input: { [Symbol.asyncIterator]: () => { throw new Error('read') } } }
+    const unread = {
+      input: {
+        [Symbol.asyncIterator]: () => {
+          throw new Error('read')
+        }
+      }
+    }
     expect((await produce(weir, ['--partition', '3'], '', { io: unread })).code).to.equal(1)
   })
 
-  for (const args of [['--jsonl', '--key-separator', ':'], ['--key-separator', ''], ['--acks', '2'],
-    ['--acks', '1', '--idempotent'], ['--compression', 'rar'], ['--file', 'no-such-file'], ['--file', '.']]) {
+  for (const args of [
+    ['--jsonl', '--key-separator', ':'],
+    ['--key-separator', ''],
+    ['--acks', '2'],
+    ['--acks', '1', '--idempotent'],
+    ['--compression', 'rar'],
+    ['--file', 'no-such-file'],
+    ['--file', '.']
+  ]) {
     it(`refuses ${args.join(' ')}`, async () => {
       expect((await produce(new FakeWeir(), args, '')).code).to.equal(2)
     })
@@ -179,9 +226,15 @@ describe('weir produce', () => {
     const args = ['--key', 'k', '--header', 'h=1', '--header', 'h=a=b']
     await produce(weir, [...args, '--key-separator', ':'], 'own:a\nb\n')
     await produce(weir, [...args, '--jsonl'], '{"key":"own","value":"a","headers":{"x":"2"}}\n{"value":"b"}\n')
-    expect(sent(weir)).to.have.deep.members([['own', 'a'], ['k', 'b'], ['own', 'a'], ['k', 'b']])
-    const headers = weir.sent.map((record) => (record.headers as ConsumedRecord['headers'])
-      .map(({ key, value }) => `${key}=${text(value)}`).join())
+    expect(sent(weir)).to.have.deep.members([
+      ['own', 'a'],
+      ['k', 'b'],
+      ['own', 'a'],
+      ['k', 'b']
+    ])
+    const headers = weir.sent.map((record) =>
+      (record.headers as ConsumedRecord['headers']).map(({ key, value }) => `${key}=${text(value)}`).join()
+    )
     expect(headers).to.have.members(['h=1,h=a=b', 'h=1,h=a=b', 'x=2,h=1,h=a=b', 'h=1,h=a=b'])
   })
 
@@ -205,7 +258,10 @@ describe('weir produce', () => {
         arrived.push(weir.sent.length)
       }
     }
-    const never = () => new Promise<void>(() => { /* no pause */ })
+    const never = () =>
+      new Promise<void>(() => {
+        /* no pause */
+      })
     await produce(weir, [], '', { io: { input: input(), nowMs: () => nowMs, sleep: never } })
     expect(arrived.filter((count, index) => count !== arrived[index - 1])).to.deep.equal([0, 11, 22])
     expect(weir.sent).to.have.length(25)
@@ -223,12 +279,17 @@ describe('weir produce', () => {
         const bytes = group.records.sizeBytes
         underWay += bytes
         most = Math.max(most, underWay)
-        await new Promise((resolve) => { setImmediate(resolve) })
+        await new Promise((resolve) => {
+          setImmediate(resolve)
+        })
         underWay -= bytes
         producer.sendGroup(to, group)
       }
       return {
-        ...producer, sendGroup: (to, group) => { pending.push(slowly(to, group)) },
+        ...producer,
+        sendGroup: (to, group) => {
+          pending.push(slowly(to, group))
+        },
         flush: async () => {
           await Promise.all(pending)
           await producer.flush()
@@ -249,8 +310,12 @@ describe('weir consume', () => {
     weir.stored.push(...[0, 1, 2, 3, 4].map((offset) => stored({ value: Buffer.from(`v${offset}`) }, offset)))
     const ran = await run(COMMANDS, ['consume', 's', '--until', 'end', '--format', 'json'], { weir })
     expect(ran.code).to.equal(0)
-    expect(ran.out.trimEnd().split('\n').map((line) => (JSON.parse(line) as ConsumedRecord).offset))
-      .to.deep.equal([0, 1, 2, 3, 4])
+    expect(
+      ran.out
+        .trimEnd()
+        .split('\n')
+        .map((line) => (JSON.parse(line) as ConsumedRecord).offset)
+    ).to.deep.equal([0, 1, 2, 3, 4])
   })
 
   it('stops after --max, in the middle of what it got', async () => {
@@ -264,7 +329,8 @@ describe('weir consume', () => {
 
   it('prints the records of a span of time in whatever order they are', async () => {
     const spans: readonly (readonly [readonly string[], string])[] = [
-      [['--from', '@10', '--until', '@20'], '1 4 5 '], [['--until', '@20'], '1 3 4 5 '],
+      [['--from', '@10', '--until', '@20'], '1 4 5 '],
+      [['--until', '@20'], '1 3 4 5 '],
       [['--from', '@10', '--until', '@20', '--max', '2'], '1 4 ']
     ]
     for (const [args, offsets] of spans) {
@@ -284,27 +350,37 @@ describe('weir consume', () => {
   })
 
   it('reads several topics, by name or pattern', async () => {
-    const listing = (name: string, internal = false) => (
-      { name, topicId: '', partitions: 1, replicationFactor: 1, internal })
-    const weir = new FakeWeir({ listTopics: () => Promise.resolve(
-      [listing('a1'), listing('a2'), listing('ba1'), listing('__a', true)]) })
+    const listing = (name: string, internal = false) => ({
+      name,
+      topicId: '',
+      partitions: 1,
+      replicationFactor: 1,
+      internal
+    })
+    const weir = new FakeWeir({
+      listTopics: () => Promise.resolve([listing('a1'), listing('a2'), listing('ba1'), listing('__a', true)])
+    })
     weir.stored.push(stored({ topic: 'a2', key: Buffer.from('k') }))
-    expect((await run(COMMANDS, ['consume', 'a2', 'a1', 'a2', '--until', 'end', '--null-marker', ''], { weir })).out)
-      .to.equal('a2:0:0\tk\t\n')
+    expect(
+      (await run(COMMANDS, ['consume', 'a2', 'a1', 'a2', '--until', 'end', '--null-marker', ''], { weir })).out
+    ).to.equal('a2:0:0\tk\t\n')
     expect(weir.consumerOptions?.topics).to.deep.equal(['a2', 'a1'])
     await run(COMMANDS, ['consume', '--regex', 'a.|x', '.*a', '--until', 'end'], { weir })
     expect(weir.consumerOptions?.topics).to.deep.equal(['a1', 'a2'])
     await run(COMMANDS, ['consume', 'a1', 'a2', '--partition', '1', '--until', 'end'], { weir })
-    expect(weir.consumerOptions?.partitions).to.deep.equal(
-      [{ topic: 'a1', partition: 1 }, { topic: 'a2', partition: 1 }])
+    expect(weir.consumerOptions?.partitions).to.deep.equal([
+      { topic: 'a1', partition: 1 },
+      { topic: 'a2', partition: 1 }
+    ])
     expect((await run(COMMANDS, ['consume', '-r', 'c.*'], { weir })).err).to.contain('no topic matches c.*')
     expect((await run(COMMANDS, ['consume', '-r', '('], { weir })).code).to.equal(2)
   })
 
   it('refuses to start beyond the end of every partition', async () => {
     const ends = [4, 7]
-    const weir = new FakeWeir({ offsets: () => Promise.resolve(
-      ends.map((offset, partition) => ({ partition, offset, timestamp: -1 }))) })
+    const weir = new FakeWeir({
+      offsets: () => Promise.resolve(ends.map((offset, partition) => ({ partition, offset, timestamp: -1 })))
+    })
     const from = (offset: string) => run(COMMANDS, ['consume', 's', '--from', offset, '--until', 'end'], { weir })
     expect((await from('8')).err).to.contain('offset 8 is beyond the end of s-0 (4), s-1 (7)')
     expect((await from('8')).code).to.equal(1)
@@ -333,8 +409,10 @@ describe('weir consume', () => {
       [['--until', 'end'], { topics: ['s'], from: 'start', until: 'end' }],
       [['--max', '1', '--from', '-5'], { topics: ['s'], from: { fromEnd: 5 } }],
       [['--max', '1'], { topics: ['s'], from: 'end' }],
-      [['--until', '9', '--from', '@7', '--partition', '2'],
-        { partitions: [{ topic: 's', partition: 2 }], from: { timestamp: 7 }, until: 9 }]
+      [
+        ['--until', '9', '--from', '@7', '--partition', '2'],
+        { partitions: [{ topic: 's', partition: 2 }], from: { timestamp: 7 }, until: 9 }
+      ]
     ]
     for (const [args, wanted] of cases) {
       const weir = new FakeWeir()
@@ -348,37 +426,54 @@ describe('weir consume', () => {
     const weir = new FakeWeir()
     let now = 0
     weir.consumer = (given) => ({
-      ...new FakeWeir().consumer(given), finished: false,
+      ...new FakeWeir().consumer(given),
+      finished: false,
       pollEach: (ms) => {
         now += ms
         return Promise.resolve(0)
       }
     })
-    const ran = await run(COMMANDS, ['consume', 's', '--until', 'end', '--timeout', '2s'],
-      { weir, io: { nowMs: () => now } })
+    const ran = await run(COMMANDS, ['consume', 's', '--until', 'end', '--timeout', '2s'], {
+      weir,
+      io: { nowMs: () => now }
+    })
     expect(ran.code).to.equal(3)
   })
 
   it('ends at an interrupt', async () => {
     const weir = new FakeWeir()
-    let interrupt = (_signal: string) => { /* replaced */ }
+    let interrupt = (_signal: string) => {
+      /* replaced */
+    }
     weir.consumer = (given) => ({
-      ...new FakeWeir().consumer(given), finished: false,
+      ...new FakeWeir().consumer(given),
+      finished: false,
       pollEach: () => {
         interrupt('SIGINT')
         return Promise.reject(new Error('the consumer is closed'))
       }
     })
-    const ran = await run(COMMANDS, ['consume', 's'], { weir, io: {
-      onInterrupt: (stop) => {
-        interrupt = stop
-        return () => { /* the test is over */ }
-      } } })
+    const ran = await run(COMMANDS, ['consume', 's'], {
+      weir,
+      io: {
+        onInterrupt: (stop) => {
+          interrupt = stop
+          return () => {
+            /* the test is over */
+          }
+        }
+      }
+    })
     expect(ran).to.include({ code: 0, out: '' })
   })
 
-  for (const args of [['--from', 'there'], ['--until', 'start'], ['--max', '0'], ['--print', '%q'],
-    ['--isolation', 'none']]) {
+  for (const args of [
+    ['--from', 'there'],
+    ['--until', 'start'],
+    ['--max', '0'],
+    ['--print', '%q'],
+    ['--isolation', 'none']
+  ]) {
     it(`refuses ${args.join(' ')}`, async () => {
       expect((await run(COMMANDS, ['consume', 's', ...args], { weir: new FakeWeir() })).code).to.equal(2)
     })
@@ -388,22 +483,43 @@ describe('weir consume', () => {
 describe('a topic copied by `consume --format json | produce --jsonl`', () => {
   it('is the same: nulls, empty, bytes that are no text, headers, timestamps, partitions', async () => {
     const bytes = [null, '', 'x', '\uFEFFbom', 'zero\u0000', '{"base64":"AA=="}'].map((one) =>
-      one === null ? null : Buffer.from(one))
+      one === null ? null : Buffer.from(one)
+    )
     const odd = [...bytes, Buffer.of(0xff, 0xfe), Buffer.of(0xed, 0xa0, 0x80)]
     const from = new FakeWeir()
-    from.stored.push(...odd.flatMap((key, index) => odd.map((value, at) => stored({
-      key, value, partition: index % 3, timestamp: at * 1_000,
-      headers: [{ key: 'h', value }, { key: 'a', value: null }, { key: 'h', value: key }]
-    }, index * odd.length + at))))
+    from.stored.push(
+      ...odd.flatMap((key, index) =>
+        odd.map((value, at) =>
+          stored(
+            {
+              key,
+              value,
+              partition: index % 3,
+              timestamp: at * 1_000,
+              headers: [
+                { key: 'h', value },
+                { key: 'a', value: null },
+                { key: 'h', value: key }
+              ]
+            },
+            index * odd.length + at
+          )
+        )
+      )
+    )
     const copied = await run(COMMANDS, ['consume', 's', '--until', 'end', '--format', 'json'], { weir: from })
     const to = new FakeWeir()
     expect((await produce(to, ['--jsonl'], copied.out)).code).to.equal(0)
     const plain = ({ key, value, headers, partition, timestamp }: OutgoingRecord) => ({
-      key: text(key), value: text(value), partition, timestamp,
-      headers: (headers as ConsumedRecord['headers']).map((header) => [header.key, text(header.value)]) })
+      key: text(key),
+      value: text(value),
+      partition,
+      timestamp,
+      headers: (headers as ConsumedRecord['headers']).map((header) => [header.key, text(header.value)])
+    })
     for (const partition of [0, 1, 2]) {
-      const ofIt = (records: readonly OutgoingRecord[]) => (
-        records.filter((one) => one.partition === partition).map(plain))
+      const ofIt = (records: readonly OutgoingRecord[]) =>
+        records.filter((one) => one.partition === partition).map(plain)
       expect(ofIt(to.sent)).to.deep.equal(ofIt(from.stored))
     }
     expect(to.sent).to.have.length(odd.length ** 2)

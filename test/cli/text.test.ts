@@ -13,9 +13,12 @@ import { seeded } from '../support/numbers.ts'
 
 function linesFrom(chunks: readonly Uint8Array[], maxBytes = 1_000): string[] {
   const lines: string[] = []
-  const splitter = new LineSplitter((bytes, start, end) => {
-    lines.push(Buffer.from(bytes.subarray(start, end)).toString('latin1'))
-  }, { maxBytes })
+  const splitter = new LineSplitter(
+    (bytes, start, end) => {
+      lines.push(Buffer.from(bytes.subarray(start, end)).toString('latin1'))
+    },
+    { maxBytes }
+  )
   for (const chunk of chunks) splitter.push(chunk)
   splitter.end()
   return lines
@@ -23,18 +26,41 @@ function linesFrom(chunks: readonly Uint8Array[], maxBytes = 1_000): string[] {
 
 describe('table', () => {
   it('aligns text to the left, numbers to the right, and trims', () => {
-    expect(table(['name', 'n'], [['a', 5], ['long name', 1_000]])).to.equal(
-      'NAME          N\na             5\nlong name  1000\n')
+    expect(
+      table(
+        ['name', 'n'],
+        [
+          ['a', 5],
+          ['long name', 1_000]
+        ]
+      )
+    ).to.equal('NAME          N\na             5\nlong name  1000\n')
   })
 
   it('shows nothing as a dash, and no control character', () => {
-    expect(table(['a', 'b'], [['x\u001b[2J\n', null], ['', undefined]])).to.equal(
-      'A             B\nx\\u001b[2J\\n  -\n-             -\n')
+    expect(
+      table(
+        ['a', 'b'],
+        [
+          ['x\u001b[2J\n', null],
+          ['', undefined]
+        ]
+      )
+    ).to.equal('A             B\nx\\u001b[2J\\n  -\n-             -\n')
   })
 
-  it('stands without rows', () => { expect(table(['a', 'b'], [])).to.equal('A  B\n') })
+  it('stands without rows', () => {
+    expect(table(['a', 'b'], [])).to.equal('A  B\n')
+  })
 
-  it('aligns facts', () => { expect(facts([['a', 1], ['bcd', 'x']])).to.equal('a    1\nbcd  x\n') })
+  it('aligns facts', () => {
+    expect(
+      facts([
+        ['a', 1],
+        ['bcd', 'x']
+      ])
+    ).to.equal('a    1\nbcd  x\n')
+  })
 })
 
 describe('LineSplitter', () => {
@@ -48,9 +74,9 @@ describe('LineSplitter', () => {
   it('does not care where chunks are cut', () => {
     const random = seeded(7)
     for (let round = 0; round < 200; round++) {
-      const text = Array.from({ length: 30 }, () => random() < 0.3 ? '\n' : 'x').join('')
+      const text = Array.from({ length: 30 }, () => (random() < 0.3 ? '\n' : 'x')).join('')
       const chunks: Buffer[] = []
-      for (let at = 0; at < text.length;) {
+      for (let at = 0; at < text.length; ) {
         const size = Math.floor(random() * 6)
         chunks.push(Buffer.from(text.slice(at, at + size)))
         at += size
@@ -67,8 +93,18 @@ describe('LineSplitter', () => {
 })
 
 describe('parsePrintFormat', () => {
-  const record = { topic: 't', partition: 2, offset: 9, timestamp: 5, key: null, value: Buffer.from('v%o'),
-    headers: [{ key: 'a', value: Buffer.from('1') }, { key: 'b', value: null }] }
+  const record = {
+    topic: 't',
+    partition: 2,
+    offset: 9,
+    timestamp: 5,
+    key: null,
+    value: Buffer.from('v%o'),
+    headers: [
+      { key: 'a', value: Buffer.from('1') },
+      { key: 'b', value: null }
+    ]
+  }
 
   function printed(format: string, given: ConsumedRecord = record): Buffer {
     const out = new OutputBuffer()
@@ -84,8 +120,9 @@ describe('parsePrintFormat', () => {
     const bytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))
     const long = Buffer.concat(Array.from({ length: 1_000 }, () => bytes))
     const headers = [{ key: 'ü', value: bytes }]
-    expect(printed('%k%v%h', { ...record, key: bytes.subarray(200, 230), value: long, headers }))
-      .to.deep.equal(Buffer.concat([bytes.subarray(200, 230), long, Buffer.from('ü='), bytes]))
+    expect(printed('%k%v%h', { ...record, key: bytes.subarray(200, 230), value: long, headers })).to.deep.equal(
+      Buffer.concat([bytes.subarray(200, 230), long, Buffer.from('ü='), bytes])
+    )
   })
 
   it('refuses what means nothing', () => {
@@ -97,8 +134,16 @@ describe('progress', () => {
   it('writes a line now and then where there is no terminal', async () => {
     let now = 0
     const written: string[] = []
-    const progress = await startProgress({ total: 2048, what: 'load', show: bytesText, terminal: false,
-      nowMs: () => now, write: (text) => { written.push(text) } })
+    const progress = await startProgress({
+      total: 2048,
+      what: 'load',
+      show: bytesText,
+      terminal: false,
+      nowMs: () => now,
+      write: (text) => {
+        written.push(text)
+      }
+    })
     progress.update(10)
     now = 5_000
     progress.update(1024, '3 records')

@@ -22,34 +22,63 @@ describe('weir topic', () => {
       }
     })
     await run([addTopic], ['topic', 'create', 'a'], { weir })
-    const ran = await run([addTopic], ['topic', 'create', 'b', '-p', '3', '-r', '2', '--config', 'retention.ms=1',
-      '--config', 'flush.mode=sync', '--format', 'json'], { weir })
+    const ran = await run(
+      [addTopic],
+      [
+        'topic',
+        'create',
+        'b',
+        '-p',
+        '3',
+        '-r',
+        '2',
+        '--config',
+        'retention.ms=1',
+        '--config',
+        'flush.mode=sync',
+        '--format',
+        'json'
+      ],
+      { weir }
+    )
     await run([addTopic], ['topic', 'create', 'c', '--dry-run'], { weir })
     const known = await run([addTopic], ['topic', 'create', 'd', '--if-not-exists'], { weir })
     expect(known.out).to.equal('there is topic d: 3 partitions, 2 replicas each\n')
     expect(asked).to.deep.equal([
       { name: 'a', validateOnly: false },
-      { name: 'b', partitions: 3, replicationFactor: 2, validateOnly: false,
-        configs: { 'retention.ms': '1', 'flush.mode': 'sync' } },
-      { name: 'c', validateOnly: true }, { name: 'd', validateOnly: false, ifNotExists: true }])
+      {
+        name: 'b',
+        partitions: 3,
+        replicationFactor: 2,
+        validateOnly: false,
+        configs: { 'retention.ms': '1', 'flush.mode': 'sync' }
+      },
+      { name: 'c', validateOnly: true },
+      { name: 'd', validateOnly: false, ifNotExists: true }
+    ])
     expect(waited, 'what was not created is not waited for').to.deep.equal(['a', 'b', 'd'])
-    expect(ran.json()).to.deep.equal(
-      { name: 'b', topicId: 'id', partitions: 3, replicationFactor: 2, dryRun: false })
+    expect(ran.json()).to.deep.equal({ name: 'b', topicId: 'id', partitions: 3, replicationFactor: 2, dryRun: false })
   })
 
   it('create takes several names, makes those it can, and fails for the others', async () => {
     const weir = new FakeWeir({
-      createTopic: ({ name }) => (name === 'bad' ? Promise.reject(weirError('TOPIC_ALREADY_EXISTS', 'bad exists'))
-        : Promise.resolve({ name, topicId: 'id', partitions: 1, replicationFactor: 2 })),
-      waitForTopic: (name) => Promise.resolve(topicOf(name, 1)) })
+      createTopic: ({ name }) =>
+        name === 'bad'
+          ? Promise.reject(weirError('TOPIC_ALREADY_EXISTS', 'bad exists'))
+          : Promise.resolve({ name, topicId: 'id', partitions: 1, replicationFactor: 2 }),
+      waitForTopic: (name) => Promise.resolve(topicOf(name, 1))
+    })
     const both = await run([addTopic], ['topic', 'create', 'a', 'b'], { weir })
     expect(both.code).to.equal(0)
     expect(both.out).to.equal(
-      'created topic a: 1 partition, 2 replicas each\ncreated topic b: 1 partition, 2 replicas each\n')
+      'created topic a: 1 partition, 2 replicas each\ncreated topic b: 1 partition, 2 replicas each\n'
+    )
     const some = await run([addTopic], ['topic', 'create', 'a', 'bad', 'b', '--format', 'json'], { weir })
     expect(some.code).to.equal(1)
     const { error, topics } = some.json() as {
-      readonly error: { readonly code: string }; readonly topics: readonly { readonly name: string }[] }
+      readonly error: { readonly code: string }
+      readonly topics: readonly { readonly name: string }[]
+    }
     expect(error.code).to.equal('TOPIC_ALREADY_EXISTS')
     expect(topics.map(({ name }) => name)).to.deep.equal(['a', 'b'])
   })
@@ -59,17 +88,39 @@ describe('weir topic', () => {
       describeTopic: (name) => {
         const { partitions, ...topic } = topicOf(name, 3)
         return Promise.resolve({
-          ...topic, partitions: partitions.map((one) => (one.partition === 2 ? { ...one, leader: -1 } : one)) })
+          ...topic,
+          partitions: partitions.map((one) => (one.partition === 2 ? { ...one, leader: -1 } : one))
+        })
       },
-      offsets: (_topic, position, partitions = []) => Promise.resolve(partitions.map((partition) => (
-        { partition, timestamp: -1, offset: position === 'start' ? 5 : partition === 0 ? 9 : 5 }))) })
+      offsets: (_topic, position, partitions = []) =>
+        Promise.resolve(
+          partitions.map((partition) => ({
+            partition,
+            timestamp: -1,
+            offset: position === 'start' ? 5 : partition === 0 ? 9 : 5
+          }))
+        )
+    })
     const ran = await run([addTopic], ['topic', 'offsets', 'a'], { weir })
-    expect(ran.out.trimEnd().split('\n').slice(1).map((line) => line.trim().split(/ {2,}/))).to.deep.equal(
-      [['0', '5', '8'], ['1', 'none', 'none'], ['2', 'no leader', 'no leader']])
+    expect(
+      ran.out
+        .trimEnd()
+        .split('\n')
+        .slice(1)
+        .map((line) => line.trim().split(/ {2,}/))
+    ).to.deep.equal([
+      ['0', '5', '8'],
+      ['1', 'none', 'none'],
+      ['2', 'no leader', 'no leader']
+    ])
     expect((await run([addTopic], ['topic', 'offsets', 'a', '--format', 'json'], { weir })).json()).to.deep.equal({
-      name: 'a', partitions: [
-        { partition: 0, logStartOffset: 5, highWatermark: 9 }, { partition: 1, logStartOffset: 5, highWatermark: 5 },
-        { partition: 2, logStartOffset: -1, highWatermark: -1 }] })
+      name: 'a',
+      partitions: [
+        { partition: 0, logStartOffset: 5, highWatermark: 9 },
+        { partition: 1, logStartOffset: 5, highWatermark: 5 },
+        { partition: 2, logStartOffset: -1, highWatermark: -1 }
+      ]
+    })
   })
 
   describe('delete', () => {
@@ -117,22 +168,40 @@ describe('weir topic', () => {
   it('trim asks, deletes up to the offset that was shown, and can only show it', async () => {
     const asked: unknown[] = []
     const weir = new FakeWeir({
-      offsets: (_topic, position) => Promise.resolve([{
-        partition: 2, timestamp: -1, offset: position === 'start' ? 10 : position === 'end' ? 30 : Number(position) }]),
+      offsets: (_topic, position) =>
+        Promise.resolve([
+          {
+            partition: 2,
+            timestamp: -1,
+            offset: position === 'start' ? 10 : position === 'end' ? 30 : Number(position)
+          }
+        ]),
       trimPartition: (...args) => {
         asked.push(args)
         return Promise.resolve({ logStartOffset: 15 })
       }
     })
-    const trim = (...args: readonly string[]) => (
-      run([addTopic], ['topic', 'trim', 'a', '--partition', '2', '--format', 'json', ...args], { weir }))
-    expect((await trim('--before', '15')).err).to.contain('5 records of a:2, offsets 10 to 14').and.contain('--yes')
-    expect((await trim('--before', 'end', '--dry-run')).json())
-      .to.deep.equal({ name: 'a', partition: 2, logStartOffset: 30, records: 20, dryRun: true })
+    const trim = (...args: readonly string[]) =>
+      run([addTopic], ['topic', 'trim', 'a', '--partition', '2', '--format', 'json', ...args], { weir })
+    expect((await trim('--before', '15')).err)
+      .to.contain('5 records of a:2, offsets 10 to 14')
+      .and.contain('--yes')
+    expect((await trim('--before', 'end', '--dry-run')).json()).to.deep.equal({
+      name: 'a',
+      partition: 2,
+      logStartOffset: 30,
+      records: 20,
+      dryRun: true
+    })
     expect((await trim('--before', '5', '--yes')).json()).to.include({ logStartOffset: 10, records: 0 })
     expect(asked).to.deep.equal([])
-    expect((await trim('--before', '15', '--yes')).json())
-      .to.deep.equal({ name: 'a', partition: 2, logStartOffset: 15, records: 5, dryRun: false })
+    expect((await trim('--before', '15', '--yes')).json()).to.deep.equal({
+      name: 'a',
+      partition: 2,
+      logStartOffset: 15,
+      records: 5,
+      dryRun: false
+    })
     expect(asked).to.deep.equal([[{ topic: 'a', partition: 2 }, 15]])
     expect((await trim('--before', '-3')).code).to.equal(2)
   })
@@ -153,15 +222,30 @@ describe('weir topic', () => {
     expect(await alter('--set', 'x=1', '--unset', 'x')).to.equal(2)
     expect(await alter('--set', 'x=1', '--unset', 'y', '--unset', 'z')).to.equal(0)
     expect(asked).to.deep.equal([
-      [{ scope: 'topic', name: 'a' }, { set: { x: '1' }, unset: ['y', 'z'], validateOnly: false }]])
+      [
+        { scope: 'topic', name: 'a' },
+        { set: { x: '1' }, unset: ['y', 'z'], validateOnly: false }
+      ]
+    ])
   })
 
   it('describe shows every partition', async () => {
     const weir = new FakeWeir()
     const ran = await run([addTopic], ['topic', 'describe', 'a'], { weir })
-    expect(ran.out.trimEnd().split('\n').slice(-3).map((line) => line.trim().split(/\s+/)))
-      .to.deep.equal([['0', '1', '0', '1,2', '1,2'], ['1', '1', '0', '1,2', '1,2'], ['2', '1', '0', '1,2', '1,2']])
-    expect((await run([addTopic], ['topic', 'describe', 'a', '--format', 'json'], { weir })).json())
-      .to.deep.equal({ ...topicOf('a', 3), openTransactions: [] })
+    expect(
+      ran.out
+        .trimEnd()
+        .split('\n')
+        .slice(-3)
+        .map((line) => line.trim().split(/\s+/))
+    ).to.deep.equal([
+      ['0', '1', '0', '1,2', '1,2'],
+      ['1', '1', '0', '1,2', '1,2'],
+      ['2', '1', '0', '1,2', '1,2']
+    ])
+    expect((await run([addTopic], ['topic', 'describe', 'a', '--format', 'json'], { weir })).json()).to.deep.equal({
+      ...topicOf('a', 3),
+      openTransactions: []
+    })
   })
 })

@@ -9,20 +9,38 @@ import { FakeWeir, run } from './fake-process.ts'
 
 const DAY_MS = 86_400_000
 const OPEN: TransactionDescription = {
-  transactionalId: 'billing', state: 'Ongoing', producerId: 7, producerEpoch: 3, timeoutMs: 60_000,
+  transactionalId: 'billing',
+  state: 'Ongoing',
+  producerId: 7,
+  producerEpoch: 3,
+  timeoutMs: 60_000,
   startTime: Date.now() - 3.2 * DAY_MS,
-  partitions: [{ topic: 'bills', partition: 2 }, { topic: 'mails', partition: 0 }] }
+  partitions: [
+    { topic: 'bills', partition: 2 },
+    { topic: 'mails', partition: 0 }
+  ]
+}
 const OVER: TransactionDescription = {
-  ...OPEN, transactionalId: 'audit', state: 'CompleteCommit', startTime: -1, partitions: [] }
+  ...OPEN,
+  transactionalId: 'audit',
+  state: 'CompleteCommit',
+  startTime: -1,
+  partitions: []
+}
 
 describe('weir transaction', () => {
   const aborted: string[] = []
   const weir = new FakeWeir({
     listTransactions: () => Promise.resolve([OPEN, OVER]),
     describeTransaction: (id) => Promise.resolve(id === 'billing' ? OPEN : OVER),
-    describeTopic: (name) => Promise.resolve({
-      name, topicId: 'ab', internal: false, configs: {}, partitions: [
-        { partition: 2, leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1], isr: [1] }] }),
+    describeTopic: (name) =>
+      Promise.resolve({
+        name,
+        topicId: 'ab',
+        internal: false,
+        configs: {},
+        partitions: [{ partition: 2, leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1], isr: [1] }]
+      }),
     abortTransaction: (id) => {
       aborted.push(id)
       return Promise.resolve()
@@ -35,11 +53,16 @@ describe('weir transaction', () => {
 
   it('list and describe say for how long a transaction is open', async () => {
     const listed = await run([addTransaction], ['transaction', 'list'], { weir })
-    expect(listed.out).to.match(/billing +Ongoing +7 +3 d\n/).and.to.match(/audit +CompleteCommit +7 +-\n/)
+    expect(listed.out)
+      .to.match(/billing +Ongoing +7 +3 d\n/)
+      .and.to.match(/audit +CompleteCommit +7 +-\n/)
     const described = await run([addTransaction], ['transaction', 'describe', 'billing'], { weir })
-    expect(described.out).to.match(/bills +2\n/).and.to.match(/time limit +60 s/)
-    expect((await run([addTransaction], ['transaction', 'describe', 'billing', '--format', 'json'], { weir })).json())
-      .to.deep.equal(OPEN)
+    expect(described.out)
+      .to.match(/bills +2\n/)
+      .and.to.match(/time limit +60 s/)
+    expect(
+      (await run([addTransaction], ['transaction', 'describe', 'billing', '--format', 'json'], { weir })).json()
+    ).to.deep.equal(OPEN)
   })
 
   it('abort asks first', async () => {

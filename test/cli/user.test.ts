@@ -14,18 +14,19 @@ import { FakeWeir, run } from './fake-process.ts'
 describe('weir user', () => {
   const newDir = scratch('user-command')
   const passwords = new Map<string, string>()
-  const weir = () => new FakeWeir({
-    listUsers: () => Promise.resolve([...passwords.keys()].map((name) => ({ name, mechanisms: ['SCRAM-SHA-256'] }))),
-    setUser: (name, password) => {
-      passwords.set(name, password)
-      return Promise.resolve()
-    },
-    removeUser: (name) => {
-      passwords.delete(name)
-      return Promise.resolve()
-    },
-    describeCluster: () => (
-      Promise.resolve({ brokers: [{ kafkaAddress: 'a:9092' }] } as unknown as ClusterDescription)) })
+  const weir = () =>
+    new FakeWeir({
+      listUsers: () => Promise.resolve([...passwords.keys()].map((name) => ({ name, mechanisms: ['SCRAM-SHA-256'] }))),
+      setUser: (name, password) => {
+        passwords.set(name, password)
+        return Promise.resolve()
+      },
+      removeUser: (name) => {
+        passwords.delete(name)
+        return Promise.resolve()
+      },
+      describeCluster: () => Promise.resolve({ brokers: [{ kafkaAddress: 'a:9092' }] } as unknown as ClusterDescription)
+    })
   const user = (...args: readonly string[]) => run([addUser], ['user', ...args], { weir: weir() })
 
   it('makes a password and shows it once, or takes that of a file and does not', async () => {
@@ -52,14 +53,19 @@ describe('weir user', () => {
     const password = '"p\\\'=# $é'
     writeFileSync(join(dir, 'password'), password)
     const files = join(dir, 'files')
-    const withFiles = (name: string) => (
-      user('set', name, '--password-file', join(dir, 'password'), '--files', files, '--client', admin))
+    const withFiles = (name: string) =>
+      user('set', name, '--password-file', join(dir, 'password'), '--files', files, '--client', admin)
     expect((await withFiles('jo/sé')).out).to.include(join(files, 'jo%2Fs%C3%A9.json'))
     const written = (extension: string) => readFileSync(join(files, `jo%2Fs%C3%A9.${extension}`), 'utf8')
     expect(readClientFile(join(files, 'jo%2Fs%C3%A9.json'))).to.deep.equal({
-      bootstrap: ['a:7201'], tls: { ca: join(dir, 'ca.pem') }, user: 'jo/sé', password })
-    expect(written('properties')).to.include(
-      'username="jo/s\\u00e9" password="\\\\"p\\\\\\\\\'=# $\\u00e9";\n').and.include('bootstrap.servers=a:9092\n')
+      bootstrap: ['a:7201'],
+      tls: { ca: join(dir, 'ca.pem') },
+      user: 'jo/sé',
+      password
+    })
+    expect(written('properties'))
+      .to.include('username="jo/s\\u00e9" password="\\\\"p\\\\\\\\\'=# $\\u00e9";\n')
+      .and.include('bootstrap.servers=a:9092\n')
     expect(written('conf')).to.include(`sasl.password=${password}\n`)
     const said = spawnSync('sh', ['-c', '. "$1"; printf %s "$KAFKA_PASSWORD"', 'sh', join(files, 'jo%2Fs%C3%A9.env')])
     expect(said.stdout.toString()).to.equal(password)

@@ -27,8 +27,7 @@ describe('Admin', () => {
     created = []
     deleted = []
     carriedOut = new Set()
-    weir = await time.result(openConnection({ bootstrap: cluster.addresses, timeoutMs: 8_000 },
-      cluster.clientPorts(7)))
+    weir = await time.result(openConnection({ bootstrap: cluster.addresses, timeoutMs: 8_000 }, cluster.clientPorts(7)))
   })
 
   afterEach(async () => {
@@ -51,9 +50,13 @@ describe('Admin', () => {
         if (!known) carriedOut.add(requestId)
         await created.shift()?.()
         const { name, partitions } = topic!
-        return { topics: [known
-          ? { name, topicId: '', partitions: 0, replicationFactor: 0, status: statusOf('TOPIC_ALREADY_EXISTS') }
-          : { name, topicId: 'a'.repeat(32), partitions, replicationFactor: 1, status: okStatus }] }
+        return {
+          topics: [
+            known
+              ? { name, topicId: '', partitions: 0, replicationFactor: 0, status: statusOf('TOPIC_ALREADY_EXISTS') }
+              : { name, topicId: 'a'.repeat(32), partitions, replicationFactor: 1, status: okStatus }
+          ]
+        }
       }),
       unary(methods.admin.deleteTopics, async ({ names: [name], requestId }) => {
         const known = cluster.topics.delete(name!) || carriedOut.has(requestId)
@@ -61,9 +64,13 @@ describe('Admin', () => {
         await deleted.shift()?.()
         return { topics: [{ name: name!, status: known ? okStatus : statusOf('UNKNOWN_TOPIC_OR_PARTITION') }] }
       }),
-      unary(methods.admin.describeTopics, ({ names }) => Promise.resolve({
-        topics: cluster.metadata(names).topics.map((topic) => (
-          { topic, configs: [{ key: 'retention.ms', value: '5' }] })) }))
+      unary(methods.admin.describeTopics, ({ names }) =>
+        Promise.resolve({
+          topics: cluster
+            .metadata(names)
+            .topics.map((topic) => ({ topic, configs: [{ key: 'retention.ms', value: '5' }] }))
+        })
+      )
     ]
   }
 
@@ -74,13 +81,22 @@ describe('Admin', () => {
   }
 
   async function failure(promise: Promise<unknown>): Promise<WeirError> {
-    return await time.result(promise.then(() => undefined, (error: unknown) => error)) as WeirError
+    return (await time.result(
+      promise.then(
+        () => undefined,
+        (error: unknown) => error
+      )
+    )) as WeirError
   }
 
   it('creates a topic, and refuses a second one of its name', async () => {
     const topic = { name: 't', partitions: 3 }
-    expect(await time.result(weir.admin.createTopic(topic)))
-      .to.deep.equal({ name: 't', topicId: 'a'.repeat(32), partitions: 3, replicationFactor: 1 })
+    expect(await time.result(weir.admin.createTopic(topic))).to.deep.equal({
+      name: 't',
+      topicId: 'a'.repeat(32),
+      partitions: 3,
+      replicationFactor: 1
+    })
     expect((await failure(weir.admin.createTopic(topic))).name).to.equal('TOPIC_ALREADY_EXISTS')
     const [outcome] = await time.result(weir.admin.createTopics([topic]))
     expect(outcome!.error?.name).to.equal('TOPIC_ALREADY_EXISTS')
@@ -88,8 +104,11 @@ describe('Admin', () => {
 
   it('recognises its own change when the answer was lost', async () => {
     created.push(lost)
-    expect(await time.result(weir.admin.createTopic({ name: 't', partitions: 3 })))
-      .to.include({ name: 't', topicId: 'a'.repeat(32), partitions: 3 })
+    expect(await time.result(weir.admin.createTopic({ name: 't', partitions: 3 }))).to.include({
+      name: 't',
+      topicId: 'a'.repeat(32),
+      partitions: 3
+    })
     deleted.push(lost)
     await time.result(weir.admin.deleteTopic('t'))
     expect((await failure(weir.admin.deleteTopic('t'))).name).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
@@ -112,8 +131,7 @@ describe('Admin', () => {
   })
 
   it('works on a controller', async () => {
-    const other = await time.result(
-      openConnection({ bootstrap: [addController(cluster)] }, cluster.clientPorts(7)))
+    const other = await time.result(openConnection({ bootstrap: [addController(cluster)] }, cluster.clientPorts(7)))
     for (const { id } of cluster.brokers) cluster.kill(id)
     expect((await time.result(other.admin.describeCluster())).brokers.length).to.equal(3)
     await time.result(other.close())
@@ -127,9 +145,15 @@ describe('Admin', () => {
       const found = await time.result(weir.admin.offsets('t', position, partitions))
       return found.map(({ partition, offset }) => [partition, offset])
     }
-    expect(await offsets('end')).to.deep.equal([[0, 0], [1, 3]])
+    expect(await offsets('end')).to.deep.equal([
+      [0, 0],
+      [1, 3]
+    ])
     expect(await offsets('start', [1])).to.deep.equal([[1, 0]])
-    expect(await offsets({ fromEnd: 1 })).to.deep.equal([[0, 0], [1, 2]])
+    expect(await offsets({ fromEnd: 1 })).to.deep.equal([
+      [0, 0],
+      [1, 2]
+    ])
     expect(await offsets({ timestamp: 99 }, [1])).to.deep.equal([[1, 3]])
   })
 
@@ -156,8 +180,9 @@ describe('Admin', () => {
     await time.advance(2_000)
     cluster.moveLeader('t', 1, 2)
     expect(await time.result(trimming)).to.deep.equal({ logStartOffset: 8 })
-    expect((await failure(weir.admin.trimPartition({ topic: 't', partition: 2 }, 0))).name)
-      .to.equal('UNKNOWN_TOPIC_OR_PARTITION')
+    expect((await failure(weir.admin.trimPartition({ topic: 't', partition: 2 }, 0))).name).to.equal(
+      'UNKNOWN_TOPIC_OR_PARTITION'
+    )
   })
 
   it('waits for a topic and for the leaders of its partitions', async () => {
@@ -166,7 +191,9 @@ describe('Admin', () => {
     cluster.create('t', 2)
     cluster.moveLeader('t', 1, -1)
     let settled = false
-    void waiting.then(() => { settled = true })
+    void waiting.then(() => {
+      settled = true
+    })
     await time.advance(1_000)
     expect(settled).to.equal(false)
     cluster.moveLeader('t', 1, 3)

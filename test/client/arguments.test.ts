@@ -10,7 +10,9 @@ const TOPIC = 'flights'
 const ACL = { resourceType: 'TOPIC', resourceName: TOPIC, principal: 'User:alice', operation: 'READ' }
 
 /** Passes a value that the compiler would reject. */
-function untyped(value: unknown): never { return value as never }
+function untyped(value: unknown): never {
+  return value as never
+}
 
 describe('SDK arguments', () => {
   let cluster: Cluster
@@ -25,17 +27,21 @@ describe('SDK arguments', () => {
   after(() => cluster.close())
   beforeEach(() => {
     warnings = []
-    process.emitWarning = (warning) => { warnings.push(String(warning)) }
+    process.emitWarning = (warning) => {
+      warnings.push(String(warning))
+    }
   })
-  afterEach(() => { process.emitWarning = emitWarning })
+  afterEach(() => {
+    process.emitWarning = emitWarning
+  })
 
   const send = (record: object) => weir.producer().send(untyped({ topic: TOPIC, ...record }))
   const consume = (options: object) => weir.consumer(untyped({ topics: [TOPIC], ...options }))
-  const open = (options: object) => connect(untyped({ bootstrap: cluster.bootstrap, timeoutMs: 1_000, ...options }))
-    .then((other) => other.close())
+  const open = (options: object) =>
+    connect(untyped({ bootstrap: cluster.bootstrap, timeoutMs: 1_000, ...options })).then((other) => other.close())
   const create = (topic: object) => weir.admin.createTopic(untyped({ name: 'new', replicationFactor: 1, ...topic }))
-  const start = (options: object) => startCluster(untyped({ controllers: 1, brokers: 0, ...options }))
-    .then((other) => other.close())
+  const start = (options: object) =>
+    startCluster(untyped({ controllers: 1, brokers: 0, ...options })).then((other) => other.close())
 
   const REJECTED: readonly (readonly [title: string, call: () => unknown, message: string])[] = [
     ['the messages of kafkajs', () => send({ messages: [{ value: 'a' }] }), 'did you mean value?'],
@@ -45,8 +51,14 @@ describe('SDK arguments', () => {
     ['headers in a string', () => send({ value: 'a', headers: 'ab' }), 'record.headers'],
     ['a header without a key', () => send({ headers: [{ name: 'a', value: 'b' }] }), 'did you mean key?'],
     ['an array of records', () => weir.producer().send(untyped([{ topic: TOPIC }])), 'got an array'],
-    ['messages in a transaction', () => weir.producer({ transactionalId: 'a' }).transaction((transaction) => (
-      transaction.send(untyped({ topic: TOPIC, messages: [] })))), 'did you mean value?'],
+    [
+      'messages in a transaction',
+      () =>
+        weir
+          .producer({ transactionalId: 'a' })
+          .transaction((transaction) => transaction.send(untyped({ topic: TOPIC, messages: [] }))),
+      'did you mean value?'
+    ],
     ['transactionId', () => weir.producer(untyped({ transactionId: 'a' })), 'did you mean transactionalId?'],
     ['a partitioner that is no function', () => weir.producer(untyped({ partitioner: 'murmur2' })), 'a function'],
     ['groupId', () => consume({ groupId: 'g' }), 'did you mean group?'],
@@ -56,14 +68,20 @@ describe('SDK arguments', () => {
     ['enableAutoCommit', () => consume({ group: 'g', enableAutoCommit: false }), 'did you mean autoCommit?'],
     ['autoCommit as a string', () => consume({ group: 'g', autoCommit: 'false' }), 'true or false'],
     ['a string as topics', () => consume({ topics: TOPIC }), 'did you mean ["flights"]?'],
-    ['from earliest', () => consume({ from: 'earliest' }), 'did you mean \'start\'?'],
-    ['a topic that partitions do not name', () => weir.consumer(untyped(
-      { topic: 'other', partitions: [{ topic: TOPIC, partition: 0 }] })), 'did you mean topics?'],
+    ['from earliest', () => consume({ from: 'earliest' }), "did you mean 'start'?"],
+    [
+      'a topic that partitions do not name',
+      () => weir.consumer(untyped({ topic: 'other', partitions: [{ topic: TOPIC, partition: 0 }] })),
+      'did you mean topics?'
+    ],
     ['an object for poll', () => consume({ from: 'start', until: 0 }).poll(untyped({ timeout: 5 })), 'a number'],
     ['an object for poll in a group', () => consume({ group: 'poll', until: 0 }).poll(untyped({})), 'a number'],
-    ['a position that seek does not know', () => consume({}).seek(TOPIC, 0, untyped('earliest')), '\'start\'?'],
-    ['a transaction without a function', () => weir.producer({ transactionalId: 'b' }).transaction(untyped(undefined)),
-      'run is missing'],
+    ['a position that seek does not know', () => consume({}).seek(TOPIC, 0, untyped('earliest')), "'start'?"],
+    [
+      'a transaction without a function',
+      () => weir.producer({ transactionalId: 'b' }).transaction(untyped(undefined)),
+      'run is missing'
+    ],
     ['a string as bootstrap', () => open({ bootstrap: 'a:1,b:2' }), 'did you mean ["a:1","b:2"]?'],
     ['brokers', () => open({ bootstrap: undefined, brokers: cluster.bootstrap }), 'did you mean bootstrap?'],
     ['ssl', () => open({ ssl: true }), 'did you mean tls?'],
@@ -72,38 +90,73 @@ describe('SDK arguments', () => {
     ['a fraction as partitions', () => create({ partitions: 1.5 }), 'expected an integer, got 1.5'],
     ['configEntries', () => create({ configEntries: [] }), 'did you mean configs?'],
     ['a number as a setting', () => create({ configs: { 'retention.ms': 5 } }), 'did you mean "5"?'],
-    ['validateOnly in the wrong argument', () => weir.admin.createTopics(
-      untyped([{ name: 'new', validateOnly: true }])), 'validateOnly'],
-    ['a dry run that does not exist', () => weir.admin.deleteTopic(
-      ...untyped(['missing', { validateOnly: true }]) as [string]), 'validateOnly'],
-    ['a broker id that would mean all brokers', () => weir.admin.alterConfigs(
-      untyped({ scope: 'broker', name: 1 }), {}), 'did you mean "1"?'],
+    [
+      'validateOnly in the wrong argument',
+      () => weir.admin.createTopics(untyped([{ name: 'new', validateOnly: true }])),
+      'validateOnly'
+    ],
+    [
+      'a dry run that does not exist',
+      () => weir.admin.deleteTopic(...(untyped(['missing', { validateOnly: true }]) as [string])),
+      'validateOnly'
+    ],
+    [
+      'a broker id that would mean all brokers',
+      () => weir.admin.alterConfigs(untyped({ scope: 'broker', name: 1 }), {}),
+      'did you mean "1"?'
+    ],
     ['an unknown scope', () => weir.admin.describeConfigs(untyped({ scope: 'topics', name: '' })), '"topic"'],
-    ['a name for the cluster, which would mean a broker', () => weir.admin.alterConfigs(
-      untyped({ scope: 'cluster', name: '1' }), {}), 'takes no name'],
-    ['a misspelled key in the filter of a listing', () => weir.admin.listAcls(
-      untyped({ principals: 'User:bob' })), 'did you mean principal?'],
-    ['settings outside of set', () => weir.admin.alterConfigs(
-      { scope: 'topic', name: TOPIC }, untyped({ 'retention.ms': '5' })), 'set, unset'],
+    [
+      'a name for the cluster, which would mean a broker',
+      () => weir.admin.alterConfigs(untyped({ scope: 'cluster', name: '1' }), {}),
+      'takes no name'
+    ],
+    [
+      'a misspelled key in the filter of a listing',
+      () => weir.admin.listAcls(untyped({ principals: 'User:bob' })),
+      'did you mean principal?'
+    ],
+    [
+      'settings outside of set',
+      () => weir.admin.alterConfigs({ scope: 'topic', name: TOPIC }, untyped({ 'retention.ms': '5' })),
+      'set, unset'
+    ],
     ['a string as a list of topics', () => weir.admin.listPartitions(untyped(TOPIC)), 'did you mean ["flights"]?'],
     ['a filter that would match every ACL', () => weir.admin.removeAcls(untyped({ who: 'User:bob' })), 'filter.who'],
     ['an array as an ACL filter', () => weir.admin.removeAcls(untyped([ACL])), 'got an array'],
-    ['a DENY that would allow', () => weir.admin.addAcls(
-      untyped([{ ...ACL, permissionType: 'DENY' }])), 'did you mean permission?'],
-    ['a quota for a wider entity', () => weir.admin.setQuota(
-      untyped({ user: 'a', client_id: 'b' }), { producer_byte_rate: 1 }), 'did you mean clientId?'],
-    ['a reset of all topics instead of one', () => weir.admin.resetGroup(
-      'g', 'start', untyped({ topic: TOPIC })), 'did you mean partitions?'],
+    [
+      'a DENY that would allow',
+      () => weir.admin.addAcls(untyped([{ ...ACL, permissionType: 'DENY' }])),
+      'did you mean permission?'
+    ],
+    [
+      'a quota for a wider entity',
+      () => weir.admin.setQuota(untyped({ user: 'a', client_id: 'b' }), { producer_byte_rate: 1 }),
+      'did you mean clientId?'
+    ],
+    [
+      'a reset of all topics instead of one',
+      () => weir.admin.resetGroup('g', 'start', untyped({ topic: TOPIC })),
+      'did you mean partitions?'
+    ],
     ['a missing broker id', () => weir.admin.drainBroker(untyped(undefined)), 'id is missing'],
     ['dataDir for a test cluster', () => start({ dataDir: 'data' }), 'did you mean directory?'],
-    ['numPartitions for a test cluster', () => start({ topics: [{ name: 'a', numPartitions: 2 }] }),
-      'options.topics[0].numPartitions'],
+    [
+      'numPartitions for a test cluster',
+      () => start({ topics: [{ name: 'a', numPartitions: 2 }] }),
+      'options.topics[0].numPartitions'
+    ],
     ['leaderOf without a partition', () => cluster.leaderOf(TOPIC, untyped(undefined)), 'partition is missing']
   ]
 
   for (const [title, call, message] of REJECTED) {
     it(`rejects ${title}`, async () => {
-      const error = await Promise.resolve().then(call).then(() => undefined, (thrown: unknown) => thrown)
+      const error = await Promise.resolve()
+        .then(call)
+        .then(
+          () => undefined,
+          (thrown: unknown) => thrown
+        )
       expect(error).to.be.instanceOf(WeirError).and.include({ name: 'INVALID_REQUEST' })
       expect((error as WeirError).message).to.include(message)
     })
@@ -147,10 +200,12 @@ describe('SDK arguments', () => {
 
   it('passes unknown keys of a record to a partitioner, without a warning', async () => {
     const seen: unknown[] = []
-    const producer = weir.producer({ partitioner: (record) => {
-      seen.push(record)
-      return 0
-    } })
+    const producer = weir.producer({
+      partitioner: (record) => {
+        seen.push(record)
+        return 0
+      }
+    })
     const record = { topic: TOPIC, value: 'a', partitionKey: 'b', partitionId: 'c', tenant: 'd' }
     await producer.send(record)
     expect(seen).to.deep.equal([record])
@@ -179,8 +234,8 @@ describe('SDK arguments', () => {
       await create({ name: 'saved', partitions: 1 })
       for (const value of 'abc') await send({ topic: 'saved', value })
     })
-    const resume = (entry: object, options: object = {}) => weir.consumer(
-      { partitions: [{ topic: 'saved', partition: 0, ...entry }], ...options })
+    const resume = (entry: object, options: object = {}) =>
+      weir.consumer({ partitions: [{ topic: 'saved', partition: 0, ...entry }], ...options })
     const firstOffset = async (consumer: Consumer) => (await consumer.poll(5_000))[0]?.offset
 
     it('starts there, also when a database has returned it as another type', async () => {
@@ -212,8 +267,10 @@ describe('SDK arguments', () => {
   })
 
   it('takes NaN, as from an environment variable that is not set, for the default size of a topic', async () => {
-    expect(await create({ name: 'nan', partitions: NaN, replicationFactor: NaN }))
-      .to.include({ partitions: 1, replicationFactor: 1 })
+    expect(await create({ name: 'nan', partitions: NaN, replicationFactor: NaN })).to.include({
+      partitions: 1,
+      replicationFactor: 1
+    })
   })
 
   it('only warns about partitions in a record', async () => {
@@ -229,13 +286,16 @@ describe('SDK arguments', () => {
   it('only warns about an extra key in a call that changes nothing', async () => {
     await weir.admin.describeConfigs(untyped({ scope: 'broker', comment: 'a' }))
     // The request reaches the cluster, which has no ACLs.
-    expect(await failureOf(weir.admin.listAcls(untyped({ principal: 'User:bob', comment: 'a' }))))
-      .to.include({ name: 'SECURITY_DISABLED' })
+    expect(await failureOf(weir.admin.listAcls(untyped({ principal: 'User:bob', comment: 'a' })))).to.include({
+      name: 'SECURITY_DISABLED'
+    })
     expect(warnings).to.have.length(2)
   })
 
   it('never puts a secret into an error', async () => {
     const error = await open({ tls: { key: '-----BEGIN PRIVATE KEY-----\nsecret' } }).catch((thrown: unknown) => thrown)
-    expect((error as WeirError).message).to.include('path').and.not.include('secret')
+    expect((error as WeirError).message)
+      .to.include('path')
+      .and.not.include('secret')
   })
 })

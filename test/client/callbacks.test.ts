@@ -9,15 +9,23 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 
 const topics = ['flights']
 const cause = new Error('bug in a callback')
-const FAILURES = { throws: () => { throw cause }, rejects: () => Promise.reject(cause) }
+const FAILURES = {
+  throws: () => {
+    throw cause
+  },
+  rejects: () => Promise.reject(cause)
+}
 
 describe('callbacks of a group consumer', () => {
   let cluster: Cluster
   let weir: Weir
 
   before(async () => {
-    cluster = await startCluster(
-      { controllers: 1, brokers: 1, topics: [{ name: 'flights', partitions: 2, replicationFactor: 1 }] })
+    cluster = await startCluster({
+      controllers: 1,
+      brokers: 1,
+      topics: [{ name: 'flights', partitions: 2, replicationFactor: 1 }]
+    })
     weir = await cluster.connect()
   })
   after(() => cluster.close())
@@ -26,15 +34,23 @@ describe('callbacks of a group consumer', () => {
     while (consumer.assignment.length !== count) await consumer.poll(20)
   }
 
-  const failureOf = (promise: Promise<unknown>) => promise.then(() => undefined, (error: unknown) => error)
+  const failureOf = (promise: Promise<unknown>) =>
+    promise.then(
+      () => undefined,
+      (error: unknown) => error
+    )
 
   for (const [how, fail] of Object.entries(FAILURES)) {
     it(`reports an onAssigned that ${how} while nobody polls, with its cause`, async () => {
       let isCalled = false
-      await using consumer = weir.consumer({ topics, group: `assigned-${how}`, onAssigned: () => {
-        isCalled = true
-        return fail()
-      } })
+      await using consumer = weir.consumer({
+        topics,
+        group: `assigned-${how}`,
+        onAssigned: () => {
+          isCalled = true
+          return fail()
+        }
+      })
       for (;;) if (await wait(20, isCalled)) break
       expect(await failureOf(consumer.poll(0))).to.include({ cause })
     })

@@ -12,10 +12,19 @@ import { FakeCluster, addController, statusOf } from './fake-cluster.ts'
 
 function answer(metadataOffset: number, leader: number, leaderEpoch: number): GetMetadataResponse {
   return {
-    clusterId: 'fake', metadataOffset, controllerId: 1,
+    clusterId: 'fake',
+    metadataOffset,
+    controllerId: 1,
     brokers: [1, 2].map((id) => ({ id, address: `broker-${id}:7201`, rack: '', fenced: false })),
-    topics: [{ status: null, name: 't', topicId: 'a'.repeat(32), internal: false, partitions: [
-      { partition: 0, leader, leaderEpoch, partitionEpoch: 0, replicas: [], isr: [] }] }]
+    topics: [
+      {
+        status: null,
+        name: 't',
+        topicId: 'a'.repeat(32),
+        internal: false,
+        partitions: [{ partition: 0, leader, leaderEpoch, partitionEpoch: 0, replicas: [], isr: [] }]
+      }
+    ]
   }
 }
 
@@ -44,7 +53,10 @@ describe('ClusterView', () => {
   it('starts over with a new topic of the same name', () => {
     const view = new ClusterView()
     view.take(answer(10, 1, 5))
-    const { topics: [topic], ...rest } = answer(11, 2, 0)
+    const {
+      topics: [topic],
+      ...rest
+    } = answer(11, 2, 0)
     view.take({ ...rest, topics: [{ ...topic!, topicId: 'b'.repeat(32) }] })
     expect(leaderOf(view)).to.deep.include({ leader: 2, leaderEpoch: 0 })
   })
@@ -52,8 +64,12 @@ describe('ClusterView', () => {
   it('forgets a topic that is missing in a newer answer, not in an older one', () => {
     const view = new ClusterView()
     view.take(answer(10, 1, 5))
-    const without = (metadataOffset: number): GetMetadataResponse => ({ ...answer(metadataOffset, 1, 5), topics: [
-      { status: statusOf('UNKNOWN_TOPIC_OR_PARTITION'), name: 't', topicId: '', partitions: [], internal: false }] })
+    const without = (metadataOffset: number): GetMetadataResponse => ({
+      ...answer(metadataOffset, 1, 5),
+      topics: [
+        { status: statusOf('UNKNOWN_TOPIC_OR_PARTITION'), name: 't', topicId: '', partitions: [], internal: false }
+      ]
+    })
     view.take(without(9))
     expect(view.topic('t')).to.not.equal(undefined)
     expect(view.take(without(11))).to.deep.equal(['t'])
@@ -86,10 +102,17 @@ describe('ClusterClient', () => {
   })
 
   const ports = () => cluster.clientPorts(3)
-  const make = (...bootstrap: string[]) => { client = new ClusterClient(ports(), bootstrap, 5_000) }
+  const make = (...bootstrap: string[]) => {
+    client = new ClusterClient(ports(), bootstrap, 5_000)
+  }
 
   async function failure(promise: Promise<unknown>): Promise<WeirError> {
-    return await time.result(promise.then(() => undefined, (error: unknown) => error)) as WeirError
+    return (await time.result(
+      promise.then(
+        () => undefined,
+        (error: unknown) => error
+      )
+    )) as WeirError
   }
 
   it('finds brokers through a controller', async () => {
@@ -144,7 +167,9 @@ describe('ClusterClient', () => {
     make(...cluster.addresses)
     await time.result(client.follow('t', time.monotonicMs() + 1_000))
     const told: string[] = []
-    client.watch((topic) => { told.push(topic) })
+    client.watch((topic) => {
+      told.push(topic)
+    })
     await time.result(client.refresh())
     expect(told).to.deep.equal([])
     cluster.moveLeader('t', 1, 3)
@@ -171,8 +196,9 @@ describe('ClusterClient', () => {
 
   it('names the operation in a timeout, and tells an unknown topic from a slow answer', async () => {
     make(...cluster.addresses)
-    expect((await failure(client.follow('never', time.monotonicMs() + 10_000))).name)
-      .to.equal('UNKNOWN_TOPIC_OR_PARTITION')
+    expect((await failure(client.follow('never', time.monotonicMs() + 10_000))).name).to.equal(
+      'UNKNOWN_TOPIC_OR_PARTITION'
+    )
     for (const { id } of cluster.brokers) cluster.freeze(id)
     expect((await failure(client.follow('other', time.monotonicMs() + 1_000))).name).to.equal('REQUEST_TIMED_OUT')
   })

@@ -21,8 +21,7 @@ describe('Consumer', () => {
     time = new FakeTime()
     cluster = new FakeCluster(time)
     cluster.create(TOPIC, 2)
-    weir = await time.result(openConnection({ bootstrap: cluster.addresses },
-      cluster.clientPorts(7)))
+    weir = await time.result(openConnection({ bootstrap: cluster.addresses }, cluster.clientPorts(7)))
   })
 
   afterEach(async () => {
@@ -34,16 +33,25 @@ describe('Consumer', () => {
 
   /** One batch of records with these values; the timestamp of value N is N. */
   function put(values: readonly (number | string)[], partition = 0, codec = 'none'): void {
-    cluster.append(TOPIC, partition, buildBatch(values.map((value) => ({
-      key: null, value: new TextEncoder().encode(String(value)), headers: [{ key: 'h', value: null }],
-      timestamp: Number.isInteger(value) ? Number(value) : 0
-    })), { codec: codecByName(codec) }))
+    cluster.append(
+      TOPIC,
+      partition,
+      buildBatch(
+        values.map((value) => ({
+          key: null,
+          value: new TextEncoder().encode(String(value)),
+          headers: [{ key: 'h', value: null }],
+          timestamp: Number.isInteger(value) ? Number(value) : 0
+        })),
+        { codec: codecByName(codec) }
+      )
+    )
   }
 
   const span = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index)
   const values = (records: readonly ConsumedRecord[]) => records.map(({ value }) => text(value))
-  const only = (from: ConsumerOptions['from'], more: Partial<ConsumerOptions> = {}): Consumer => (
-    weir.consumer({ partitions: [{ topic: TOPIC, partition: 0 }], ...from === undefined ? {} : { from }, ...more }))
+  const only = (from: ConsumerOptions['from'], more: Partial<ConsumerOptions> = {}): Consumer =>
+    weir.consumer({ partitions: [{ topic: TOPIC, partition: 0 }], ...(from === undefined ? {} : { from }), ...more })
 
   async function collect(consumer: Consumer): Promise<ConsumedRecord[]> {
     const records: ConsumedRecord[] = []
@@ -52,7 +60,12 @@ describe('Consumer', () => {
   }
 
   async function failure(promise: Promise<unknown>): Promise<WeirError> {
-    const outcome = await time.result(promise.then(() => undefined, (error: unknown) => error))
+    const outcome = await time.result(
+      promise.then(
+        () => undefined,
+        (error: unknown) => error
+      )
+    )
     expect(outcome, 'an error').to.be.instanceOf(Error)
     return outcome as WeirError
   }
@@ -76,14 +89,19 @@ describe('Consumer', () => {
     put([2, 3, 4], 0, 'gzip')
     const consumer = only('start', { until: 'end' }) as WeirConsumer
     const seen: string[] = []
-    const visitTo = (last: string) => consumer.pollEach(1_000, (record) => {
-      const { headers, key, offset, partition, timestamp, topic, value } = record
-      expect({ headers, key, partition, topic }).to.deep.equal(
-        { headers: [{ key: 'h', value: null }], key: null, partition: 0, topic: TOPIC })
-      expect(timestamp).to.equal(offset)
-      seen.push(text(value))
-      return text(value) !== last
-    })
+    const visitTo = (last: string) =>
+      consumer.pollEach(1_000, (record) => {
+        const { headers, key, offset, partition, timestamp, topic, value } = record
+        expect({ headers, key, partition, topic }).to.deep.equal({
+          headers: [{ key: 'h', value: null }],
+          key: null,
+          partition: 0,
+          topic: TOPIC
+        })
+        expect(timestamp).to.equal(offset)
+        seen.push(text(value))
+        return text(value) !== last
+      })
     // What arrives apart is shown apart.
     expect(await time.result(visitTo('2'))).to.equal(2)
     expect(await time.result(visitTo('2'))).to.equal(1)
@@ -107,8 +125,8 @@ describe('Consumer', () => {
   it('begins at an offset in the middle of a batch, at a time, and before the end', async () => {
     put(span(0, 10))
     put(span(10, 20))
-    const firstFrom = async (from: ConsumerOptions['from']) => (
-      values(await time.result(collect(only(from, { until: 'end' }))))[0])
+    const firstFrom = async (from: ConsumerOptions['from']) =>
+      values(await time.result(collect(only(from, { until: 'end' }))))[0]
     expect(await firstFrom(7)).to.equal('7')
     expect(await firstFrom({ timestamp: 15 })).to.equal('10')
     expect(await firstFrom({ fromEnd: 3 })).to.equal('17')
@@ -269,11 +287,14 @@ describe('Consumer', () => {
 
   it('leaves control records out, unless they are asked for', async () => {
     put([0])
-    cluster.append(TOPIC, 0, buildControlBatch(
-      { type: 'COMMIT', producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, timestamp: 0 }))
+    cluster.append(
+      TOPIC,
+      0,
+      buildControlBatch({ type: 'COMMIT', producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, timestamp: 0 })
+    )
     put([2])
-    const offsets = async (raw: boolean) => (
-      (await time.result(collect(only('start', { until: 'end', raw })))).map(({ offset }) => offset))
+    const offsets = async (raw: boolean) =>
+      (await time.result(collect(only('start', { until: 'end', raw })))).map(({ offset }) => offset)
     expect(await offsets(false)).to.deep.equal([0, 2])
     expect(await offsets(true)).to.deep.equal([0, 1, 2])
   })
@@ -306,11 +327,13 @@ describe('Consumer', () => {
   })
 
   it('refuses unknown topics and contradictions', async () => {
-    expect(() => weir.consumer({ group: 'g', topics: [], partitions: [{ topic: TOPIC, partition: 0 }] }))
-      .to.throw('shares out whole topics')
+    expect(() => weir.consumer({ group: 'g', topics: [], partitions: [{ topic: TOPIC, partition: 0 }] })).to.throw(
+      'shares out whole topics'
+    )
     expect(() => weir.consumer({})).to.throw('neither topics nor partitions')
     expect(() => weir.consumer({ topics: [TOPIC], partitions: [{ topic: TOPIC, partition: 0 }] })).to.throw('twice')
-    expect((await failure(weir.consumer({ topics: ['never'] }).poll(10_000))).name)
-      .to.equal('UNKNOWN_TOPIC_OR_PARTITION')
+    expect((await failure(weir.consumer({ topics: ['never'] }).poll(10_000))).name).to.equal(
+      'UNKNOWN_TOPIC_OR_PARTITION'
+    )
   })
 })

@@ -8,8 +8,16 @@ import * as batch from '../../src/records/batch.ts'
 import { recordsIn } from '../../src/records/record.ts'
 import type { ClientPorts } from '../../src/client/types.ts'
 import type {
-  FetchPartition, FetchStreamRequest, FetchStreamResponse, GetMetadataResponse, ListOffsetsResult, ProducePartition,
-  ProduceRequest, ProduceResponse, ProduceResult, Status
+  FetchPartition,
+  FetchStreamRequest,
+  FetchStreamResponse,
+  GetMetadataResponse,
+  ListOffsetsResult,
+  ProducePartition,
+  ProduceRequest,
+  ProduceResponse,
+  ProduceResult,
+  Status
 } from '../../src/rpc/messages.ts'
 import { okStatus } from '../../src/rpc/status-codec.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -21,9 +29,17 @@ const CLIENT = 'client'
 /** Time that a message travels, ms. */
 const LATENCY_MS = 0.25
 
-export interface StoredBatch { readonly bytes: Uint8Array; readonly baseOffset: number; readonly lastOffset: number }
+export interface StoredBatch {
+  readonly bytes: Uint8Array
+  readonly baseOffset: number
+  readonly lastOffset: number
+}
 
-interface Remembered { readonly first: number; readonly last: number; readonly offset: number }
+interface Remembered {
+  readonly first: number
+  readonly last: number
+  readonly offset: number
+}
 
 export class FakePartition {
   leader: number
@@ -36,7 +52,9 @@ export class FakePartition {
     this.leader = leader
   }
 
-  get endOffset(): number { return (this.batches.at(-1)?.lastOffset ?? -1) + 1 }
+  get endOffset(): number {
+    return (this.batches.at(-1)?.lastOffset ?? -1) + 1
+  }
 
   values(): string[] {
     return this.batches.flatMap(({ bytes }) => [...recordsIn(bytes)].map(({ value }) => text(value)))
@@ -57,7 +75,7 @@ export class FakePartition {
     const stored = Uint8Array.from(bytes)
     batch.setBaseOffset(stored, 0, baseOffset)
     this.batches.push({ bytes: stored, baseOffset, lastOffset: batch.lastOffset(stored) })
-    if (producer >= 0) this.producers.set(producer, [...known ?? [], { first, last, offset: baseOffset }].slice(-5))
+    if (producer >= 0) this.producers.set(producer, [...(known ?? []), { first, last, offset: baseOffset }].slice(-5))
     return baseOffset
   }
 }
@@ -91,13 +109,19 @@ export class FakeBroker {
         this.metadataRequests.push(topics)
         return Promise.resolve(this.stale ?? cluster.metadata(topics))
       }),
-      unary(methods.data.listOffsets, ({ partitions }) => Promise.resolve({
-        partitions: partitions.map(({ topic, partition, timestamp }) => (
-          cluster.listOffset(this.id, topic, partition, timestamp)))
-      })),
-      unary(methods.transactions.initProducerId, () => (
-        Promise.resolve({ producerId: cluster.nextProducerId++, producerEpoch: 0 }))),
-      stream(methods.data.produceStream, (incoming) => { cluster.serveProduce(this, incoming) }),
+      unary(methods.data.listOffsets, ({ partitions }) =>
+        Promise.resolve({
+          partitions: partitions.map(({ topic, partition, timestamp }) =>
+            cluster.listOffset(this.id, topic, partition, timestamp)
+          )
+        })
+      ),
+      unary(methods.transactions.initProducerId, () =>
+        Promise.resolve({ producerId: cluster.nextProducerId++, producerEpoch: 0 })
+      ),
+      stream(methods.data.produceStream, (incoming) => {
+        cluster.serveProduce(this, incoming)
+      }),
       stream(methods.data.fetchStream, (incoming) => {
         this.fetchers.add(new FakeFetchStream(cluster, this, incoming))
       }),
@@ -132,13 +156,17 @@ export class FakeCluster {
     void this.network.node(name).listen(address, handlers)
   }
 
-  get addresses(): string[] { return this.brokers.map(({ address }) => address) }
+  get addresses(): string[] {
+    return this.brokers.map(({ address }) => address)
+  }
 
-  broker(id: number): FakeBroker { return this.brokers[id - 1]! }
+  broker(id: number): FakeBroker {
+    return this.brokers[id - 1]!
+  }
 
   /** Partition i is led by broker 1 + i mod brokers. */
   create(topic: string, partitions: number): FakePartition[] {
-    const made = Array.from({ length: partitions }, (_, index) => new FakePartition(1 + index % this.brokers.length))
+    const made = Array.from({ length: partitions }, (_, index) => new FakePartition(1 + (index % this.brokers.length)))
     this.topics.set(topic, made)
     this.metadataOffset++
     return made
@@ -157,11 +185,17 @@ export class FakeCluster {
   }
 
   /** Drops all messages between the client and the broker, as a stopped process does. */
-  freeze(id: number): void { this.network.cut(CLIENT, this.broker(id).name) }
-  unfreeze(id: number): void { this.network.heal(CLIENT, this.broker(id).name) }
+  freeze(id: number): void {
+    this.network.cut(CLIENT, this.broker(id).name)
+  }
+  unfreeze(id: number): void {
+    this.network.heal(CLIENT, this.broker(id).name)
+  }
 
   /** Breaks the client's connections to the broker; new ones work. */
-  resetConnections(id: number): void { this.network.reset(CLIENT, this.broker(id).name) }
+  resetConnections(id: number): void {
+    this.network.reset(CLIENT, this.broker(id).name)
+  }
 
   /** -1: nobody leads. */
   moveLeader(topic: string, partition: number, to: number): void {
@@ -179,7 +213,9 @@ export class FakeCluster {
 
   metadata(names: readonly string[]): GetMetadataResponse {
     return {
-      clusterId: 'fake', metadataOffset: this.metadataOffset, controllerId: 1,
+      clusterId: 'fake',
+      metadataOffset: this.metadataOffset,
+      controllerId: 1,
       brokers: this.brokers.map(({ id, address, isDown }) => ({ id, address, rack: '', fenced: isDown })),
       topics: names.map((name) => {
         const partitions = this.topics.get(name)
@@ -187,9 +223,19 @@ export class FakeCluster {
           return { status: statusOf('UNKNOWN_TOPIC_OR_PARTITION'), name, topicId: '', partitions: [], internal: false }
         }
         return {
-          status: okStatus, name, topicId: 'a'.repeat(32), internal: false,
+          status: okStatus,
+          name,
+          topicId: 'a'.repeat(32),
+          internal: false,
           partitions: partitions.map((one, partition) => ({
-            partition, leader: one.leader, leaderEpoch: one.leaderEpoch, partitionEpoch: 0, replicas: [], isr: [] })) }
+            partition,
+            leader: one.leader,
+            leaderEpoch: one.leaderEpoch,
+            partitionEpoch: 0,
+            replicas: [],
+            isr: []
+          }))
+        }
       })
     }
   }
@@ -210,8 +256,12 @@ export class FakeCluster {
     const base = { topic, partition, timestamp: -1, leaderEpoch: 0 }
     if (refused !== undefined) return { ...base, status: refused, offset: -1 }
     const found = this.topics.get(topic)![partition]!
-    const at = timestamp === -1 ? found.endOffset : timestamp === -2 ? found.startOffset
-      : found.batches.find(({ bytes }) => batch.maxTimestamp(bytes) >= timestamp)?.baseOffset ?? -1
+    const at =
+      timestamp === -1
+        ? found.endOffset
+        : timestamp === -2
+          ? found.startOffset
+          : (found.batches.find(({ bytes }) => batch.maxTimestamp(bytes) >= timestamp)?.baseOffset ?? -1)
     return { ...base, status: okStatus, offset: at }
   }
 
@@ -222,8 +272,12 @@ export class FakeCluster {
         const partitions = request.partitions.map((wanted) => this.#produce(broker, wanted))
         if (!broker.isMute) incoming.send({ partitions })
       },
-      end: () => { incoming.end() },
-      close: () => { /* nothing is kept */ }
+      end: () => {
+        incoming.end()
+      },
+      close: () => {
+        /* nothing is kept */
+      }
     })
   }
 
@@ -234,7 +288,9 @@ export class FakeCluster {
     if (status !== undefined) return { ...base, status }
     const appended = this.topics.get(topic)![partition]!.append(bytes!)
     if (typeof appended === 'string') return { ...base, status: statusOf(appended) }
-    this.#time.soon(() => { for (const one of this.brokers) for (const fetcher of one.fetchers) fetcher.pump() })
+    this.#time.soon(() => {
+      for (const one of this.brokers) for (const fetcher of one.fetchers) fetcher.pump()
+    })
     return { ...base, status: okStatus, baseOffset: appended }
   }
 }
@@ -264,12 +320,18 @@ export class FakeFetchStream {
         if (typeof message.creditBytes === 'number') this.creditBytes += message.creditBytes
         this.pump()
       },
-      end: () => { incoming.end() },
-      close: () => { broker.fetchers.delete(this) }
+      end: () => {
+        incoming.end()
+      },
+      close: () => {
+        broker.fetchers.delete(this)
+      }
     })
   }
 
-  get subscriptions(): number { return this.#subscriptions.size }
+  get subscriptions(): number {
+    return this.#subscriptions.size
+  }
 
   pump(): void {
     for (const [id, wanted] of [...this.#subscriptions]) this.#push(id, wanted)
@@ -278,14 +340,16 @@ export class FakeFetchStream {
   #push(subscription: number, wanted: FetchPartition & { at: number }): void {
     const { topic, partition } = wanted
     const found = this.#cluster.topics.get(topic)?.[partition]
-    const refused = this.#cluster.refusal(this.#broker.id, topic, partition, wanted.leaderEpoch ?? -1)
-      ?? (wanted.at < found!.startOffset || wanted.at > found!.endOffset ? statusOf('OFFSET_OUT_OF_RANGE') : undefined)
+    const refused =
+      this.#cluster.refusal(this.#broker.id, topic, partition, wanted.leaderEpoch ?? -1) ??
+      (wanted.at < found!.startOffset || wanted.at > found!.endOffset ? statusOf('OFFSET_OUT_OF_RANGE') : undefined)
     const highWatermark = found?.endOffset ?? -1
     const base = { topic, partition, subscription, highWatermark, logStartOffset: 0, records: [] }
     if (refused !== undefined) {
       this.#subscriptions.delete(subscription)
-      this.#incoming.send({ partitions: [
-        { ...base, status: refused, batches: new Uint8Array(0), nextOffset: wanted.at }] })
+      this.#incoming.send({
+        partitions: [{ ...base, status: refused, batches: new Uint8Array(0), nextOffset: wanted.at }]
+      })
       return
     }
     for (const { bytes, lastOffset } of found!.batches) {
@@ -301,12 +365,33 @@ export class FakeFetchStream {
 /** Adds a controller to the cluster, and returns its address. It serves no metadata, but knows the brokers. */
 export function addController(cluster: FakeCluster): string {
   const address = 'controller-1:7101'
-  cluster.listen('controller-1', address, [unary(methods.admin.describeCluster, () => Promise.resolve({
-    clusterId: 'fake', metadataOffset: cluster.metadataOffset, controllerId: 1, controllerEpoch: 1, controllers: [],
-    brokers: cluster.brokers.map(({ id, address: brokerAddress }) => ({
-      id, address: brokerAddress, rack: '', brokerEpoch: 1, state: 'active', leads: 0, replicas: 0, metadataOffset: 1,
-      httpAddress: '', kafkaAddress: '', full: false, failedReplicas: 0, damaged: [] })),
-    health: null }))])
+  cluster.listen('controller-1', address, [
+    unary(methods.admin.describeCluster, () =>
+      Promise.resolve({
+        clusterId: 'fake',
+        metadataOffset: cluster.metadataOffset,
+        controllerId: 1,
+        controllerEpoch: 1,
+        controllers: [],
+        brokers: cluster.brokers.map(({ id, address: brokerAddress }) => ({
+          id,
+          address: brokerAddress,
+          rack: '',
+          brokerEpoch: 1,
+          state: 'active',
+          leads: 0,
+          replicas: 0,
+          metadataOffset: 1,
+          httpAddress: '',
+          kafkaAddress: '',
+          full: false,
+          failedReplicas: 0,
+          damaged: []
+        })),
+        health: null
+      })
+    )
+  ])
   return address
 }
 

@@ -12,15 +12,17 @@ const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-broker
   'controller-down': [{ voter: { role: 'unknown', lastContactMs: 900 } }],
   'controller-behind': [{ voter: { matchIndex: 8 } }, { voter: { nonVoting: true } }],
   'broker-inactive': [
-    { broker: { state: 'fenced' }, probe: { error: 'timed out' } }, { node: { state: 'disconnected' } },
-    { broker: { state: 'fenced' }, otherNode: { disconnectedBrokers: [2] } }],
+    { broker: { state: 'fenced' }, probe: { error: 'timed out' } },
+    { node: { state: 'disconnected' } },
+    { broker: { state: 'fenced' }, otherNode: { disconnectedBrokers: [2] } }
+  ],
   'broker-unreachable': [{ probe: { error: 'timed out' } }],
   'brokers-disconnected': [{ node: { disconnectedBrokers: [1] }, otherNode: { disconnectedBrokers: [2] } }],
   'metadata-stalled': [{ node: { metadataStalled: true } }],
   'disk-full': [{ broker: { full: true } }],
   'replicas-failed': [{ broker: { failedReplicas: 1 } }],
   'records-corrupt': [{ broker: { damaged: [RANGE] } }],
-  'leaderless': [{ health: { leaderless: 1 } }],
+  leaderless: [{ health: { leaderless: 1 } }],
   'under-min-isr': [{ health: { underMinIsr: 1 } }],
   'under-replicated': [{ health: { underReplicated: 1 } }],
   'partitions-stalled': [{ node: { stalledPartitions: 1 } }],
@@ -54,10 +56,13 @@ describe('assessHealth', () => {
   }
 
   it('reports no-quorum, with the nodes that are unreachable', () => {
-    const { problems } = assessHealth({ probes: [
-      { kind: 'controller', id: 1, address: 'c1:1' },
-      { kind: 'controller', id: 2, address: 'c2:1', error: 'timed out' },
-      { kind: 'broker', id: 1, address: 'b1:1', error: 'ECONNREFUSED' }] })
+    const { problems } = assessHealth({
+      probes: [
+        { kind: 'controller', id: 1, address: 'c1:1' },
+        { kind: 'controller', id: 2, address: 'c2:1', error: 'timed out' },
+        { kind: 'broker', id: 1, address: 'b1:1', error: 'ECONNREFUSED' }
+      ]
+    })
     expect(problems.map(({ code }) => code)).to.deep.equal(['no-quorum', 'controller-down', 'broker-unreachable'])
     expect(problems[0]!.message).to.contain('1 of 2 controllers are reachable, and a quorum needs 2')
   })

@@ -20,7 +20,14 @@ describe('PartitionQueue', () => {
     queue.setProducerId({ producerId: 7, producerEpoch: 0 })
     batches = Array.from({ length: 6 }, () => {
       const batch = new Batch('t', 0, Infinity)
-      const waiter = { resolve: () => { /* nobody waits */ }, reject: () => { /* nobody waits */ } }
+      const waiter = {
+        resolve: () => {
+          /* nobody waits */
+        },
+        reject: () => {
+          /* nobody waits */
+        }
+      }
       for (let count = 0; count < 2; count++) {
         batch.append({ key: null, value: null, headers: [], timestamp: 1 }, 1, 0, waiter)
       }
@@ -42,11 +49,13 @@ describe('PartitionQueue', () => {
     return sent
   }
 
-  const answer = (index: number, refused?: ErrorName) => (
-    queue.answered(batches[index]!, refused === undefined ? undefined : fault(refused, 'told')).kind)
+  const answer = (index: number, refused?: ErrorName) =>
+    queue.answered(batches[index]!, refused === undefined ? undefined : fault(refused, 'told')).kind
 
-  const sequences = () => batches.map(({ producerState }) => (
-    producerState === undefined ? undefined : [producerState.producerId, producerState.baseSequence]))
+  const sequences = () =>
+    batches.map(({ producerState }) =>
+      producerState === undefined ? undefined : [producerState.producerId, producerState.baseSequence]
+    )
 
   it('sends the first batch alone, then as many as may be in flight', () => {
     expect(sendAll()).to.deep.equal([0])
@@ -77,7 +86,11 @@ describe('PartitionQueue', () => {
     expect(sendAll()).to.deep.equal([])
     expect(answer(3, 'OUT_OF_ORDER_SEQUENCE_NUMBER')).to.equal('retry')
     expect(sendAll()).to.deep.equal([1, 2, 3])
-    expect(sequences().slice(1, 4)).to.deep.equal([[7, 2], [7, 4], [7, 6]])
+    expect(sequences().slice(1, 4)).to.deep.equal([
+      [7, 2],
+      [7, 4],
+      [7, 6]
+    ])
   })
 
   it('takes a new producer id after a gap, and writes it into the batches', () => {
@@ -90,10 +103,18 @@ describe('PartitionQueue', () => {
     expect(sendAll()).to.deep.equal([2])
     answer(2)
     expect(sendAll()).to.deep.equal([3, 4, 5])
-    expect(sequences().slice(2)).to.deep.equal([[8, 0], [8, 2], [8, 4], [8, 6]])
+    expect(sequences().slice(2)).to.deep.equal([
+      [8, 0],
+      [8, 2],
+      [8, 4],
+      [8, 6]
+    ])
     const bytes = batches[3]!.encode(NONE)
-    expect([producerId(bytes), baseSequence(bytes), checkBatch(bytes, 0, bytes.length)])
-      .to.deep.equal([8, 2, undefined])
+    expect([producerId(bytes), baseSequence(bytes), checkBatch(bytes, 0, bytes.length)]).to.deep.equal([
+      8,
+      2,
+      undefined
+    ])
   })
 
   it('keeps the sequence number of a batch that may be in the log, and fails it when the leader rejects it', () => {
@@ -118,7 +139,8 @@ describe('PartitionQueue', () => {
   })
 
   it('wraps sequence numbers from 2^31−1 to 0', () => {
-    expect([sequenceAfter(2 ** 31 - 3, 2), sequenceAfter(2 ** 31 - 3, 3), sequenceAfter(2 ** 31 - 1, 2)])
-      .to.deep.equal([2 ** 31 - 1, 0, 1])
+    expect([sequenceAfter(2 ** 31 - 3, 2), sequenceAfter(2 ** 31 - 3, 3), sequenceAfter(2 ** 31 - 1, 2)]).to.deep.equal(
+      [2 ** 31 - 1, 0, 1]
+    )
   })
 })

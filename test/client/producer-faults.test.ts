@@ -12,7 +12,10 @@ import { FakeCluster } from './fake-cluster.ts'
 const ROUNDS = 12
 const STEPS = 100
 const REFUSALS: readonly ErrorName[] = [
-  'NOT_ENOUGH_REPLICAS', 'LEADER_NOT_AVAILABLE', 'REQUEST_TIMED_OUT', 'THROTTLING_QUOTA_EXCEEDED',
+  'NOT_ENOUGH_REPLICAS',
+  'LEADER_NOT_AVAILABLE',
+  'REQUEST_TIMED_OUT',
+  'THROTTLING_QUOTA_EXCEEDED',
   'UNKNOWN_LEADER_EPOCH'
 ]
 
@@ -61,8 +64,7 @@ describe('Producer under faults', () => {
       const time = new FakeTime()
       const cluster = new FakeCluster(time)
       cluster.create('t', 2)
-      const weir = await time.result(openConnection({ bootstrap: cluster.addresses },
-        cluster.clientPorts(round)))
+      const weir = await time.result(openConnection({ bootstrap: cluster.addresses }, cluster.clientPorts(round)))
       const producer = weir.producer({ lingerMs: round % 3 })
       const sent: Promise<unknown>[] = []
       const expected: [string[], string[]] = [[], []]

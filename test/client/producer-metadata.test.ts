@@ -21,8 +21,13 @@ describe('Producer and metadata', () => {
 
   beforeEach(async () => {
     time = new FakeTime()
-    cluster = new FakeCluster(time, () => [unary(methods.admin.describeTopics, ({ names }) => Promise.resolve({
-      topics: cluster.metadata(names).topics.map((topic) => ({ topic, configs: [] })) }))])
+    cluster = new FakeCluster(time, () => [
+      unary(methods.admin.describeTopics, ({ names }) =>
+        Promise.resolve({
+          topics: cluster.metadata(names).topics.map((topic) => ({ topic, configs: [] }))
+        })
+      )
+    ])
     cluster.create(TOPIC, 1)
     weir = await time.result(openConnection({ bootstrap: cluster.addresses }, cluster.clientPorts(7)))
     await time.result(weir.producer().send({ topic: TOPIC, value: 'first' }))
@@ -47,7 +52,13 @@ describe('Producer and metadata', () => {
     const results: string[] = []
     for (const [index, record] of records.entries()) {
       producer.send(record).then(
-        () => { results[index] = 'sent' }, (error: WeirError) => { results[index] = error.name })
+        () => {
+          results[index] = 'sent'
+        },
+        (error: WeirError) => {
+          results[index] = error.name
+        }
+      )
     }
     return results
   }
@@ -74,8 +85,10 @@ describe('Producer and metadata', () => {
   it('sends to a partition that was just added, although the brokers learn of it late', async () => {
     for (const broker of cluster.brokers) broker.stale = cluster.metadata([TOPIC])
     addPartition()
-    const results = sendAll(weir.producer(), [0, 1, 7, 1].map((partition, index) => (
-      { topic: TOPIC, partition, value: String(index) })))
+    const results = sendAll(
+      weir.producer(),
+      [0, 1, 7, 1].map((partition, index) => ({ topic: TOPIC, partition, value: String(index) }))
+    )
     await time.advance(200)
     for (const broker of cluster.brokers) broker.stale = undefined
     await time.advance(1_000)
@@ -88,8 +101,10 @@ describe('Producer and metadata', () => {
     addPartition()
     const producer = weir.producer({ maxBlockMs: 2_000 })
     const early = sendAll(producer, [
-      { topic: TOPIC, partition: 1, value: 'a' }, { topic: TOPIC, partition: 0, value: 'b' },
-      { topic: TOPIC, value: 'c' }])
+      { topic: TOPIC, partition: 1, value: 'a' },
+      { topic: TOPIC, partition: 0, value: 'b' },
+      { topic: TOPIC, value: 'c' }
+    ])
     await time.advance(1_500)
     const late = sendAll(producer, [{ topic: TOPIC, partition: 1, value: 'd' }])
     await time.advance(1_000)
@@ -131,7 +146,10 @@ describe('Producer and metadata', () => {
 
   it('settles more than maxBufferedBytes of sends to a missing topic, and flushes', async () => {
     const producer = weir.producer({ maxBufferedBytes: 4_096 })
-    const results = sendAll(producer, Array.from({ length: 10 }, () => ({ topic: 'missing', value: KILOBYTE })))
+    const results = sendAll(
+      producer,
+      Array.from({ length: 10 }, () => ({ topic: 'missing', value: KILOBYTE }))
+    )
     await time.result(producer.flush(), 70_000)
     expect(results).to.deep.equal(new Array(10).fill('UNKNOWN_TOPIC_OR_PARTITION'))
     expect(producer.stats).to.include({ failed: 10, bufferedBytes: 0 })
@@ -140,14 +158,20 @@ describe('Producer and metadata', () => {
   it('gives the memory of rejected records to the sends that wait for it', async () => {
     cluster.create('other', 1)
     const producer = weir.producer({ maxBufferedBytes: 4_096 })
-    const results = sendAll(producer, [9, 9, 9, 0].map((partition) => ({ topic: 'other', partition, value: KILOBYTE })))
+    const results = sendAll(
+      producer,
+      [9, 9, 9, 0].map((partition) => ({ topic: 'other', partition, value: KILOBYTE }))
+    )
     await time.advance(1_000)
     expect(results.at(3)).to.equal('sent')
   })
 
   it('rejects the sends that linger or wait for memory when it is discarded', async () => {
     const producer = weir.producer({ maxBufferedBytes: 4_096 }) as WeirProducer
-    const results = sendAll(producer, Array.from({ length: 10 }, () => ({ topic: TOPIC, value: KILOBYTE })))
+    const results = sendAll(
+      producer,
+      Array.from({ length: 10 }, () => ({ topic: TOPIC, value: KILOBYTE }))
+    )
     producer.discard(weirError('TRANSACTION_ABORTABLE', 'aborted'))
     await time.advance(1)
     expect(results).to.deep.equal(new Array(10).fill('TRANSACTION_ABORTABLE'))
@@ -158,11 +182,14 @@ describe('Producer and metadata', () => {
     const producer = weir.producer({
       partitioner: ({ value }) => {
         if (value === 'throws') throw cause
-        return value === 'async' ? Promise.reject(cause) as never : 0
+        return value === 'async' ? (Promise.reject(cause) as never) : 0
       }
     })
-    const [thrown, promised, sent] = await time.result(Promise.all(['throws', 'async', 'x'].map((value) => (
-      producer.send({ topic: TOPIC, value }).catch((error: unknown) => error)))))
+    const [thrown, promised, sent] = await time.result(
+      Promise.all(
+        ['throws', 'async', 'x'].map((value) => producer.send({ topic: TOPIC, value }).catch((error: unknown) => error))
+      )
+    )
     expect(thrown).to.include({ name: 'INVALID_REQUEST', cause })
     expect((promised as WeirError).message).to.contain('returned a promise')
     expect(sent).to.include({ offset: 1 })

@@ -22,8 +22,7 @@ describe('Producer', () => {
     time = new FakeTime()
     cluster = new FakeCluster(time)
     cluster.create(TOPIC, 3)
-    weir = await time.result(openConnection({ bootstrap: cluster.addresses },
-      cluster.clientPorts(7)))
+    weir = await time.result(openConnection({ bootstrap: cluster.addresses }, cluster.clientPorts(7)))
   })
 
   afterEach(async () => {
@@ -34,11 +33,13 @@ describe('Producer', () => {
   })
 
   const partition = (index = 0) => cluster.topics.get(TOPIC)![index]!
-  const numbered = (from: number, to: number) => (
-    Array.from({ length: to - from }, (_, index) => String(from + index)))
+  const numbered = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => String(from + index))
 
   function sendAll(
-    producer: Producer, values: readonly string[], to: Partial<OutgoingRecord> = {}): Promise<Delivery>[] {
+    producer: Producer,
+    values: readonly string[],
+    to: Partial<OutgoingRecord> = {}
+  ): Promise<Delivery>[] {
     return values.map((value) => producer.send({ topic: TOPIC, partition: 0, value, ...to }))
   }
 
@@ -47,14 +48,22 @@ describe('Producer', () => {
     const sent: Promise<Delivery>[] = []
     for (const value of values) {
       sent.push(producer.send({ topic: TOPIC, partition: 0, value }))
-      sent.at(-1)!.catch(() => { /* looked at later */ })
+      sent.at(-1)!.catch(() => {
+        /* looked at later */
+      })
       await time.advance(1)
     }
     return sent
   }
 
   async function failure(promise: Promise<unknown>): Promise<WeirError> {
-    const outcome = await time.result(promise.then(() => undefined, (error: unknown) => error), 200_000)
+    const outcome = await time.result(
+      promise.then(
+        () => undefined,
+        (error: unknown) => error
+      ),
+      200_000
+    )
     expect(outcome, 'an error').to.be.instanceOf(Error)
     return outcome as WeirError
   }
@@ -107,7 +116,8 @@ describe('Producer', () => {
     const keyed = await time.result(producer.send({ topic: TOPIC, key: 'abc', value: '' }))
     expect(keyed.partition).to.equal(479470107 % 3)
     const sticky = await time.result(
-      Promise.all(numbered(0, 20).map((value) => producer.send({ topic: TOPIC, value }))))
+      Promise.all(numbered(0, 20).map((value) => producer.send({ topic: TOPIC, value })))
+    )
     expect(new Set(sticky.map((delivery) => delivery.partition)).size).to.equal(1)
   })
 
@@ -217,16 +227,22 @@ describe('Producer', () => {
   })
 
   it('sends a group in one batch, or in parts when that is too large, and tells of each record', async () => {
-    const producer = await warm() as WeirProducer
+    const producer = (await warm()) as WeirProducer
     const offsets: (number | string)[] = []
     const send = (sizes: readonly number[], more = { partition: 0 }) => {
       const records = new BatchBuilder()
       for (const size of sizes) records.append({ key: null, value: Buffer.alloc(size), headers: [], timestamp: 1 })
-      producer.sendGroup({ topic: TOPIC, ...more }, { records, settled: (first, count, result) => {
-        for (let index = first; index < first + count; index++) {
-          offsets[index] = result instanceof Error ? result.name : result.offset + index - first
+      producer.sendGroup(
+        { topic: TOPIC, ...more },
+        {
+          records,
+          settled: (first, count, result) => {
+            for (let index = first; index < first + count; index++) {
+              offsets[index] = result instanceof Error ? result.name : result.offset + index - first
+            }
+          }
         }
-      } })
+      )
     }
     const requests = cluster.broker(1).produced.length
     send([1, 2, 3], { partition: 0 })
@@ -266,8 +282,12 @@ describe('Producer', () => {
       // It has learned how much a batch may hold.
       const requests = cluster.broker(1).produced.length
       await time.result(Promise.all(sendAll(producer, kept)))
-      expect(cluster.broker(1).produced.slice(requests).every(({ partitions }) => (
-        partitions.every(({ batch }) => batch!.length <= 1_000)))).to.equal(true)
+      expect(
+        cluster
+          .broker(1)
+          .produced.slice(requests)
+          .every(({ partitions }) => partitions.every(({ batch }) => batch!.length <= 1_000))
+      ).to.equal(true)
       cluster.broker(1).maxMessageBytes = Infinity
       await time.result(producer.close())
     }
@@ -312,7 +332,10 @@ describe('Producer', () => {
     const producer = await warm({ maxBufferedBytes: 4_096, maxBlockMs: 1_000, deliveryTimeoutMs: 5_000 })
     cluster.broker(1).isMute = true
     const sent = sendAll(producer, numbered(0, 12), { headers: { filler: 'x'.repeat(500) } })
-    for (const one of sent) one.catch(() => { /* looked at later */ })
+    for (const one of sent)
+      one.catch(() => {
+        /* looked at later */
+      })
     await time.advance(500)
     const { bufferedBytes } = producer.stats
     expect(bufferedBytes).to.be.within(1, 4_096)

@@ -7,8 +7,21 @@ import { failureOf } from '../support/failures.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 
 async function advertise(grpc: string, kafka: string, localHost: string | undefined, controller = 'c1:7101') {
-  const result = await advertisedAddresses({ grpc, http: '', kafka: new Map([['A', kafka], ['B', 'lb:443']]) }, {
-    controllers: [controller], logger: new FakeLogger(), findLocalHost: () => Promise.resolve(localHost) })
+  const result = await advertisedAddresses(
+    {
+      grpc,
+      http: '',
+      kafka: new Map([
+        ['A', kafka],
+        ['B', 'lb:443']
+      ])
+    },
+    {
+      controllers: [controller],
+      logger: new FakeLogger(),
+      findLocalHost: () => Promise.resolve(localHost)
+    }
+  )
   expect([result.http, result.kafka.get('B')]).to.deep.equal(['', 'lb:443'])
   return [result.grpc, result.kafka.get('A')]
 }
@@ -31,7 +44,9 @@ describe('advertised addresses', () => {
 
   it('fall back to loopback only when the controllers are there too', async () => {
     expect(await advertise('0.0.0.0:1', 'k:2', undefined, 'localhost:7101')).to.deep.equal(['127.0.0.1:1', 'k:2'])
-    expect(await failureOf(advertise('0.0.0.0:1', 'k:2', undefined)))
-      .to.include({ name: 'INVALID_CONFIG', hint: 'set advertised to a host:port that others can reach' })
+    expect(await failureOf(advertise('0.0.0.0:1', 'k:2', undefined))).to.include({
+      name: 'INVALID_CONFIG',
+      hint: 'set advertised to a host:port that others can reach'
+    })
   })
 })

@@ -35,7 +35,10 @@ class Controller {
       unary(methods.brokerLink.register, () => {
         this.registrations++
         return Promise.resolve({
-          status: statusOf(this.refusal), brokerEpoch: this.id * 10 + this.registrations, clusterId: 'c' })
+          status: statusOf(this.refusal),
+          brokerEpoch: this.id * 10 + this.registrations,
+          clusterId: 'c'
+        })
       }),
       stream(methods.brokerLink.watch, (incoming) => {
         this.#stream = incoming
@@ -46,13 +49,25 @@ class Controller {
           },
           close: () => {}
         })
-      })])
+      })
+    ])
   }
 
   send(answer: Partial<WatchResponse>): void {
     this.#stream!.send({
-      controllerEpoch: this.id, controllerId: this.id, status: okStatus, fromOffset: -1, toOffset: -1, image: false,
-      records: [], fenced: false, shouldShutdown: false, hasMore: false, recordsBefore: 0, ...answer })
+      controllerEpoch: this.id,
+      controllerId: this.id,
+      status: okStatus,
+      fromOffset: -1,
+      toOffset: -1,
+      image: false,
+      records: [],
+      fenced: false,
+      shouldShutdown: false,
+      hasMore: false,
+      recordsBefore: 0,
+      ...answer
+    })
   }
 }
 
@@ -68,16 +83,38 @@ async function bench(addressOf = (id: number) => `c${id}`) {
   const busy = { ms: 0 }
   const lifecycle = new BrokerLifecycle({
     clock: { monotonicMs: () => time.monotonicMs() + busy.ms, wallMs: () => time.wallMs() },
-    timers: time, logger, heartbeatMs: HEARTBEAT_MS, metadata: new MetadataLoader(logger, time),
+    timers: time,
+    logger,
+    heartbeatMs: HEARTBEAT_MS,
+    metadata: new MetadataLoader(logger, time),
     link: new ControllerLink({
-      clock: time, timers: time, network: network.node('b7'), logger,
-      controllers: () => controllers.map(({ id }) => ({ id, address: addressOf(id) })) }),
+      clock: time,
+      timers: time,
+      network: network.node('b7'),
+      logger,
+      controllers: () => controllers.map(({ id }) => ({ id, address: addressOf(id) }))
+    }),
     stored: { hasReplicas: false, topicIds: [] },
     registration: () => ({
-      clusterId: 'c', brokerId: 7, incarnationId: 'i', address: 'b7', httpAddress: '', kafkaAddress: '', rack: '',
-      previousBrokerEpoch: -1, directoryId: 'd' }),
-    storage: () => ({ full: false, replicasMax: 100, failedReplicas: 0, damaged: [] }), disconnectedPeers: () => [],
-    onState: (state) => { states.push(state) }, onRefused: (reason) => { refusals.push(reason) } })
+      clusterId: 'c',
+      brokerId: 7,
+      incarnationId: 'i',
+      address: 'b7',
+      httpAddress: '',
+      kafkaAddress: '',
+      rack: '',
+      previousBrokerEpoch: -1,
+      directoryId: 'd'
+    }),
+    storage: () => ({ full: false, replicasMax: 100, failedReplicas: 0, damaged: [] }),
+    disconnectedPeers: () => [],
+    onState: (state) => {
+      states.push(state)
+    },
+    onRefused: (reason) => {
+      refusals.push(reason)
+    }
+  })
   lifecycle.start()
   return { busy, logger, time, network, lifecycle, states, refusals, first: controllers[0], second: controllers[1] }
 }
@@ -140,8 +177,10 @@ describe('broker lifecycle', () => {
 
   it('logs each controller address that it cannot reach at once, and again every 30 s', async () => {
     const { lifecycle, logger, time } = await bench((id) => `mistyped${id}`)
-    const logged = () => logger.lines.filter(({ text }) => text.startsWith('cannot reach controller'))
-      .map(({ fields }) => fields['address'])
+    const logged = () =>
+      logger.lines
+        .filter(({ text }) => text.startsWith('cannot reach controller'))
+        .map(({ fields }) => fields['address'])
     await time.advance(1_000)
     expect(logged()).to.deep.equal(['mistyped1', 'mistyped2'])
     await time.advance(40_000)
@@ -151,8 +190,12 @@ describe('broker lifecycle', () => {
 
   it('follows the hint of a standby to the active controller', async () => {
     const { first, lifecycle, second, time } = await bench()
-    first.answer = { status: statusOf({
-      ...fault('NOT_CONTROLLER', 'standby'), leader: { id: 2, address: 'c2', leaderEpoch: 2 } }) }
+    first.answer = {
+      status: statusOf({
+        ...fault('NOT_CONTROLLER', 'standby'),
+        leader: { id: 2, address: 'c2', leaderEpoch: 2 }
+      })
+    }
     await time.advance(10)
     expect([first.heartbeats.length, second.heartbeats.length, lifecycle.state]).to.deep.equal([1, 1, 'active'])
     lifecycle.close()

@@ -13,9 +13,16 @@ function setUp(heartbeatMs = 100) {
   const peers = { withoutController: false }
   const changes: boolean[] = []
   const readiness = new BrokerReadiness({
-    clock: time, timers: time, logger: new FakeLogger(), heartbeatMs, lifecycle,
-    arePeersWithoutController: () => peers.withoutController })
-  readiness.start((ready) => { changes.push(ready) })
+    clock: time,
+    timers: time,
+    logger: new FakeLogger(),
+    heartbeatMs,
+    lifecycle,
+    arePeersWithoutController: () => peers.withoutController
+  })
+  readiness.start((ready) => {
+    changes.push(ready)
+  })
   return { changes, lifecycle, peers, readiness, time }
 }
 

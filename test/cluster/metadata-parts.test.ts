@@ -29,15 +29,36 @@ describe('metadata in parts', () => {
     const responses: WatchResponse[] = []
     const stream = bench.network.node('new').dial(bench.activeNode!.address).open(methods.brokerLink.watch)
     stream.handle({
-      message: (response) => { responses.push(response) }, end: () => { stream.end() }, close: () => {} })
+      message: (response) => {
+        responses.push(response)
+      },
+      end: () => {
+        stream.end()
+      },
+      close: () => {}
+    })
     stream.send({
-      brokerId: 1, brokerEpoch, metadataOffset: -1, wantShutdown: false, wantFence: false, unreachable: [], full: false,
-      replicasMax: 0, failedReplicas: 0, damaged: [], disconnected: [], acceptsParts: true, missesResponses: false })
+      brokerId: 1,
+      brokerEpoch,
+      metadataOffset: -1,
+      wantShutdown: false,
+      wantFence: false,
+      unreachable: [],
+      full: false,
+      replicasMax: 0,
+      failedReplicas: 0,
+      damaged: [],
+      disconnected: [],
+      acceptsParts: true,
+      missesResponses: false
+    })
     return responses
   }
 
   async function load(
-    responses: readonly WatchResponse[], loader = new MetadataLoader(new FakeLogger(), new FakeTime())) {
+    responses: readonly WatchResponse[],
+    loader = new MetadataLoader(new FakeLogger(), new FakeTime())
+  ) {
     const isAccepted = responses.every((response) => loader.accept(response))
     await loader.idle()
     return { isAccepted, loader }
@@ -51,8 +72,11 @@ describe('metadata in parts', () => {
     deltas = watch(old.epoch)
     await bench.time.advance(100)
     for (const name of ['a', 'b']) {
-      await bench.call(methods.admin.createTopics, { validateOnly: false, requestId: '', topics: [
-        { name, partitions: 10_000, replicationFactor: 1, configs: [], assignment: [] }] })
+      await bench.call(methods.admin.createTopics, {
+        validateOnly: false,
+        requestId: '',
+        topics: [{ name, partitions: 10_000, replicationFactor: 1, configs: [], assignment: [] }]
+      })
     }
     image = watch(old.epoch)
     await bench.time.advance(100)

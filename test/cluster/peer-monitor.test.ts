@@ -21,12 +21,24 @@ function twoBrokers() {
     const changes: number[][] = []
     const [logger, metrics] = [new FakeLogger(), new FakeMetrics()]
     const monitor: PeerMonitor = new PeerMonitor({
-      brokerId, timers: time, network: node, logger, metrics,
+      brokerId,
+      timers: time,
+      network: node,
+      logger,
+      metrics,
       isWithoutController: () => withoutController.has(brokerId),
-      image: () => cluster.image, onChange: () => { changes.push([...monitor.disconnected]) } })
+      image: () => cluster.image,
+      onChange: () => {
+        changes.push([...monitor.disconnected])
+      }
+    })
     return {
-      monitor, changes, logger, metrics,
-      listen: (handlers = [monitor.handler]) => node.listen(`h${brokerId}:1`, handlers) }
+      monitor,
+      changes,
+      logger,
+      metrics,
+      listen: (handlers = [monitor.handler]) => node.listen(`h${brokerId}:1`, handlers)
+    }
   }
   return { time, network, cluster, withoutController, first: broker(1), second: broker(2) }
 }
@@ -51,7 +63,10 @@ describe('peer monitor', () => {
     expect([first.changes, second.changes]).to.deep.equal([[[2]], [[1]]])
     network.heal('h1:1', 'h2:1')
     await time.advance(600)
-    expect([first.changes, second.changes]).to.deep.equal([[[2], []], [[1], []]])
+    expect([first.changes, second.changes]).to.deep.equal([
+      [[2], []],
+      [[1], []]
+    ])
   })
 
   it('logs a cut, and counts the disconnected brokers while it lasts', async () => {
@@ -104,7 +119,12 @@ describe('peer monitor', () => {
     const { first, network, time } = await connectedBrokers()
     const pings = network.node('h3:1').dial('h1:1').open(methods.replica.ping)
     let isClosed = false
-    pings.handle({ message: noop, close: () => { isClosed = true } })
+    pings.handle({
+      message: noop,
+      close: () => {
+        isClosed = true
+      }
+    })
     pings.send({ brokerId: 3 })
     await time.advance(100)
     expect(isClosed).to.equal(false)

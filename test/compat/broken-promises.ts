@@ -10,20 +10,23 @@ export function brokenPromises(then: readonly string[], now: readonly string[]):
     return holds(facts, today) ? [] : [`${name} has changed: ${facts}, and now ${today}`]
   })
   const parents = new Set([...promised.keys()].flatMap((name) => [name, parentOf(name)]))
-  const demanded = [...found].filter(([name, facts]) => (
-    !promised.has(name) && parents.has(parentOf(name)) && isDemanded(name, facts)))
+  const demanded = [...found].filter(
+    ([name, facts]) => !promised.has(name) && parents.has(parentOf(name)) && isDemanded(name, facts)
+  )
   return [...lost, ...demanded.map(([name]) => `${name} is required, and programs written before do not give it`)]
 }
 
 /** An indented line belongs to the last one that is not. */
 function factsByName(lines: readonly string[]): Map<string, string> {
   let above = ''
-  return new Map(lines.map((line) => {
-    const at = line.indexOf(' = ')
-    const name = line.slice(0, at)
-    if (!name.startsWith(' ')) above = name
-    return [name.startsWith(' ') ? `\`${above}\`: ${name.trim()}` : name, line.slice(at + 3)]
-  }))
+  return new Map(
+    lines.map((line) => {
+      const at = line.indexOf(' = ')
+      const name = line.slice(0, at)
+      if (!name.startsWith(' ')) above = name
+      return [name.startsWith(' ') ? `\`${above}\`: ${name.trim()}` : name, line.slice(at + 3)]
+    })
+  )
 }
 
 /**
@@ -35,7 +38,9 @@ function isDemanded(name: string, facts: string): boolean {
 }
 
 /** Of an option or argument its command, of a setting its kind of node. */
-function parentOf(name: string): string { return name.replace(/ (argument )?\S+$/, '') }
+function parentOf(name: string): string {
+  return name.replace(/ (argument )?\S+$/, '')
+}
 
 /**
  * The same, but for a range that has grown, a unit of a value that had none, an argument that takes several, and an

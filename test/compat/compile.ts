@@ -10,12 +10,27 @@ import { repoPath } from '../support/paths.ts'
 export function packageScratch(): { readonly path: string; remove(): void } {
   // In `dist`, since `.cache` may be a link to a place outside of the package.
   const path = mkdtempSync(repoPath('dist/scratch-'))
-  writeFileSync(join(path, 'tsconfig.json'), JSON.stringify({
-    compilerOptions: {
-      strict: true, target: 'es2023', lib: ['es2023', 'esnext.disposable'], module: 'nodenext', types: ['node'],
-      skipLibCheck: true, rootDir: '.', outDir: 'out'
-    } }))
-  return { path, remove: () => { rmSync(path, { recursive: true, force: true }) } }
+  writeFileSync(
+    join(path, 'tsconfig.json'),
+    JSON.stringify({
+      compilerOptions: {
+        strict: true,
+        target: 'es2023',
+        lib: ['es2023', 'esnext.disposable'],
+        module: 'nodenext',
+        types: ['node'],
+        skipLibCheck: true,
+        rootDir: '.',
+        outDir: 'out'
+      }
+    })
+  )
+  return {
+    path,
+    remove: () => {
+      rmSync(path, { recursive: true, force: true })
+    }
+  }
 }
 
 export interface Complaint {
@@ -27,8 +42,11 @@ export interface Complaint {
 
 /** What the compiler says; compiled files are in `directory`/out. */
 export function compile(directory: string): Complaint[] {
-  const { stdout } = spawnSync(process.execPath, [repoPath('node_modules/typescript/bin/tsc'), '-p', directory,
-    '--pretty', 'false'], { encoding: 'utf8', cwd: directory })
+  const { stdout } = spawnSync(
+    process.execPath,
+    [repoPath('node_modules/typescript/bin/tsc'), '-p', directory, '--pretty', 'false'],
+    { encoding: 'utf8', cwd: directory }
+  )
   const complaints: { file: string; line: number; message: string }[] = []
   for (const text of stdout.split('\n').filter((line) => line !== '')) {
     const [, file, line, message] = /^(.+)\((\d+),\d+\): error (.*)$/.exec(text) ?? []

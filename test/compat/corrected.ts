@@ -8,12 +8,16 @@ export interface Correction {
 }
 
 const CORRECTIONS: readonly Correction[] = [
-  { was: 'broker group.connection.loss.grace.ms = int; in ms; default "200"; range 0 to 60000',
+  {
+    was: 'broker group.connection.loss.grace.ms = int; in ms; default "200"; range 0 to 60000',
     is: 'broker group.connection.loss.grace.ms = int; in ms; default "-1"; range -1 to 60000',
-    reason: 'The default evicted live Kafka clients, which then processed records again or made no progress.' },
-  { was: 'broker setting group.connection.loss.grace.ms = int in ms, default "200"',
+    reason: 'The default evicted live Kafka clients, which then processed records again or made no progress.'
+  },
+  {
+    was: 'broker setting group.connection.loss.grace.ms = int in ms, default "200"',
     is: 'broker setting group.connection.loss.grace.ms = int in ms, default "-1"',
-    reason: 'The same default, as a running broker reports it.' }
+    reason: 'The same default, as a running broker reports it.'
+  }
 ]
 
 /** The lines of a sample as today's build must have them. */

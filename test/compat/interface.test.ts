@@ -24,7 +24,11 @@ const today = new Release(repoRoot)
 const versions = readdirSync(repoPath(SAMPLES))
 
 function linesOf(version: string, name: string): readonly string[] {
-  return corrected(readFileSync(repoPath(SAMPLES, version, 'interface', `${name}.txt`), 'utf8').trimEnd().split('\n'))
+  return corrected(
+    readFileSync(repoPath(SAMPLES, version, 'interface', `${name}.txt`), 'utf8')
+      .trimEnd()
+      .split('\n')
+  )
 }
 
 /** Drops the line of `command`, and the indented ones that belong to it. */
@@ -81,7 +85,9 @@ describe('interfaces of earlier releases', function () {
         const program = join(sample, 'programs', 'grpc.js')
         if (!existsSync(program)) this.skip()
         const { stdout, stderr } = spawnSync(process.execPath, [program, running.document.brokers[0]!.grpc], {
-          encoding: 'utf8', timeout: PROCESS_TIMEOUT_MS })
+          encoding: 'utf8',
+          timeout: PROCESS_TIMEOUT_MS
+        })
         expect([stderr, stdout]).to.deep.equal(['', 'done\n'])
       })
     }

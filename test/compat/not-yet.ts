@@ -11,7 +11,8 @@ export interface NotYet {
 export const NOT_YET: Readonly<Record<string, NotYet>> = {
   v1: {
     command: 'weir consume flights --group readers',
-    statement: "  assert.throws(() => weir.consumer({ topics: ['flights'], group: 'readers' }), "
-      + "{ name: 'UNSUPPORTED_VERSION' })\n"
+    statement:
+      "  assert.throws(() => weir.consumer({ topics: ['flights'], group: 'readers' }), " +
+      "{ name: 'UNSUPPORTED_VERSION' })\n"
   }
 }

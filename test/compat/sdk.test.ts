@@ -17,8 +17,12 @@ describe('SDK programs of earlier releases', () => {
   for (const version of readdirSync(repoPath(SAMPLES))) {
     const sample = repoPath(SAMPLES, version)
     let scratch: ReturnType<typeof packageScratch>
-    beforeEach(() => { scratch = packageScratch() })
-    afterEach(() => { scratch.remove() })
+    beforeEach(() => {
+      scratch = packageScratch()
+    })
+    afterEach(() => {
+      scratch.remove()
+    })
 
     it(`finds every type and function of ${version}`, () => {
       const sentenceOf = typeChecks(join(sample, 'types'), scratch.path)
@@ -29,9 +33,12 @@ describe('SDK programs of earlier releases', () => {
       const types = join(scratch.path, 'types')
       cpSync(join(sample, 'types'), types, { recursive: true })
       for (const file of readdirSync(join(types, 'client')).map((name) => join(types, 'client', name))) {
-        writeFileSync(file, readFileSync(file, 'utf8')
-          .replace('readonly lingerMs?: number;', '$& readonly lingerBytes?: number;')
-          .replace('deleteTopic(name: string)', 'deleteTopic(name: string | RegExp)'))
+        writeFileSync(
+          file,
+          readFileSync(file, 'utf8')
+            .replace('readonly lingerMs?: number;', '$& readonly lingerBytes?: number;')
+            .replace('deleteTopic(name: string)', 'deleteTopic(name: string | RegExp)')
+        )
       }
       const sentenceOf = typeChecks(types, scratch.path)
       const sentences = compile(scratch.path).map(sentenceOf).join('\n')
@@ -44,7 +51,9 @@ describe('SDK programs of earlier releases', () => {
       writeFileSync(join(scratch.path, 'sdk.ts'), program.replace(NOT_YET[version]?.statement ?? '', ''))
       expect(compile(scratch.path)).to.deep.equal([])
       const { status, stderr } = spawnSync(process.execPath, [join(scratch.path, 'out', 'sdk.js')], {
-        encoding: 'utf8', timeout: PROCESS_TIMEOUT_MS })
+        encoding: 'utf8',
+        timeout: PROCESS_TIMEOUT_MS
+      })
       expect(stderr).to.equal('')
       expect(status).to.equal(0)
     })

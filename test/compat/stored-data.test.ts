@@ -20,8 +20,11 @@ import { aclLines, leaderAddress, storedBatches, storedLines, type StoredBatch }
 const SAMPLES = 'test/fixtures/compat'
 /** Samples are old: by default their producers, offsets and transactional ids would expire during the test. */
 const KEEP_EVERYTHING = {
-  'producer.id.expiration.ms': String(Number.MAX_SAFE_INTEGER), 'offsets.retention.minutes': String(2 ** 31 - 1),
-  'transactional.id.expiration.ms': String(2 ** 31 - 1), 'log.cleaner.backoff.ms': '86400000' }
+  'producer.id.expiration.ms': String(Number.MAX_SAFE_INTEGER),
+  'offsets.retention.minutes': String(2 ** 31 - 1),
+  'transactional.id.expiration.ms': String(2 ** 31 - 1),
+  'log.cleaner.backoff.ms': '86400000'
+}
 const WITH_ACLS = { 'super.users': 'User:admin' }
 const TIMEOUT_MS = 10_000
 
@@ -33,7 +36,9 @@ describe('data stored by earlier releases', () => {
       let cluster: LocalCluster
       let weir: Weir
       let problems: readonly string[]
-      const stored = readFileSync(repoPath(SAMPLES, version, 'data.txt'), 'utf8').trimEnd().split('\n')
+      const stored = readFileSync(repoPath(SAMPLES, version, 'data.txt'), 'utf8')
+        .trimEnd()
+        .split('\n')
       const isAcl = (line: string) => line.startsWith('acl ')
 
       before(async () => {
@@ -41,7 +46,12 @@ describe('data stored by earlier releases', () => {
         execFileSync('tar', ['-xzf', repoPath(SAMPLES, version, 'data.tar.gz'), '-C', data])
         problems = partitionDirs(data).flatMap((dir) => verifyPartition(dir).problems)
         cluster = await LocalCluster.start({
-          controllers: 3, brokers: 3, data, port: 'free', brokerConfig: KEEP_EVERYTHING })
+          controllers: 3,
+          brokers: 3,
+          data,
+          port: 'free',
+          brokerConfig: KEEP_EVERYTHING
+        })
         weir = await connect({ bootstrap: cluster.bootstrap })
       })
       after(async () => {
@@ -50,28 +60,40 @@ describe('data stored by earlier releases', () => {
         await cluster?.close()
       })
 
-      it('is whole for `weir log verify`', () => { expect(problems).to.deep.equal([]) })
+      it('is whole for `weir log verify`', () => {
+        expect(problems).to.deep.equal([])
+      })
 
       it('gives back every record, batch, producer, place and configuration', async () => {
         const then = stored.filter((line) => !isAcl(line))
         const now = await storedLines(weir)
-        expect(then.filter((line) => !now.includes(line)), 'lost or changed').to.deep.equal([])
-        expect(now.filter((line) => !then.includes(line)), 'was not there').to.deep.equal([])
+        expect(
+          then.filter((line) => !now.includes(line)),
+          'lost or changed'
+        ).to.deep.equal([])
+        expect(
+          now.filter((line) => !then.includes(line)),
+          'was not there'
+        ).to.deep.equal([])
         expect(now.length, 'nothing is there twice').to.equal(then.length)
       })
 
       it('brings every replica in sync again, the one that was killed too', async () => {
         const deadlineMs = performance.now() + TIMEOUT_MS
         while ((await weir.admin.listPartitions([], true)).length > 0 && performance.now() < deadlineMs) {
-          await new Promise((resolve) => { setTimeout(resolve, 20) })
+          await new Promise((resolve) => {
+            setTimeout(resolve, 20)
+          })
         }
         expect(await weir.admin.listPartitions([], true)).to.deep.equal([])
       })
 
-      if (version === 'v2') it('shows a Kafka client the commits in a log that lost an abort marker', async () => {
-        expect(await readWithKafkajs(cluster.kafkaBootstrap, weir, 'ledger'))
-          .to.deep.equal(Array.from({ length: 11 }, (_unset, index) => `k${index}=committed`))
-      })
+      if (version === 'v2')
+        it('shows a Kafka client the commits in a log that lost an abort marker', async () => {
+          expect(await readWithKafkajs(cluster.kafkaBootstrap, weir, 'ledger')).to.deep.equal(
+            Array.from({ length: 11 }, (_unset, index) => `k${index}=committed`)
+          )
+        })
 
       it('knows what an idempotent producer sent last, and takes what follows', async () => {
         const before = await storedBatches(weir, 'rich', 0)
@@ -80,8 +102,9 @@ describe('data stored by earlier releases', () => {
         const end = last.offset + last.records
         const next = { ...last, sequence: last.sequence + last.records }
         expect(await produced(weir, last), 'sent again').to.deep.equal({ code: 0, offset: last.offset })
-        expect((await produced(weir, { ...next, sequence: next.sequence + 1 })).code, 'one left out')
-          .to.equal(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
+        expect((await produced(weir, { ...next, sequence: next.sequence + 1 })).code, 'one left out').to.equal(
+          ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
+        )
         expect(await produced(weir, next), 'the next one').to.deep.equal({ code: 0, offset: end })
         const after = await storedBatches(weir, 'rich', 0)
         expect(after.slice(0, -1), 'what was there stays').to.deep.equal(before)
@@ -104,8 +127,15 @@ describe('data stored by earlier releases', () => {
       it('has its ACLs when it is restarted with security', async () => {
         await weir.close()
         await cluster.close()
-        cluster = await LocalCluster.start({ controllers: 3, brokers: 3, data: cluster.data, port: 'free', secure: true,
-          brokerConfig: WITH_ACLS, controllerConfig: WITH_ACLS })
+        cluster = await LocalCluster.start({
+          controllers: 3,
+          brokers: 3,
+          data: cluster.data,
+          port: 'free',
+          secure: true,
+          brokerConfig: WITH_ACLS,
+          controllerConfig: WITH_ACLS
+        })
         weir = await connect(readClientFile(cluster.clientFile!))
         expect(await aclLines(weir)).to.deep.equal(stored.filter(isAcl))
       })
@@ -116,13 +146,27 @@ describe('data stored by earlier releases', () => {
 /** Sends a batch as the producer of `like` would, with that sequence, to rich:0. */
 async function produced(weir: Weir, like: StoredBatch): Promise<{ readonly code: number; readonly offset: number }> {
   const record = { key: null, value: new Uint8Array([1]), headers: [], timestamp: 1 }
-  const batch = buildBatch(Array.from({ length: like.records }, () => record), {
-    producerId: like.producerId, producerEpoch: like.producerEpoch, baseSequence: like.sequence })
+  const batch = buildBatch(
+    Array.from({ length: like.records }, () => record),
+    {
+      producerId: like.producerId,
+      producerEpoch: like.producerEpoch,
+      baseSequence: like.sequence
+    }
+  )
   const peer = grpcNetwork().dial(await leaderAddress(weir, 'rich', 0))
   try {
-    const { partitions: [result] } = await peer.call(methods.data.produce, {
-      acks: -1, timeoutMs: TIMEOUT_MS, partitions: [{ topic: 'rich', partition: 0, leaderEpoch: -1, batch }]
-    }, TIMEOUT_MS)
+    const {
+      partitions: [result]
+    } = await peer.call(
+      methods.data.produce,
+      {
+        acks: -1,
+        timeoutMs: TIMEOUT_MS,
+        partitions: [{ topic: 'rich', partition: 0, leaderEpoch: -1, batch }]
+      },
+      TIMEOUT_MS
+    )
     return { code: result!.status?.code ?? 0, offset: result!.baseOffset }
   } finally {
     peer.close()

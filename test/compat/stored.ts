@@ -4,7 +4,14 @@ import type { Weir } from '../../src/client/types.ts'
 import { lineOfRecord } from '../../src/cli/records/record-json.ts'
 import { systemClock } from '../../src/os/system.ts'
 import {
-  baseOffset, baseSequence, batchBytes, codecOf, partitionLeaderEpoch, producerEpoch, producerId, recordCount,
+  baseOffset,
+  baseSequence,
+  batchBytes,
+  codecOf,
+  partitionLeaderEpoch,
+  producerEpoch,
+  producerId,
+  recordCount,
   timestampType
 } from '../../src/records/batch.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
@@ -33,31 +40,47 @@ export async function storedLines(weir: Weir): Promise<string[]> {
   const { clusterId } = await weir.admin.describeCluster()
   const topics = (await weir.admin.listTopics()).filter(({ internal }) => !internal)
   const parts = await Promise.all([
-    brokerLines(weir), coordinatorLines(weir), accessLines(weir), ...topics.map(({ name }) => topicLines(weir, name))])
+    brokerLines(weir),
+    coordinatorLines(weir),
+    accessLines(weir),
+    ...topics.map(({ name }) => topicLines(weir, name))
+  ])
   return [`cluster ${clusterId}`, ...parts.flat()].sort()
 }
 
 async function brokerLines(weir: Weir): Promise<string[]> {
   const { brokers } = await weir.admin.describeCluster()
   const names = ['', ...brokers.map(({ id }) => String(id))]
-  const lines = await Promise.all(names.map(async (name) => {
-    const values = await weir.admin.describeConfigs({ scope: 'broker', name })
-    return values.filter(({ source }) => source === (name === '' ? 'cluster' : 'broker'))
-      .map(({ key, value }) => `broker ${name === '' ? 'default' : name} ${key}=${value}`)
-  }))
+  const lines = await Promise.all(
+    names.map(async (name) => {
+      const values = await weir.admin.describeConfigs({ scope: 'broker', name })
+      return values
+        .filter(({ source }) => source === (name === '' ? 'cluster' : 'broker'))
+        .map(({ key, value }) => `broker ${name === '' ? 'default' : name} ${key}=${value}`)
+    })
+  )
   return [...brokers.map(({ id }) => `broker ${id} is registered`), ...lines.flat()]
 }
 
 async function coordinatorLines({ admin }: Weir): Promise<string[]> {
   const groups = await Promise.all((await admin.listGroups()).map(({ group }) => admin.describeGroup(group)))
-  const transactions = await Promise.all((await admin.listTransactions())
-    .map(({ transactionalId }) => admin.describeTransaction(transactionalId)))
+  const transactions = await Promise.all(
+    (await admin.listTransactions()).map(({ transactionalId }) => admin.describeTransaction(transactionalId))
+  )
   return [
-    ...groups.flatMap(({ group, partitions }) => partitions.map(({ topic, partition, offset }) => (
-      `offset ${group} ${topic}:${partition} ${offset}`))),
-    ...transactions.map((one) => (
-      `transaction ${one.transactionalId} ${
-        JSON.stringify(one, ['state', 'producerId', 'producerEpoch', 'timeoutMs'])}`))]
+    ...groups.flatMap(({ group, partitions }) =>
+      partitions.map(({ topic, partition, offset }) => `offset ${group} ${topic}:${partition} ${offset}`)
+    ),
+    ...transactions.map(
+      (one) =>
+        `transaction ${one.transactionalId} ${JSON.stringify(one, [
+          'state',
+          'producerId',
+          'producerEpoch',
+          'timeoutMs'
+        ])}`
+    )
+  ]
 }
 
 async function accessLines({ admin }: Weir): Promise<string[]> {
@@ -72,21 +95,34 @@ export async function aclLines({ admin }: Weir): Promise<string[]> {
 
 export async function topicLines(weir: Weir, name: string): Promise<string[]> {
   const topic = await weir.admin.describeTopic(name)
-  const partitions = await Promise.all(topic.partitions.map(async ({ partition, replicas }) => {
-    const place = `${name}:${partition}`
-    const [[start], [end], producers, batches] = await Promise.all([
-      weir.admin.offsets(name, 'start', [partition]), weir.admin.offsets(name, 'end', [partition]),
-      weir.admin.describeProducers({ topic: name, partition }), storedBatches(weir, name, partition)])
-    return [
-      `partition ${place} ${JSON.stringify({ replicas, start: start!.offset, end: end!.offset })}`,
-      // Without a batch in its epoch, a producer's timestamp is the time when this broker last loaded it.
-      ...producers.map((producer) => `producer ${place} ${JSON.stringify(
-        producer.lastSequence < 0 ? { ...producer, lastTimestamp: undefined } : producer)}`),
-      ...batches.map((batch) => `batch ${place} ${JSON.stringify(batch)}`)]
-  }))
+  const partitions = await Promise.all(
+    topic.partitions.map(async ({ partition, replicas }) => {
+      const place = `${name}:${partition}`
+      const [[start], [end], producers, batches] = await Promise.all([
+        weir.admin.offsets(name, 'start', [partition]),
+        weir.admin.offsets(name, 'end', [partition]),
+        weir.admin.describeProducers({ topic: name, partition }),
+        storedBatches(weir, name, partition)
+      ])
+      return [
+        `partition ${place} ${JSON.stringify({ replicas, start: start!.offset, end: end!.offset })}`,
+        // Without a batch in its epoch, a producer's timestamp is the time when this broker last loaded it.
+        ...producers.map(
+          (producer) =>
+            `producer ${place} ${JSON.stringify(
+              producer.lastSequence < 0 ? { ...producer, lastTimestamp: undefined } : producer
+            )}`
+        ),
+        ...batches.map((batch) => `batch ${place} ${JSON.stringify(batch)}`)
+      ]
+    })
+  )
   const records = await recordsOf(weir, name)
-  return [`topic ${name} ${JSON.stringify({ topicId: topic.topicId, configs: topic.configs })}`,
-    ...partitions.flat(), ...records]
+  return [
+    `topic ${name} ${JSON.stringify({ topicId: topic.topicId, configs: topic.configs })}`,
+    ...partitions.flat(),
+    ...records
+  ]
 }
 
 async function recordsOf(weir: Weir, topic: string): Promise<string[]> {
@@ -113,10 +149,20 @@ export async function storedBatches(weir: Weir, topic: string, partition: number
   const batches: StoredBatch[] = []
   const deadlineMs = systemClock().monotonicMs() + TIMEOUT_MS
   try {
-    for (let offset = start!.offset; offset < end!.offset;) {
-      const { partitions: [found] } = await peer.call(methods.data.fetch, {
-        maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: FORM_BATCHES,
-        partitions: [{ topic, partition, offset, leaderEpoch: -1, maxBytes: 0 }] }, TIMEOUT_MS)
+    for (let offset = start!.offset; offset < end!.offset; ) {
+      const {
+        partitions: [found]
+      } = await peer.call(
+        methods.data.fetch,
+        {
+          maxWaitMs: 0,
+          minBytes: 0,
+          maxBytes: 0,
+          form: FORM_BATCHES,
+          partitions: [{ topic, partition, offset, leaderEpoch: -1, maxBytes: 0 }]
+        },
+        TIMEOUT_MS
+      )
       if (systemClock().monotonicMs() > deadlineMs) throw new Error(`${topic}:${partition} ends at ${offset}`)
       batches.push(...headersIn(found!.batches))
       offset = found!.nextOffset
@@ -131,9 +177,15 @@ function headersIn(bytes: Uint8Array): StoredBatch[] {
   const found: StoredBatch[] = []
   for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
     found.push({
-      offset: baseOffset(bytes, at), records: recordCount(bytes, at), leaderEpoch: partitionLeaderEpoch(bytes, at),
-      codec: codecOf(bytes, at), timestamps: timestampType(bytes, at), producerId: producerId(bytes, at),
-      producerEpoch: producerEpoch(bytes, at), sequence: baseSequence(bytes, at) })
+      offset: baseOffset(bytes, at),
+      records: recordCount(bytes, at),
+      leaderEpoch: partitionLeaderEpoch(bytes, at),
+      codec: codecOf(bytes, at),
+      timestamps: timestampType(bytes, at),
+      producerId: producerId(bytes, at),
+      producerEpoch: producerEpoch(bytes, at),
+      sequence: baseSequence(bytes, at)
+    })
   }
   return found
 }

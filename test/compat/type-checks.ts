@@ -18,13 +18,18 @@ export function typeChecks(types: string, directory: string): (complaint: Compla
     mkdirSync(dirname(join(directory, 'then', file)), { recursive: true })
     writeFileSync(join(directory, 'then', file), comparable(readFileSync(join(types, file), 'utf8')))
   }
-  const checks = Object.entries(ENTRIES).flatMap(([name, entry], index) => (
-    [...checksOf(types, entry, index)].map(([what, code]) => ({ what: `${what} of '${name}'`, code }))))
+  const checks = Object.entries(ENTRIES).flatMap(([name, entry], index) =>
+    [...checksOf(types, entry, index)].map(([what, code]) => ({ what: `${what} of '${name}'`, code }))
+  )
   const imports = Object.entries(ENTRIES).flatMap(([name, entry], index) => [
     `import * as now${index} from '${name}'`,
-    `import type * as then${index} from ${JSON.stringify(`./then/${entry.replace('.d.ts', '.js')}`)}`])
-  const prelude = [...imports, 'type All<Lost extends never> = Lost',
-    'type Fits<Then, Now> = Now extends Then ? never : Then extends Now ? never : Now']
+    `import type * as then${index} from ${JSON.stringify(`./then/${entry.replace('.d.ts', '.js')}`)}`
+  ])
+  const prelude = [
+    ...imports,
+    'type All<Lost extends never> = Lost',
+    'type Fits<Then, Now> = Now extends Then ? never : Then extends Now ? never : Now'
+  ]
   writeFileSync(join(directory, 'checks.ts'), [...prelude, ...checks.map(({ code }) => code), ''].join('\n'))
   return ({ line, message }) => `${checks[line - prelude.length - 1]?.what ?? 'the test itself'}: ${message}`
 }
@@ -62,19 +67,23 @@ function* checksOf(types: string, entry: string, index: number): Generator<reado
   }
   for (const name of exportedTypes(types, entry)) {
     const plain = name.replace(/<.*/, '')
-    yield [`a member of ${plain}`,
-      `export type Keys${plain} = All<Exclude<keyof ${then}.${name}, keyof ${now}.${name}>>`]
+    yield [
+      `a member of ${plain}`,
+      `export type Keys${plain} = All<Exclude<keyof ${then}.${name}, keyof ${now}.${name}>>`
+    ]
     yield [`type ${plain}`, `export type Fits${plain} = All<Fits<${then}.${name}, ${now}.${name}>>`]
   }
 }
 
 function exportedTypes(types: string, entry: string): string[] {
   const text = readFileSync(join(types, entry), 'utf8')
-  const own = [...text.matchAll(/^export (?:interface|type) (\w+)(<)?/gm)]
-    .map(([, name, generic]) => (generic === undefined ? name! : `${name}<object>`))
+  const own = [...text.matchAll(/^export (?:interface|type) (\w+)(<)?/gm)].map(([, name, generic]) =>
+    generic === undefined ? name! : `${name}<object>`
+  )
   const named = reexported(text).filter((name) => !isFunction(name))
-  const whole = [...text.matchAll(/^export type \* from '\.\/(.+)\.ts'/gm)]
-    .flatMap(([, file]) => exportedTypes(types, join(dirname(entry), `${file}.d.ts`)))
+  const whole = [...text.matchAll(/^export type \* from '\.\/(.+)\.ts'/gm)].flatMap(([, file]) =>
+    exportedTypes(types, join(dirname(entry), `${file}.d.ts`))
+  )
   return [...own, ...named, ...whole]
 }
 
@@ -82,4 +91,6 @@ function reexported(declarations: string): string[] {
   return [...declarations.matchAll(/^export (?:type )?\{ (.+) \} from/gm)].flatMap(([, names]) => names!.split(', '))
 }
 
-function isFunction(name: string): boolean { return /^[a-z]/.test(name) }
+function isFunction(name: string): boolean {
+  return /^[a-z]/.test(name)
+}

@@ -10,7 +10,12 @@ import { throwing } from '../support/failures.ts'
 import { scratch } from '../support/scratch.ts'
 
 const BASE: Readonly<Record<string, string>> = {
-  'node.id': '1', 'cluster.id': 'c', 'listen': 'h:1', 'data.dir': 'd', 'controllers': '1@h:2' }
+  'node.id': '1',
+  'cluster.id': 'c',
+  listen: 'h:1',
+  'data.dir': 'd',
+  controllers: '1@h:2'
+}
 
 describe('a configuration file', () => {
   const dir = scratch('config')
@@ -23,7 +28,8 @@ describe('a configuration file', () => {
     } catch (error) {
       // The directory is another one each time.
       throw Object.assign(error as Error, {
-        faults: (error as ConfigError).faults.map((fault) => fault.replace(file, 'FILE')) })
+        faults: (error as ConfigError).faults.map((fault) => fault.replace(file, 'FILE'))
+      })
     }
   }
 
@@ -33,11 +39,25 @@ describe('a configuration file', () => {
     return `${[...lines, ...rest.map(([name, value]) => `${name}: ${value}`)].join('\n')}\n`
   }
 
-  const faultsOf = (content: string | Uint8Array, name?: string) => (
-    (throwing(() => load(content, name)) as ConfigError).faults)
+  const faultsOf = (content: string | Uint8Array, name?: string) =>
+    (throwing(() => load(content, name)) as ConfigError).faults
 
-  for (const text of ['0123', '0x1F', '0o17', '1e3', '1_000', 'yes', 'No', 'on', 'off', 'True', '2026-01-31', '-0',
-    '123', '12345678901234567890']) {
+  for (const text of [
+    '0123',
+    '0x1F',
+    '0o17',
+    '1e3',
+    '1_000',
+    'yes',
+    'No',
+    'on',
+    'off',
+    'True',
+    '2026-01-31',
+    '-0',
+    '123',
+    '12345678901234567890'
+  ]) {
     it(`has ${text} for a name as it stands there`, () => {
       expect(load(yaml(`cluster.id: ${text}`))['cluster.id']).to.equal(text)
       expect(load(yaml(`cluster.id: "${text}"`))['cluster.id']).to.equal(text)
@@ -54,7 +74,13 @@ describe('a configuration file', () => {
 
   it('takes every spelling that YAML has for a number or a truth value where one is wanted', () => {
     const spelled: readonly (readonly [string, number])[] = [
-      ['4096', 4096], ['0x1000', 4096], ['0o10000', 4096], ['4.096e3', 4096], ['+4096', 4096], ['"4096"', 4096]]
+      ['4096', 4096],
+      ['0x1000', 4096],
+      ['0o10000', 4096],
+      ['4.096e3', 4096],
+      ['+4096', 4096],
+      ['"4096"', 4096]
+    ]
     for (const [text, value] of spelled) {
       expect(load(yaml(`fetch.max.bytes: ${text}`))['fetch.max.bytes'], text).to.equal(value)
     }
@@ -65,25 +91,32 @@ describe('a configuration file', () => {
 
   it('takes a line without a value as empty, and a list where one is wanted', () => {
     for (const line of ['http:', 'http: # none', 'http: null', "http: ''"]) expect(load(yaml(line)).http).to.equal('')
-    const controllers = [{ id: 1, address: 'a:1' }, { id: 2, address: 'b:2' }]
+    const controllers = [
+      { id: 1, address: 'a:1' },
+      { id: 2, address: 'b:2' }
+    ]
     for (const list of ['1@a:1,2@b:2', '[1@a:1, "2@b:2"]', '\n  - 1@a:1\n  - 2@b:2']) {
       expect(load(yaml(`controllers: ${list}`)).controllers, list).to.deep.equal(controllers)
     }
   })
 
   it('refuses what is no such value, as it stands there, with its line', () => {
-    expect(faultsOf(yaml('node.id: 9007199254740993', 'fetch.max.bytes: 1_000', 'auto.create.topics.enable: no')))
-      .to.deep.equal([
-        'FILE:1: node.id="9007199254740993": expected an integer from 0 to 2147483647 (id)',
-        'FILE:3: auto.create.topics.enable="no": expected true or false',
-        'FILE:2: fetch.max.bytes="1_000": expected an integer from 1024 to 33554432 (bytes)'])
+    expect(
+      faultsOf(yaml('node.id: 9007199254740993', 'fetch.max.bytes: 1_000', 'auto.create.topics.enable: no'))
+    ).to.deep.equal([
+      'FILE:1: node.id="9007199254740993": expected an integer from 0 to 2147483647 (id)',
+      'FILE:3: auto.create.topics.enable="no": expected true or false',
+      'FILE:2: fetch.max.bytes="1_000": expected an integer from 1024 to 33554432 (bytes)'
+    ])
   })
 
   it('refuses a key that is there twice, by name, in YAML and in JSON', () => {
     expect(faultsOf(yaml('rack: a', 'http: h:3', 'rack: b'))).to.deep.equal([
-      'FILE:3: rack is given twice, first in line 1'])
+      'FILE:3: rack is given twice, first in line 1'
+    ])
     expect(faultsOf('{\n"rack": "a",\n"rack": "b"\n}', 'broker.json')).to.deep.equal([
-      'FILE:3: rack is given twice, first in line 2'])
+      'FILE:3: rack is given twice, first in line 2'
+    ])
   })
 
   const FAULTS: readonly (readonly [string, string, string])[] = [
@@ -115,9 +148,16 @@ describe('a configuration file', () => {
   it('is the same with a byte-order mark, in UTF-16, with CRLF, and with tabs behind the colons', () => {
     const text = yaml('rack: 1.10')
     const little = Buffer.from(`\uFEFF${text}`, 'utf16le')
-    for (const content of [`\uFEFF${text}`, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r'),
-      text.replaceAll(': ', ':\t'), little,
-      Buffer.from(little).swap16(), `---\n${text}...\n`, text.trimEnd()]) {
+    for (const content of [
+      `\uFEFF${text}`,
+      text.replaceAll('\n', '\r\n'),
+      text.replaceAll('\n', '\r'),
+      text.replaceAll(': ', ':\t'),
+      little,
+      Buffer.from(little).swap16(),
+      `---\n${text}...\n`,
+      text.trimEnd()
+    ]) {
       expect(load(content)).to.deep.equal(load(text))
     }
     expect(load(`\uFEFF${JSON.stringify({ ...BASE, rack: '1.10' })}`, 'broker.json')).to.deep.equal(load(text))
@@ -125,8 +165,10 @@ describe('a configuration file', () => {
 
   it('in another encoding, or endless, is refused', () => {
     expect(faultsOf(Buffer.from('rack: a\ndata.dir: Z\xfcrich\n', 'latin1'))).to.deep.equal([
-      'FILE:2: this is not UTF-8 text; save the file as UTF-8'])
+      'FILE:2: this is not UTF-8 text; save the file as UTF-8'
+    ])
     expect(faultsOf(' '.repeat(1024 * 1024 + 1))).to.deep.equal([
-      'FILE: has 1048577 bytes, a configuration file at most 1048576'])
+      'FILE: has 1048577 bytes, a configuration file at most 1048576'
+    ])
   })
 })

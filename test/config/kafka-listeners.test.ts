@@ -6,18 +6,32 @@ import { readListeners, writeListeners } from '../../src/base/listeners.ts'
 import { kafkaListeners, type KafkaListenConfig } from '../../src/config/kafka-listeners.ts'
 
 describe('listeners for Kafka clients', () => {
-  const read = (more: Partial<KafkaListenConfig>) => kafkaListeners({
-    'kafka.listen': 'h:1', 'kafka.advertised': 'auto', 'kafka.security': '', 'tls.mode': 'off',
-    'tls.client.auth': 'required', 'sasl.enabled.mechanisms': '', ...more })
+  const read = (more: Partial<KafkaListenConfig>) =>
+    kafkaListeners({
+      'kafka.listen': 'h:1',
+      'kafka.advertised': 'auto',
+      'kafka.security': '',
+      'tls.mode': 'off',
+      'tls.client.auth': 'required',
+      'sasl.enabled.mechanisms': '',
+      ...more
+    })
 
   it('have a name, an address and security each', () => {
     expect(read({})).to.deep.equal([{ name: '', address: 'h:1', advertised: 'auto', protocol: 'PLAINTEXT' }])
     expect(read({ 'kafka.listen': '' })).to.deep.equal([])
-    expect(read({
-      'kafka.listen': 'IN://h:1, OUT://[::]:2', 'kafka.advertised': 'OUT://k:3', 'kafka.security': 'OUT:SASL_SSL',
-      'tls.mode': 'required', 'sasl.enabled.mechanisms': 'PLAIN' })).to.deep.equal([
+    expect(
+      read({
+        'kafka.listen': 'IN://h:1, OUT://[::]:2',
+        'kafka.advertised': 'OUT://k:3',
+        'kafka.security': 'OUT:SASL_SSL',
+        'tls.mode': 'required',
+        'sasl.enabled.mechanisms': 'PLAIN'
+      })
+    ).to.deep.equal([
       { name: 'IN', address: 'h:1', advertised: 'auto', protocol: 'SSL' },
-      { name: 'OUT', address: '[::]:2', advertised: 'k:3', protocol: 'SASL_SSL' }])
+      { name: 'OUT', address: '[::]:2', advertised: 'k:3', protocol: 'SASL_SSL' }
+    ])
   })
 
   it('are refused when they contradict each other', () => {
@@ -27,7 +41,8 @@ describe('listeners for Kafka clients', () => {
       [{ 'kafka.listen': 'A://h:1', 'kafka.advertised': 'h:2' }, 'no listener ""'],
       [{ 'kafka.listen': 'A://h:1', 'kafka.security': 'A:SSL' }, 'needs certificates'],
       [{ 'kafka.listen': 'A://h:1', 'kafka.security': 'A:SASL_PLAINTEXT' }, 'needs sasl.enabled.mechanisms']
-    ] as const) expect(() => read(wrong)).to.throw(reason)
+    ] as const)
+      expect(() => read(wrong)).to.throw(reason)
   })
 
   it('are written as they are read', () => {

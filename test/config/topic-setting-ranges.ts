@@ -32,7 +32,7 @@ export const RANGE_ENDS: Readonly<Record<string, readonly string[]>> = {
   'min.cleanable.dirty.ratio': ['0', '1'],
   'min.compaction.lag.ms': ['0', LONG_MAX],
   'min.insync.replicas': ['1', INT_MAX],
-  'preallocate': BOOLEANS,
+  preallocate: BOOLEANS,
   'remote.copy.lag.bytes': ['-1', LONG_MAX],
   'remote.copy.lag.ms': ['-1', LONG_MAX],
   'remote.log.copy.disable': BOOLEANS,

@@ -9,9 +9,13 @@ import { RANGE_ENDS } from './topic-setting-ranges.ts'
 /** The stored value, or the name of the error. */
 function stored(key: string, value: string): string {
   const cluster = new StateCluster().brokers(1).topic([1])
-  const [error] = cluster.run({
-    kind: 'alterConfigs', validateOnly: false,
-    resources: [{ scope: 'topic', name: 't', set: [{ key, value }], unset: [] }] }).map(nameOf)
+  const [error] = cluster
+    .run({
+      kind: 'alterConfigs',
+      validateOnly: false,
+      resources: [{ scope: 'topic', name: 't', set: [{ key, value }], unset: [] }]
+    })
+    .map(nameOf)
   return error === '' ? cluster.image.configs.topics.get(cluster.topicId())!.get(key)! : error!
 }
 
@@ -21,8 +25,9 @@ describe('topic settings', () => {
   })
 
   it('accept both ends of the ranges that Kafka accepts', () => {
-    const rejected = Object.entries(RANGE_ENDS).flatMap(([key, values]) => (
-      values.filter((value) => stored(key, value) === 'INVALID_CONFIG').map((value) => `${key}=${value}`)))
+    const rejected = Object.entries(RANGE_ENDS).flatMap(([key, values]) =>
+      values.filter((value) => stored(key, value) === 'INVALID_CONFIG').map((value) => `${key}=${value}`)
+    )
     expect(rejected).to.deep.equal([])
   })
 
@@ -41,18 +46,31 @@ describe('topic settings', () => {
       ['cleanup.policy', 'compact, delete,compact', 'compact,delete'],
       ['cleanup.policy', ' ', ''],
       ['leader.replication.throttled.replicas', '0:1, 1:2,,0:1', '0:1, 1:2,,0:1']
-    ] as const) expect(stored(key, value), `${key}=${value}`).to.equal(expected)
+    ] as const)
+      expect(stored(key, value), `${key}=${value}`).to.equal(expected)
   })
 
   it('reject what Kafka rejects', () => {
     for (const [key, value] of [
-      ['retention.ms', '9223372036854775808'], ['retention.ms', '-2'], ['retention.ms', '1e3'], ['retention.ms', ''],
-      ['max.message.bytes', '2147483648'], ['max.message.bytes', '9223372036854775807'], ['flush.messages', '0'],
-      ['compression.gzip.level', '0'], ['compression.zstd.level', '23'], ['compression.type', 'GZIP'],
-      ['cleanup.policy', 'compact,'], ['cleanup.policy', 'Compact'], ['min.cleanable.dirty.ratio', '1e1'],
-      ['min.cleanable.dirty.ratio', ''], ['leader.replication.throttled.replicas', '0:1,*'],
-      ['remote.storage.enable', 'true'], ['message.format.version', '2.8']
-    ] as const) expect(stored(key, value), `${key}=${value}`).to.equal('INVALID_CONFIG')
+      ['retention.ms', '9223372036854775808'],
+      ['retention.ms', '-2'],
+      ['retention.ms', '1e3'],
+      ['retention.ms', ''],
+      ['max.message.bytes', '2147483648'],
+      ['max.message.bytes', '9223372036854775807'],
+      ['flush.messages', '0'],
+      ['compression.gzip.level', '0'],
+      ['compression.zstd.level', '23'],
+      ['compression.type', 'GZIP'],
+      ['cleanup.policy', 'compact,'],
+      ['cleanup.policy', 'Compact'],
+      ['min.cleanable.dirty.ratio', '1e1'],
+      ['min.cleanable.dirty.ratio', ''],
+      ['leader.replication.throttled.replicas', '0:1,*'],
+      ['remote.storage.enable', 'true'],
+      ['message.format.version', '2.8']
+    ] as const)
+      expect(stored(key, value), `${key}=${value}`).to.equal('INVALID_CONFIG')
   })
 
   it('reject a value that is too long before parsing it', () => {

@@ -28,7 +28,13 @@ class Bench {
 
   constructor(queueMax = 100) {
     this.controller = new ActiveController({
-      nodeId: 1, logger: new FakeLogger(), metrics: noMetrics, queueMax, keepAlive: () => { this.keptAlive++ },
+      nodeId: 1,
+      logger: new FakeLogger(),
+      metrics: noMetrics,
+      queueMax,
+      keepAlive: () => {
+        this.keptAlive++
+      },
       propose: (data) => {
         if (this.leads) this.append(data)
         return this.leads
@@ -40,10 +46,19 @@ class Bench {
         return read.promise
       },
       addressOf: (id) => ADDRESSES[id] ?? '',
-      activated: (term) => { this.events.push(`activated ${term}`) },
-      deactivated: () => { this.events.push('deactivated') },
-      applied: (_data, _delta, image) => { this.images.push(image) },
-      restored: () => { this.events.push('restored') } })
+      activated: (term) => {
+        this.events.push(`activated ${term}`)
+      },
+      deactivated: () => {
+        this.events.push('deactivated')
+      },
+      applied: (_data, _delta, image) => {
+        this.images.push(image)
+      },
+      restored: () => {
+        this.events.push('restored')
+      }
+    })
   }
 
   append(data: Uint8Array): void {
@@ -71,8 +86,9 @@ class Bench {
     void this.controller.submit({ kind: 'formCluster', clusterId: 'c' })
     this.commit()
     for (const id of [1, 2, 3]) {
-      void this.controller.submit(registration(id)).then(({ brokerEpoch }) => (
-        this.controller.submit({ kind: 'unfenceBroker', brokerId: id, brokerEpoch })))
+      void this.controller
+        .submit(registration(id))
+        .then(({ brokerEpoch }) => this.controller.submit({ kind: 'unfenceBroker', brokerId: id, brokerEpoch }))
     }
     return this
   }
@@ -84,7 +100,9 @@ class Bench {
     this.controller.leadershipChanged({ leaderId, term: this.term })
   }
 
-  cut(): void { this.log.length = this.#committed }
+  cut(): void {
+    this.log.length = this.#committed
+  }
 
   /** A follower that begins with a snapshot. */
   restore(index: number, data: Uint8Array): void {
@@ -100,7 +118,9 @@ async function activeBench(queueMax?: number): Promise<Bench> {
   bench.commit()
   await Promise.resolve()
   bench.commit()
-  await new Promise<void>((resolve) => { setImmediate(resolve) })
+  await new Promise<void>((resolve) => {
+    setImmediate(resolve)
+  })
   bench.commit()
   expect([...bench.controller.image.brokers.values()].every(({ fenced }) => !fenced)).to.equal(true)
   return bench
@@ -109,11 +129,21 @@ async function activeBench(queueMax?: number): Promise<Bench> {
 /** Shows whether a promise is settled, without waiting for it. */
 function watched<T>(promise: Promise<T>): { state: string; readonly promise: Promise<T> } {
   const watch = { state: 'waits', promise }
-  promise.then(() => { watch.state = 'resolved' }, () => { watch.state = 'rejected' })
+  promise.then(
+    () => {
+      watch.state = 'resolved'
+    },
+    () => {
+      watch.state = 'rejected'
+    }
+  )
   return watch
 }
 
-const turn = () => new Promise<void>((resolve) => { setImmediate(resolve) })
+const turn = () =>
+  new Promise<void>((resolve) => {
+    setImmediate(resolve)
+  })
 const create = (name: string) => creation([{ ...newTopic(name), topicId: name.padEnd(32, '-') }])
 
 describe('active controller', () => {
@@ -157,8 +187,9 @@ describe('active controller', () => {
       const bench = await activeBench()
       const epoch = bench.controller.image.brokers.get(1)!.epoch
       void bench.controller.submit({ ...registration(1), incarnationId: 'next' })
-      const refused = watched(failureOf(
-        bench.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch })))
+      const refused = watched(
+        failureOf(bench.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch }))
+      )
       await turn()
       expect(refused.state).to.equal('waits')
       bench.commit()
@@ -179,8 +210,9 @@ describe('active controller', () => {
       const bench = await activeBench()
       const { length } = bench.log
       const epoch = bench.controller.image.brokers.get(1)!.epoch
-      expect(await bench.controller.submit({ ...registration(1), incarnationId: 'i1' })).to.deep.equal(
-        { brokerEpoch: epoch })
+      expect(await bench.controller.submit({ ...registration(1), incarnationId: 'i1' })).to.deep.equal({
+        brokerEpoch: epoch
+      })
       expect(bench.log.length).to.equal(length)
     })
 
@@ -188,8 +220,9 @@ describe('active controller', () => {
       const bench = await activeBench()
       const order: string[] = []
       for (const name of ['a', 'b', 'a', 'c']) {
-        void bench.controller.submit(create(name)).then(([result]) => (
-          order.push(`${name}${result!.fault === undefined ? '' : ' refused'}`)))
+        void bench.controller
+          .submit(create(name))
+          .then(([result]) => order.push(`${name}${result!.fault === undefined ? '' : ' refused'}`))
       }
       bench.commit()
       await turn()
@@ -200,8 +233,10 @@ describe('active controller', () => {
       const bench = await activeBench(3)
       const replies = ['a', 'b', 'c'].map((name) => bench.controller.submit(create(name)))
       const { length } = bench.log
-      expect(await failureOf(bench.controller.submit(create('d')))).to.include(
-        { name: 'THROTTLING_QUOTA_EXCEEDED', message: '3 commands wait for their commit (controller.queue.max)' })
+      expect(await failureOf(bench.controller.submit(create('d')))).to.include({
+        name: 'THROTTLING_QUOTA_EXCEEDED',
+        message: '3 commands wait for their commit (controller.queue.max)'
+      })
       expect(bench.log.length).to.equal(length)
       expect(bench.controller.pendingCommands).to.equal(3)
       bench.commit()
@@ -224,16 +259,20 @@ describe('active controller', () => {
         const assignment = Array.from({ length: 200 }, () => [1])
         await run(creation([{ ...newTopic(name), topicId: name.padEnd(30_000, 'x'), assignment }]))
       }
-      const leaders = (image = controller.image) => (
-        [...new Set([...image.topics.values()].flatMap(({ partitions }) => partitions.map(({ leader }) => leader)))])
+      const leaders = (image = controller.image) => [
+        ...new Set([...image.topics.values()].flatMap(({ partitions }) => partitions.map(({ leader }) => leader)))
+      ]
       const { brokerEpoch } = await run({ ...registration(1), incarnationId: 'again' })
       expect([brokerEpoch, leaders()]).to.deep.equal([controller.image.offset, [-1]])
       await run({ kind: 'unfenceBroker', brokerId: 1, brokerEpoch })
       expect([controller.image.brokers.get(1)!.fenced, leaders()]).to.deep.equal([false, [1]])
       const before = bench.images.length
       await run({ kind: 'fenceBroker', brokerId: 1, brokerEpoch })
-      expect(bench.images.slice(before).map((image) => [image.brokers.get(1)!.fenced, leaders(image)]))
-        .to.deep.equal([[true, [-1, 1]], [true, [-1, 1]], [true, [-1]]])
+      expect(bench.images.slice(before).map((image) => [image.brokers.get(1)!.fenced, leaders(image)])).to.deep.equal([
+        [true, [-1, 1]],
+        [true, [-1, 1]],
+        [true, [-1]]
+      ])
       expect(Math.max(...bench.log.map(({ data }) => data.length))).to.be.at.most(7 * 1024 * 1024)
     })
 
@@ -296,8 +335,9 @@ describe('active controller', () => {
       bench.commit()
       const { length } = bench.log
       expect((await bench.controller.submit(retry('a'), 'q1'))[0]).to.include({ name: 'a', partitions: 1 })
-      expect((await bench.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q2'))[0])
-        .to.deep.equal({ name: 'a' })
+      expect((await bench.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q2'))[0]).to.deep.equal({
+        name: 'a'
+      })
       expect(bench.log.length).to.equal(length)
       expect(topicByName(bench.controller.image, 'a')).to.equal(undefined)
     })
@@ -348,7 +388,9 @@ describe('active controller', () => {
       void bench.controller.submit(create('a'), 'q1')
       bench.commit()
       expect(await failureOf(bench.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q1'))).to.include({
-        name: 'INVALID_REQUEST', message: 'request id q1 was used for createTopics, now for deleteTopics' })
+        name: 'INVALID_REQUEST',
+        message: 'request id q1 was used for createTopics, now for deleteTopics'
+      })
     })
 
     it('without a reply value are remembered as well', async () => {
@@ -409,8 +451,11 @@ describe('active controller', () => {
       for (const failure of await Promise.all(failures)) {
         expect(failure).to.be.instanceOf(OutcomeUnknown)
         expect((failure as WeirError).fault()).to.deep.equal({
-          code: 41, message: 'controller 1 is not the active one', hint: 'ask controller 3',
-          leader: { id: 3, address: 'c3:1', leaderEpoch: 2 } })
+          code: 41,
+          message: 'controller 1 is not the active one',
+          hint: 'ask controller 3',
+          leader: { id: 3, address: 'c3:1', leaderEpoch: 2 }
+        })
       }
       expect(bench.events).to.deep.equal(['activated 1', 'deactivated'])
       expect(bench.controller.pendingCommands).to.equal(0)
@@ -422,7 +467,9 @@ describe('active controller', () => {
       const failure = await failureOf(bench.controller.submit(create('a')))
       expect(failure).to.be.instanceOf(WeirError).and.not.instanceOf(OutcomeUnknown)
       expect((failure as WeirError).fault()).to.deep.include({
-        hint: 'ask again: an election is under way', leader: { id: -1, address: '', leaderEpoch: 4 } })
+        hint: 'ask again: an election is under way',
+        leader: { id: -1, address: '', leaderEpoch: 4 }
+      })
     })
 
     it('when it is lost and won again at once, the controller starts again', async () => {
@@ -516,16 +563,27 @@ describe('active controller', () => {
     it('never replace newer state, nor the state of an active controller', async () => {
       const bench = await activeBench()
       const { index, data } = bench.controller.takeSnapshot()
-      expect(throwing(() => { bench.controller.restore(index + 1, data) })).to.include({ name: 'AssertionError' })
+      expect(
+        throwing(() => {
+          bench.controller.restore(index + 1, data)
+        })
+      ).to.include({ name: 'AssertionError' })
       bench.depose(2)
-      expect(throwing(() => { bench.controller.restore(index, data) })).to.include({ name: 'AssertionError' })
+      expect(
+        throwing(() => {
+          bench.controller.restore(index, data)
+        })
+      ).to.include({ name: 'AssertionError' })
     })
   })
 
   it('refuses a gap in the log', () => {
     const data = joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c' })])
-    expect(throwing(() => { new Bench().controller.committed([{ index: 2, term: 1, data }]) })).to.include(
-      { name: 'AssertionError' })
+    expect(
+      throwing(() => {
+        new Bench().controller.committed([{ index: 2, term: 1, data }])
+      })
+    ).to.include({ name: 'AssertionError' })
   })
 })
 

@@ -23,7 +23,9 @@ describe('admin service', () => {
     expect(bench.network.open).to.equal(0)
     expect(bench.network.unexpected).to.deep.equal([])
   })
-  const alone = async (settings?: Settings) => { bench = await new ControllerBench(1, settings).start() }
+  const alone = async (settings?: Settings) => {
+    bench = await new ControllerBench(1, settings).start()
+  }
   const brokers = async (...ids: number[]) => {
     const all = []
     for (const id of ids) all.push(await bench.broker(id))
@@ -40,25 +42,36 @@ describe('admin service', () => {
       await alone({ 'num.partitions': '4' })
       await brokers(1, 2)
       expect(await bench.create('a')).to.deep.include({ partitions: 4, replicationFactor: 2 })
-      expect(await bench.create('b', { partitions: 2, replicationFactor: 1 })).to.deep.include(
-        { partitions: 2, replicationFactor: 1 })
+      expect(await bench.create('b', { partitions: 2, replicationFactor: 1 })).to.deep.include({
+        partitions: 2,
+        replicationFactor: 1
+      })
     })
 
     it('are refused one by one when they are invalid', async () => {
       await alone()
       await brokers(1)
-      const { topics } = await bench.call(admin.createTopics, { requestId: '',
+      const { topics } = await bench.call(admin.createTopics, {
+        requestId: '',
         topics: [topic('a'), topic('b/c'), topic('d', { replicationFactor: 2 }), topic('a'), topic('e')],
-        validateOnly: false })
+        validateOnly: false
+      })
       expect(topics.map(({ name, status }) => `${name} ${status!.name}`)).to.deep.equal([
-        'a NONE', 'b/c INVALID_TOPIC_EXCEPTION', 'd INVALID_REPLICATION_FACTOR', 'a INVALID_REQUEST', 'e NONE'])
+        'a NONE',
+        'b/c INVALID_TOPIC_EXCEPTION',
+        'd INVALID_REPLICATION_FACTOR',
+        'a INVALID_REQUEST',
+        'e NONE'
+      ])
     })
 
     it('are only validated when the request says so', async () => {
       await alone()
       await brokers(1)
       const { topics } = await bench.call(admin.createTopics, {
-        requestId: '', topics: [topic('a')], validateOnly: true
+        requestId: '',
+        topics: [topic('a')],
+        validateOnly: true
       })
       expect(topics[0]).to.deep.include({ name: 'a', topicId: '', partitions: 1, replicationFactor: 1 })
       expect((await bench.call(admin.listTopics, {})).topics).to.deep.equal([])
@@ -70,7 +83,9 @@ describe('admin service', () => {
       await bench.create('a', { partitions: 3 })
       const refused = await bench.create('b', { partitions: 3 })
       expect(refused.status).to.deep.include({
-        name: 'POLICY_VIOLATION', hint: 'delete topics, or raise max.partitions on the controllers' })
+        name: 'POLICY_VIOLATION',
+        hint: 'delete topics, or raise max.partitions on the controllers'
+      })
       expect((await bench.create('c', { partitions: 2 })).status!.name).to.equal('NONE')
     })
 
@@ -90,14 +105,26 @@ describe('admin service', () => {
       await brokers(1, 2)
       for (const name of ['b', 'a']) await bench.create(name, { configs: [{ key: 'retention.ms', value: '5' }] })
       const grown = await bench.call(admin.addPartitions, {
-        requestId: '', validateOnly: false,
-        topics: [['a', 3] as const, ['b', 1] as const, ['x', 1] as const].map(([name, total]) => (
-          { name, total, assignment: [] })) })
-      expect(grown.topics.map(({ name, status }) => `${name} ${status!.name}`)).to.deep.equal(
-        ['a NONE', 'b INVALID_PARTITIONS', 'x UNKNOWN_TOPIC_OR_PARTITION'])
+        requestId: '',
+        validateOnly: false,
+        topics: [['a', 3] as const, ['b', 1] as const, ['x', 1] as const].map(([name, total]) => ({
+          name,
+          total,
+          assignment: []
+        }))
+      })
+      expect(grown.topics.map(({ name, status }) => `${name} ${status!.name}`)).to.deep.equal([
+        'a NONE',
+        'b INVALID_PARTITIONS',
+        'x UNKNOWN_TOPIC_OR_PARTITION'
+      ])
       const { topics } = await bench.call(admin.listTopics, {})
-      expect(topics.map(({ name, partitions, replicationFactor }) => [name, partitions, replicationFactor]))
-        .to.deep.equal([['a', 3, 2], ['b', 1, 2]])
+      expect(
+        topics.map(({ name, partitions, replicationFactor }) => [name, partitions, replicationFactor])
+      ).to.deep.equal([
+        ['a', 3, 2],
+        ['b', 1, 2]
+      ])
       const described = await bench.call(admin.describeTopics, { names: ['a', 'x'] })
       expect(described.topics[0]!.topic!.partitions.map(({ partition }) => partition)).to.deep.equal([0, 1, 2])
       expect(described.topics[0]!.configs).to.deep.equal([{ key: 'retention.ms', value: '5' }])
@@ -109,12 +136,17 @@ describe('admin service', () => {
 
     it('are refused when the items of a request have more than 65,000 settings in all', async () => {
       await alone()
-      const alter = (count: number) => bench.call(admin.alterConfigs, {
-        requestId: '', validateOnly: true,
-        resources: [{ resource: resource(TOPIC, 'a'), set: [], unset: new Array<string>(count).fill('') }] })
+      const alter = (count: number) =>
+        bench.call(admin.alterConfigs, {
+          requestId: '',
+          validateOnly: true,
+          resources: [{ resource: resource(TOPIC, 'a'), set: [], unset: new Array<string>(count).fill('') }]
+        })
       expect((await alter(65_000)).resources).to.have.length(1)
       expect(await failureOf(alter(65_001))).to.include({
-        name: 'INVALID_REQUEST', message: '65001 settings, assignments or credentials in one request: at most 65000' })
+        name: 'INVALID_REQUEST',
+        message: '65001 settings, assignments or credentials in one request: at most 65000'
+      })
     })
 
     it('are refused when a request has more than 1,000 items', async () => {
@@ -124,26 +156,49 @@ describe('admin service', () => {
       const calls = [
         () => bench.call(admin.describeTopics, { names }),
         () => bench.call(admin.deleteTopics, { requestId: '', names }),
-        () => bench.call(admin.createTopics, {
-          requestId: '', topics: names.map((name) => topic(name)), validateOnly: false
-        }),
-        () => bench.call(admin.addPartitions, { requestId: '', validateOnly: false,
-          topics: names.map((name) => ({ name, total: 1, assignment: [] })) }),
+        () =>
+          bench.call(admin.createTopics, {
+            requestId: '',
+            topics: names.map((name) => topic(name)),
+            validateOnly: false
+          }),
+        () =>
+          bench.call(admin.addPartitions, {
+            requestId: '',
+            validateOnly: false,
+            topics: names.map((name) => ({ name, total: 1, assignment: [] }))
+          }),
         () => bench.call(admin.describeConfigs, { resources }),
-        () => bench.call(admin.alterConfigs, { requestId: '',
-          resources: resources.map((one) => ({ resource: one, set: [], unset: [] })), validateOnly: false })]
+        () =>
+          bench.call(admin.alterConfigs, {
+            requestId: '',
+            resources: resources.map((one) => ({ resource: one, set: [], unset: [] })),
+            validateOnly: false
+          })
+      ]
       for (const call of calls) {
         expect(await failureOf(call())).to.include({
-          name: 'INVALID_REQUEST', message: '1001 items in one request, at most 1000 are taken', hint: 'split it' })
+          name: 'INVALID_REQUEST',
+          message: '1001 items in one request, at most 1000 are taken',
+          hint: 'split it'
+        })
       }
     })
   })
 
   describe('configuration', () => {
     const alter = async (scope: Scope, name: string, set: Settings, unset: string[] = [], validateOnly = false) => {
-      const { resources } = await bench.call(admin.alterConfigs, { requestId: '',
-        validateOnly, resources: [{
-          resource: resource(scope, name), set: Object.entries(set).map(([key, value]) => ({ key, value })), unset }] })
+      const { resources } = await bench.call(admin.alterConfigs, {
+        requestId: '',
+        validateOnly,
+        resources: [
+          {
+            resource: resource(scope, name),
+            set: Object.entries(set).map(([key, value]) => ({ key, value })),
+            unset
+          }
+        ]
+      })
       return resources[0]!.status!.name
     }
     const describeOf = async (scope: Scope, name: string) => {
@@ -167,7 +222,11 @@ describe('admin service', () => {
       expect(await valueOf(TOPIC, 'a', 'flush.mode')).to.equal('replicated topic')
       const { values } = await describeOf(TOPIC, 'a')
       expect(values.find(({ key }) => key === 'retention.ms')).to.include({
-        type: 'long', unit: 'ms', defaultValue: '604800000', readOnly: false })
+        type: 'long',
+        unit: 'ms',
+        defaultValue: '604800000',
+        readOnly: false
+      })
     })
 
     it('of a topic: an invalid change is refused and changes nothing', async () => {
@@ -198,8 +257,11 @@ describe('admin service', () => {
     it('of a broker: comes from its own configuration file, so the request is sent to the broker', async () => {
       await alone({ 'num.partitions': '4' })
       await brokers(1, 2)
-      const listener = await bench.network.node('b1').listen('b1:1', [
-        unary(methods.data.describeStaticConfig, () => Promise.resolve({ configs: [{ key: 'rack', value: 'r1' }] }))])
+      const listener = await bench.network
+        .node('b1')
+        .listen('b1:1', [
+          unary(methods.data.describeStaticConfig, () => Promise.resolve({ configs: [{ key: 'rack', value: 'r1' }] }))
+        ])
       expect(await valueOf(BROKER, '1', 'rack')).to.equal('r1 static')
       expect(await valueOf(BROKER, '1', 'num.partitions')).to.equal('4 static')
       expect(await valueOf(BROKER, '1', 'replica.lag.time.max.ms')).to.equal('10000 default')
@@ -217,23 +279,44 @@ describe('admin service', () => {
       await alone()
       const [first] = await brokers(1, 2, 3)
       await bench.create('a', {
-        partitions: 3, replicationFactor: 3, configs: [{ key: 'min.insync.replicas', value: '3' }] })
+        partitions: 3,
+        replicationFactor: 3,
+        configs: [{ key: 'min.insync.replicas', value: '3' }]
+      })
       await bench.time.advance(200)
       const well = await bench.call(admin.describeCluster, {})
       expect(well.health).to.deep.equal({
-        topics: 1, partitions: 3, leaderless: 0, underReplicated: 0, underMinIsr: 0, open: true,
-        unavailableInternalTopics: [] })
-      expect(well.brokers.map(({ id, state, leads, replicas }) => [id, state, leads, replicas])).to.deep.equal(
-        [[1, 'active', 1, 3], [2, 'active', 1, 3], [3, 'active', 1, 3]])
-      expect(well.brokers.map(({ metadataOffset }) => metadataOffset)).to.deep.equal(
-        [well.metadataOffset, well.metadataOffset, well.metadataOffset])
+        topics: 1,
+        partitions: 3,
+        leaderless: 0,
+        underReplicated: 0,
+        underMinIsr: 0,
+        open: true,
+        unavailableInternalTopics: []
+      })
+      expect(well.brokers.map(({ id, state, leads, replicas }) => [id, state, leads, replicas])).to.deep.equal([
+        [1, 'active', 1, 3],
+        [2, 'active', 1, 3],
+        [3, 'active', 1, 3]
+      ])
+      expect(well.brokers.map(({ metadataOffset }) => metadataOffset)).to.deep.equal([
+        well.metadataOffset,
+        well.metadataOffset,
+        well.metadataOffset
+      ])
       expect(well.controllers).to.deep.equal([{ id: 1, address: 'c1:1', active: true, nearlyFull: false }])
       first!.kill()
       await bench.time.advance(50)
       const ill = await bench.call(admin.describeCluster, {})
       expect(ill.health).to.deep.equal({
-        topics: 1, partitions: 3, leaderless: 0, underReplicated: 3, underMinIsr: 3, open: true,
-        unavailableInternalTopics: [] })
+        topics: 1,
+        partitions: 3,
+        leaderless: 0,
+        underReplicated: 3,
+        underMinIsr: 3,
+        open: true,
+        unavailableInternalTopics: []
+      })
       expect(ill.brokers[0]).to.include({ id: 1, state: 'fenced', leads: 0, replicas: 3 })
     })
 
@@ -243,8 +326,8 @@ describe('admin service', () => {
       await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
       await bench.create('b', { assignment: [{ brokers: [2] }] })
       await bench.create('c', { assignment: [{ brokers: [1] }] })
-      const list = async (topics: string[], onlyUnhealthy: boolean) => (
-        (await bench.call(admin.listPartitions, { topics, onlyUnhealthy })).partitions.map((one) => one.topic))
+      const list = async (topics: string[], onlyUnhealthy: boolean) =>
+        (await bench.call(admin.listPartitions, { topics, onlyUnhealthy })).partitions.map((one) => one.topic)
       expect(await list([], false)).to.have.members(['a', 'b', 'c'])
       expect(await list([], true)).to.deep.equal([])
       first!.kill()
@@ -258,13 +341,17 @@ describe('admin service', () => {
       await alone({ 'leader.rebalance.delay.ms': '0' })
       const [first] = await brokers(1, 2)
       await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
-      const leader = async () => (
-        (await bench.call(admin.describeTopics, { names: ['a'] })).topics[0]!.topic!.partitions[0]!.leader)
+      const leader = async () =>
+        (await bench.call(admin.describeTopics, { names: ['a'] })).topics[0]!.topic!.partitions[0]!.leader
       await bench.call(admin.drainBroker, { requestId: '', id: 1 })
       expect(await leader()).to.equal(2)
       await bench.call(admin.resumeBroker, { requestId: '', id: 1 })
-      const elect = (count: number) => bench.call(admin.electLeaders, { requestId: '',
-        partitions: Array.from({ length: count }, () => ({ topic: 'a', partition: 0 })), unclean: false })
+      const elect = (count: number) =>
+        bench.call(admin.electLeaders, {
+          requestId: '',
+          partitions: Array.from({ length: count }, () => ({ topic: 'a', partition: 0 })),
+          unclean: false
+        })
       const results = await elect(1)
       expect(results.partitions[0]!.status!.name).to.be.oneOf(['NONE', 'PREFERRED_LEADER_NOT_AVAILABLE'])
       expect((await elect(10_002)).partitions).to.have.length(1)
@@ -281,10 +368,12 @@ describe('admin service', () => {
       expect(await state()).to.equal('draining')
       expect(await bench.call(admin.resumeBroker, { requestId: '', id: 1 })).to.deep.equal({})
       expect(await state()).to.equal('active')
-      expect(await failureOf(bench.call(admin.drainBroker, { requestId: '', id: 9 })))
-        .to.include({ name: 'BROKER_ID_NOT_REGISTERED' })
-      expect(await failureOf(bench.call(admin.resumeBroker, { requestId: '', id: 9 }))).to.include(
-        { name: 'BROKER_ID_NOT_REGISTERED' })
+      expect(await failureOf(bench.call(admin.drainBroker, { requestId: '', id: 9 }))).to.include({
+        name: 'BROKER_ID_NOT_REGISTERED'
+      })
+      expect(await failureOf(bench.call(admin.resumeBroker, { requestId: '', id: 9 }))).to.include({
+        name: 'BROKER_ID_NOT_REGISTERED'
+      })
     })
 
     it('moves leaderships back to a preferred leader that was unfenced for long enough', async () => {
@@ -299,9 +388,21 @@ describe('admin service', () => {
       await bench.time.advance(300)
       // Broker 1 is in the ISR again.
       await bench.call(methods.brokerLink.alterPartitions, {
-        brokerId: 2, brokerEpoch: second!.epoch, partitions: [{
-          topicId, partition: 0, leaderEpoch: partition().leaderEpoch, partitionEpoch: partition().partitionEpoch,
-          newIsr: [{ brokerId: 1, brokerEpoch: first!.epoch }, { brokerId: 2, brokerEpoch: second!.epoch }] }] })
+        brokerId: 2,
+        brokerEpoch: second!.epoch,
+        partitions: [
+          {
+            topicId,
+            partition: 0,
+            leaderEpoch: partition().leaderEpoch,
+            partitionEpoch: partition().partitionEpoch,
+            newIsr: [
+              { brokerId: 1, brokerEpoch: first!.epoch },
+              { brokerId: 2, brokerEpoch: second!.epoch }
+            ]
+          }
+        ]
+      })
       await bench.time.advance(1_300)
       expect(partition()).to.include({ leader: 2 })
       await bench.time.advance(1_500)
@@ -324,7 +425,12 @@ describe('admin service', () => {
       expect({ leaderId, term }).to.deep.equal({ leaderId: active.id, term: 1 })
       const of = (node: ControllerNode) => voters.find(({ id }) => id === node.id)!
       expect(of(active)).to.deep.equal({
-        id: active.id, address: active.address, role: 'leader', matchIndex: commitIndex, lastContactMs: 0 })
+        id: active.id,
+        address: active.address,
+        role: 'leader',
+        matchIndex: commitIndex,
+        lastContactMs: 0
+      })
       expect(of(standby!)).to.include({ role: 'follower', matchIndex: commitIndex })
       expect(of(standby!).lastContactMs).to.be.within(0, 46)
       expect(of(other!)).to.include({ role: 'unknown' })
@@ -333,21 +439,26 @@ describe('admin service', () => {
 
     it('transfers leadership to a voter, whichever controller gets the request', async () => {
       const [standby, other] = bench.standbys
-      expect(await bench.call(admin.transferLeadership, { to: other!.id }, standby)).to.deep.equal(
-        { leaderId: other!.id })
+      expect(await bench.call(admin.transferLeadership, { to: other!.id }, standby)).to.deep.equal({
+        leaderId: other!.id
+      })
       expect(await bench.active()).to.equal(other)
       expect(await bench.call(admin.transferLeadership, { to: other!.id })).to.deep.equal({ leaderId: other!.id })
     })
 
     it('does not transfer it to an unknown or dead controller, and keeps working', async () => {
       const active = bench.activeNode!
-      expect(await failureOf(bench.call(admin.transferLeadership, { to: 9 }))).to.include(
-        { name: 'INVALID_REQUEST', message: 'controller 9 is not one of the voters' })
+      expect(await failureOf(bench.call(admin.transferLeadership, { to: 9 }))).to.include({
+        name: 'INVALID_REQUEST',
+        message: 'controller 9 is not one of the voters'
+      })
       const dead = bench.standbys[0]!
       await dead.kill()
       const startMs = bench.time.monotonicMs()
-      expect(await failureOf(bench.call(admin.transferLeadership, { to: dead.id }))).to.include(
-        { name: 'REQUEST_TIMED_OUT', message: `controller ${dead.id} did not take over in time` })
+      expect(await failureOf(bench.call(admin.transferLeadership, { to: dead.id }))).to.include({
+        name: 'REQUEST_TIMED_OUT',
+        message: `controller ${dead.id} did not take over in time`
+      })
       // It fails as soon as Raft gives up the transfer, before the caller's timeout.
       expect(bench.time.monotonicMs() - startMs).to.be.below(400)
       expect(bench.activeNode).to.equal(active)
@@ -365,13 +476,21 @@ describe('admin service', () => {
     it('is forwarded, and refusals come back complete', async () => {
       await bench.broker(1)
       const [standby] = bench.standbys
-      const { topics } = await bench.call(admin.createTopics, {
-        requestId: '', topics: [topic('a')], validateOnly: false
-      }, standby)
+      const { topics } = await bench.call(
+        admin.createTopics,
+        {
+          requestId: '',
+          topics: [topic('a')],
+          validateOnly: false
+        },
+        standby
+      )
       expect(topics[0]!.status!.name).to.equal('NONE')
       expect((await bench.call(admin.listTopics, {}, standby)).topics.map(({ name }) => name)).to.deep.equal(['a'])
       expect(await failureOf(bench.call(admin.drainBroker, { requestId: '', id: 9 }, standby))).to.include({
-        name: 'BROKER_ID_NOT_REGISTERED', hint: '`weir node list` shows the brokers' })
+        name: 'BROKER_ID_NOT_REGISTERED',
+        hint: '`weir node list` shows the brokers'
+      })
     })
 
     it('waits for an election to end', async () => {
@@ -392,14 +511,25 @@ describe('admin service', () => {
       const broker = await bench.broker(1)
       broker.freeze()
       const peer = bench.network.node('app').dial(standby!.address)
-      const call = failureOf(peer.call(admin.createTopics, {
-        requestId: '', topics: [topic('a')], validateOnly: false
-      }, 5_000))
+      const call = failureOf(
+        peer.call(
+          admin.createTopics,
+          {
+            requestId: '',
+            topics: [topic('a')],
+            validateOnly: false
+          },
+          5_000
+        )
+      )
       // The command is committed, but its reply waits until the broker has applied it.
       await bench.time.advance(20)
       await active.kill()
       expect(await bench.time.result(call)).to.include({
-        name: 'NETWORK_EXCEPTION', retriable: true, hint: 'look whether it was carried out, then retry' })
+        name: 'NETWORK_EXCEPTION',
+        retriable: true,
+        hint: 'look whether it was carried out, then retry'
+      })
       await bench.active()
       expect((await bench.call(admin.listTopics, {})).topics.map(({ name }) => name)).to.deep.equal(['a'])
     })
@@ -409,21 +539,33 @@ describe('admin service', () => {
       const [standby] = bench.standbys
       const broker = await bench.broker(1)
       broker.freeze()
-      const call = bench.network.node('app').dial(standby!.address).call(admin.createTopics, {
-        requestId: 'q-1', topics: [topic('a')], validateOnly: false }, 5_000)
+      const call = bench.network
+        .node('app')
+        .dial(standby!.address)
+        .call(
+          admin.createTopics,
+          {
+            requestId: 'q-1',
+            topics: [topic('a')],
+            validateOnly: false
+          },
+          5_000
+        )
       await bench.time.advance(20)
       await active.kill()
       const { topics } = await bench.time.result(call)
       expect(topics[0]).to.deep.include({ name: 'a', partitions: 1 })
       expect(topics[0]!.status!.name).to.equal('NONE')
-      expect((await bench.call(admin.describeTopics, { names: ['a'] })).topics[0]!.topic!.topicId)
-        .to.equal(topics[0]!.topicId)
+      expect((await bench.call(admin.describeTopics, { names: ['a'] })).topics[0]!.topic!.topicId).to.equal(
+        topics[0]!.topicId
+      )
     })
 
     it('refuses a malformed request id', async () => {
       for (const requestId of ['x'.repeat(65), 'a b', 'ü']) {
-        expect(await failureOf(bench.call(admin.deleteTopics, { requestId, names: ['a'] }))).to.include(
-          { name: 'INVALID_REQUEST' })
+        expect(await failureOf(bench.call(admin.deleteTopics, { requestId, names: ['a'] }))).to.include({
+          name: 'INVALID_REQUEST'
+        })
       }
     })
 
@@ -433,8 +575,12 @@ describe('admin service', () => {
       const [standby, other] = bench.standbys
       // No majority is reached, so the command waits for its commit. The standby still reaches the active one.
       for (const node of [standby!, other!]) bench.network.cut(active.name, node.name)
-      const call = failureOf(bench.network.node('app').dial(active.address)
-        .call(admin.createTopics, { requestId: '', topics: [topic('a')], validateOnly: false }, 5_000))
+      const call = failureOf(
+        bench.network
+          .node('app')
+          .dial(active.address)
+          .call(admin.createTopics, { requestId: '', topics: [topic('a')], validateOnly: false }, 5_000)
+      )
       await bench.time.until('it gave up', () => !active.isActive)
       expect(await bench.time.result(call)).to.include({ name: 'NETWORK_EXCEPTION' })
       bench.network.healAll()
@@ -445,14 +591,16 @@ describe('admin service', () => {
       const [standby, other] = bench.standbys
       const peer = bench.network.node('app').dial(bench.activeNode!.address)
       const transfer = peer.call(admin.transferLeadership, { to: other!.id }, 5_000)
-      const created = bench.network.node('app').dial(standby!.address)
+      const created = bench.network
+        .node('app')
+        .dial(standby!.address)
         .call(admin.createTopics, { requestId: '', topics: [topic('a')], validateOnly: false }, 5_000)
       expect(await bench.time.result(transfer)).to.deep.equal({ leaderId: other!.id })
       expect((await bench.time.result(created)).topics[0]!.status!.name).to.equal('NONE')
       expect(await bench.active()).to.equal(other)
     })
 
-    it('ends before the caller\'s deadline when there is no majority, and leaves no timer', async () => {
+    it("ends before the caller's deadline when there is no majority, and leaves no timer", async () => {
       const [standby, other] = bench.standbys
       await bench.activeNode!.kill()
       await other!.kill()

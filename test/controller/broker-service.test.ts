@@ -17,7 +17,9 @@ describe('broker service', () => {
     expect(bench.network.open).to.equal(0)
     expect(bench.network.unexpected).to.deep.equal([])
   })
-  const alone = async () => { bench = await new ControllerBench(1).start() }
+  const alone = async () => {
+    bench = await new ControllerBench(1).start()
+  }
   const states = async () => {
     const { brokers } = await bench.call(methods.admin.describeCluster, {})
     return brokers.map(({ id, state }) => `${id} ${state}`)
@@ -39,18 +41,34 @@ describe('broker service', () => {
       await bench.time.advance(200)
       const active = bench.activeNode!
       const [standby] = bench.standbys
-      const failure = await failureOf(new Promise((resolve, reject) => {
-        bench.registered(1).then(resolve, reject)
-      }).then(() => bench.brokers[0]!.register(standby)))
+      const failure = await failureOf(
+        new Promise((resolve, reject) => {
+          bench.registered(1).then(resolve, reject)
+        }).then(() => bench.brokers[0]!.register(standby))
+      )
       expect(failure).to.deep.include({
-        name: 'NOT_CONTROLLER', leader: { id: active.id, address: active.address, leaderEpoch: 1 } })
+        name: 'NOT_CONTROLLER',
+        leader: { id: active.id, address: active.address, leaderEpoch: 1 }
+      })
     })
 
     it('of a broker of another cluster is refused', async () => {
       await alone()
-      const failure = await failureOf(bench.call(methods.brokerLink.register, {
-        clusterId: 'x', brokerId: 1, incarnationId: 'i', address: 'b1:1', httpAddress: '', kafkaAddress: '', rack: '',
-        previousBrokerEpoch: -1, directoryId: 'd', hasState: false, topicIds: [] }))
+      const failure = await failureOf(
+        bench.call(methods.brokerLink.register, {
+          clusterId: 'x',
+          brokerId: 1,
+          incarnationId: 'i',
+          address: 'b1:1',
+          httpAddress: '',
+          kafkaAddress: '',
+          rack: '',
+          previousBrokerEpoch: -1,
+          directoryId: 'd',
+          hasState: false,
+          topicIds: []
+        })
+      )
       expect(failure).to.include({ name: 'INCONSISTENT_CLUSTER_ID' })
     })
   })
@@ -106,8 +124,14 @@ describe('broker service', () => {
       const offset = broker.image.offset
       for (const response of broker.responses) {
         expect(response).to.include({
-          fromOffset: offset, toOffset: offset, image: false, fenced: false, shouldShutdown: false, controllerId: 1,
-          controllerEpoch: 1 })
+          fromOffset: offset,
+          toOffset: offset,
+          image: false,
+          fenced: false,
+          shouldShutdown: false,
+          controllerId: 1,
+          controllerEpoch: 1
+        })
       }
     })
 
@@ -156,7 +180,9 @@ describe('broker service', () => {
       await bench.time.settle()
       const active = bench.activeNode!
       expect(broker.last!.status).to.deep.include({
-        name: 'NOT_CONTROLLER', leader: { id: active.id, address: active.address, leaderEpoch: 1 } })
+        name: 'NOT_CONTROLLER',
+        leader: { id: active.id, address: active.address, leaderEpoch: 1 }
+      })
       expect(broker.closed).to.equal(true)
     })
 
@@ -178,11 +204,22 @@ describe('broker service', () => {
       broker.pause()
       broker.responses = []
       let sent = 0
-      bench.network.onSent = ({ from }) => { if (from === 'c1') sent++ }
+      bench.network.onSent = ({ from }) => {
+        if (from === 'c1') sent++
+      }
       for (let at = 0; at < 30; at++) {
-        void bench.network.node('app').dial('c1:1').call(methods.admin.createTopics, { requestId: '',
-          topics: [{ name: `t${at}`, partitions: 1, replicationFactor: 1, configs: [], assignment: [] }],
-          validateOnly: false }, 5_000)
+        void bench.network
+          .node('app')
+          .dial('c1:1')
+          .call(
+            methods.admin.createTopics,
+            {
+              requestId: '',
+              topics: [{ name: `t${at}`, partitions: 1, replicationFactor: 1, configs: [], assignment: [] }],
+              validateOnly: false
+            },
+            5_000
+          )
         await bench.time.advance(100)
       }
       expect(sent).to.be.below(30)
@@ -284,8 +321,9 @@ describe('broker service', () => {
       await bench.time.advance(300)
       expect(await states()).to.deep.equal(['1 draining', '2 active', '3 active'])
       expect(brokers[0]!.last!.shouldShutdown).to.equal(false)
-      const leaders = [...brokers[2]!.image.topics.values()].flatMap(({ partitions }) => (
-        partitions.map(({ leader }) => leader)))
+      const leaders = [...brokers[2]!.image.topics.values()].flatMap(({ partitions }) =>
+        partitions.map(({ leader }) => leader)
+      )
       expect(leaders).to.not.include(1)
       brokers[1]!.beat()
       await bench.time.settle()
@@ -324,9 +362,12 @@ describe('broker service', () => {
       const { alterPartitions } = methods.brokerLink
       await bench.time.settle()
       const { leaderEpoch } = brokers[0]!.image.topics.get(topicId)!.partitions[0]!
-      const ask = (partitionEpoch: number, ids: number[], id = topicId) => bench.call(alterPartitions, {
-        brokerId: 1, brokerEpoch: brokers[0]!.epoch,
-        partitions: [{ topicId: id, partition: 0, leaderEpoch, partitionEpoch, newIsr: isr(ids) }] })
+      const ask = (partitionEpoch: number, ids: number[], id = topicId) =>
+        bench.call(alterPartitions, {
+          brokerId: 1,
+          brokerEpoch: brokers[0]!.epoch,
+          partitions: [{ topicId: id, partition: 0, leaderEpoch, partitionEpoch, newIsr: isr(ids) }]
+        })
       const done = await ask(0, [1])
       expect(done.partitions[0]).to.deep.include({ leaderEpoch, partitionEpoch: 1, isr: [1] })
       expect(done.partitions[0]!.status!.name).to.equal('NONE')
@@ -339,27 +380,44 @@ describe('broker service', () => {
     it('AlterPartitions of a former incarnation, or with too many partitions, is refused', async () => {
       await alone()
       const broker = await bench.broker(1)
-      const ask = (brokerEpoch: number, count: number) => failureOf(bench.call(methods.brokerLink.alterPartitions, {
-        brokerId: 1, brokerEpoch, partitions: Array.from({ length: count }, (_unset, partition) => (
-          { topicId: 'x', partition, leaderEpoch: 0, partitionEpoch: 0, newIsr: [] })) }))
+      const ask = (brokerEpoch: number, count: number) =>
+        failureOf(
+          bench.call(methods.brokerLink.alterPartitions, {
+            brokerId: 1,
+            brokerEpoch,
+            partitions: Array.from({ length: count }, (_unset, partition) => ({
+              topicId: 'x',
+              partition,
+              leaderEpoch: 0,
+              partitionEpoch: 0,
+              newIsr: []
+            }))
+          })
+        )
       expect(await ask(broker.epoch - 1, 1)).to.include({ name: 'STALE_BROKER_EPOCH' })
       expect(await ask(broker.epoch, 10_001)).to.include({
-        name: 'INVALID_REQUEST', message: '10001 partitions in one request, at most 10000 are taken' })
+        name: 'INVALID_REQUEST',
+        message: '10001 partitions in one request, at most 10000 are taken'
+      })
     })
 
     it('blocks of producer ids never overlap, also after a failover', async () => {
       bench = await new ControllerBench(3).start()
       const broker = await bench.broker(1)
-      const ask = () => bench.call(methods.brokerLink.allocateProducerIds, {
-        brokerId: 1, brokerEpoch: broker.epoch })
+      const ask = () =>
+        bench.call(methods.brokerLink.allocateProducerIds, {
+          brokerId: 1,
+          brokerEpoch: broker.epoch
+        })
       expect(await ask()).to.include({ first: 0, count: 1000 })
       const blocks = await Promise.all([ask(), ask()])
       await bench.activeNode!.kill()
       await bench.active()
       blocks.push(await ask())
       expect(blocks.map(({ first }) => first)).to.deep.equal([1000, 2000, 3000])
-      expect(await failureOf(bench.call(methods.brokerLink.allocateProducerIds, { brokerId: 1, brokerEpoch: 0 })))
-        .to.include({ name: 'STALE_BROKER_EPOCH' })
+      expect(
+        await failureOf(bench.call(methods.brokerLink.allocateProducerIds, { brokerId: 1, brokerEpoch: 0 }))
+      ).to.include({ name: 'STALE_BROKER_EPOCH' })
     })
   })
 

@@ -19,8 +19,13 @@ describe('broker sessions', () => {
     time = new FakeTime()
     expired = []
     sessions = new BrokerSessions({
-      clock: time, timers: time, logger: new FakeLogger(), sessionTimeoutMs: TIMEOUT_MS, hints: true,
-      graceMs: GRACE_MS, onHeartbeat: () => {},
+      clock: time,
+      timers: time,
+      logger: new FakeLogger(),
+      sessionTimeoutMs: TIMEOUT_MS,
+      hints: true,
+      graceMs: GRACE_MS,
+      onHeartbeat: () => {},
       expire: (id, epoch, reason) => {
         const text = `${id}/${epoch} ${reason}`
         if (!expired.includes(text)) expired.push(text)
@@ -29,7 +34,9 @@ describe('broker sessions', () => {
     })
     sessions.begin()
   }
-  beforeEach(() => { make() })
+  beforeEach(() => {
+    make()
+  })
 
   /** Heartbeats of `ids` every 100 ms. */
   const beat = async (ids: readonly number[], ms: number) => {
@@ -40,8 +47,13 @@ describe('broker sessions', () => {
   }
 
   it('keeps only the first 100 damaged ranges of a heartbeat', () => {
-    const damaged = Array.from({ length: 101 }, (_, partition) => (
-      { topic: 'a', partition, firstOffset: 0, lastOffset: 0, noGoodCopy: false }))
+    const damaged = Array.from({ length: 101 }, (_, partition) => ({
+      topic: 'a',
+      partition,
+      firstOffset: 0,
+      lastOffset: 0,
+      noGoodCopy: false
+    }))
     sessions.started(1, 10)
     sessions.storage(1, 10, { full: false, replicasMax: 0, failedReplicas: 0, damaged })
     expect(sessions.damaged(1)).to.deep.equal(damaged.slice(0, 100))
@@ -290,7 +302,9 @@ describe('broker sessions', () => {
     let done: boolean
     const wait = (offset: number, brokers: number[]) => {
       done = false
-      void sessions.whenAt(offset, brokers, 1_000).then(() => { done = true })
+      void sessions.whenAt(offset, brokers, 1_000).then(() => {
+        done = true
+      })
     }
     beforeEach(() => {
       for (const id of [1, 2]) sessions.started(id, 10)

@@ -33,8 +33,12 @@ export class ControllerBench {
     return this
   }
 
-  get activeNode(): ControllerNode | undefined { return this.nodes.find((node) => node.isActive) }
-  get standbys(): ControllerNode[] { return this.nodes.filter((node) => node.running && !node.isActive) }
+  get activeNode(): ControllerNode | undefined {
+    return this.nodes.find((node) => node.isActive)
+  }
+  get standbys(): ControllerNode[] {
+    return this.nodes.filter((node) => node.running && !node.isActive)
+  }
 
   async active(): Promise<ControllerNode> {
     await this.time.until('a controller is active', () => this.activeNode !== undefined)
@@ -64,7 +68,9 @@ export class ControllerBench {
 
   async create(name: string, more: Partial<NewTopic> = {}) {
     const { topics } = await this.call(methods.admin.createTopics, {
-      requestId: '', topics: [topic(name, more)], validateOnly: false
+      requestId: '',
+      topics: [topic(name, more)],
+      validateOnly: false
     })
     return topics[0]!
   }
@@ -97,12 +103,23 @@ export class ControllerNode {
     this.data = fakeData(bench.time)
     this.#bench = bench
     this.#settings = {
-      'node.id': String(id), 'cluster.id': 'c', 'listen': this.address, 'data.dir': '/data', controllers,
-      'raft.heartbeat.interval.ms': '45', 'raft.election.timeout.ms': '150', ...settings }
+      'node.id': String(id),
+      'cluster.id': 'c',
+      listen: this.address,
+      'data.dir': '/data',
+      controllers,
+      'raft.heartbeat.interval.ms': '45',
+      'raft.election.timeout.ms': '150',
+      ...settings
+    }
   }
 
-  get running(): boolean { return this.server !== undefined }
-  get isActive(): boolean { return this.server?.status().active === true }
+  get running(): boolean {
+    return this.server !== undefined
+  }
+  get isActive(): boolean {
+    return this.server?.status().active === true
+  }
 
   async start(): Promise<void> {
     const { time, network } = this.#bench
@@ -146,16 +163,33 @@ export class FakeBroker {
     this.#network = bench.network.node(`b${id}`)
   }
 
-  get last(): WatchResponse | undefined { return this.responses.at(-1) }
+  get last(): WatchResponse | undefined {
+    return this.responses.at(-1)
+  }
 
   /** Starts a new process of this broker. */
   async register(on?: ControllerNode): Promise<void> {
     this.#incarnation++
     const peer = this.#network.dial((on ?? this.#bench.activeNode!).address)
-    const { brokerEpoch } = await this.#bench.time.result(peer.call(methods.brokerLink.register, {
-      clusterId: 'c', brokerId: this.id, incarnationId: `${this.id}-${this.#incarnation}`, address: `b${this.id}:1`,
-      httpAddress: '', kafkaAddress: '', rack: '', previousBrokerEpoch: -1, directoryId: `d${this.id}`,
-      hasState: false, topicIds: [] }, 5_000))
+    const { brokerEpoch } = await this.#bench.time.result(
+      peer.call(
+        methods.brokerLink.register,
+        {
+          clusterId: 'c',
+          brokerId: this.id,
+          incarnationId: `${this.id}-${this.#incarnation}`,
+          address: `b${this.id}:1`,
+          httpAddress: '',
+          kafkaAddress: '',
+          rack: '',
+          previousBrokerEpoch: -1,
+          directoryId: `d${this.id}`,
+          hasState: false,
+          topicIds: []
+        },
+        5_000
+      )
+    )
     this.epoch = brokerEpoch
     this.image = EMPTY_IMAGE
   }
@@ -165,9 +199,15 @@ export class FakeBroker {
     this.#stream = stream
     this.closed = false
     stream.handle({
-      message: (message) => { this.#receive(message) },
-      end: () => { stream.end() },
-      close: () => { if (this.#stream === stream) this.#closed() }
+      message: (message) => {
+        this.#receive(message)
+      },
+      end: () => {
+        stream.end()
+      },
+      close: () => {
+        if (this.#stream === stream) this.#closed()
+      }
     })
     this.beat()
   }
@@ -176,10 +216,24 @@ export class FakeBroker {
   beat(): void {
     if (this.#timer !== undefined) this.#bench.time.cancel(this.#timer)
     this.#stream!.send({
-      brokerId: this.id, brokerEpoch: this.epoch, metadataOffset: this.image.offset, wantShutdown: false,
-      wantFence: false, unreachable: [], full: false, replicasMax: 0, failedReplicas: 0, damaged: [],
-      disconnected: [], acceptsParts: false, missesResponses: false, ...this.heartbeatFields })
-    this.#timer = this.#bench.time.after(100, () => { this.beat() })
+      brokerId: this.id,
+      brokerEpoch: this.epoch,
+      metadataOffset: this.image.offset,
+      wantShutdown: false,
+      wantFence: false,
+      unreachable: [],
+      full: false,
+      replicasMax: 0,
+      failedReplicas: 0,
+      damaged: [],
+      disconnected: [],
+      acceptsParts: false,
+      missesResponses: false,
+      ...this.heartbeatFields
+    })
+    this.#timer = this.#bench.time.after(100, () => {
+      this.beat()
+    })
   }
 
   /** The process ends, which closes its connection. */
@@ -189,10 +243,16 @@ export class FakeBroker {
   }
 
   /** The process is stopped, but its connection stays open. */
-  freeze(): void { if (this.#timer !== undefined) this.#bench.time.cancel(this.#timer) }
+  freeze(): void {
+    if (this.#timer !== undefined) this.#bench.time.cancel(this.#timer)
+  }
 
-  pause(): void { this.#stream!.pause() }
-  resume(): void { this.#stream!.resume() }
+  pause(): void {
+    this.#stream!.pause()
+  }
+  resume(): void {
+    this.#stream!.resume()
+  }
 
   #closed(): void {
     this.closed = true

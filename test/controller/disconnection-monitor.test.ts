@@ -11,15 +11,22 @@ import { StateCluster } from './state/cluster.ts'
 describe('disconnection monitor', () => {
   it('logs the brokers that name each other, once', async () => {
     const [time, logger, { image }] = [new FakeTime(), new FakeLogger(), new StateCluster().brokers(1, 2, 3)]
-    const reports = new Map([[1, [2, 3]], [2, [1]]])
+    const reports = new Map([
+      [1, [2, 3]],
+      [2, [1]]
+    ])
     const monitor = new DisconnectionMonitor({
       boundary: new ErrorBoundary({ timers: time, onInternalError: failOnInternalError }, {}),
-      logger, image: () => image,
-      reportedBy: (id) => reports.get(id) ?? [], avoid: () => Promise.resolve(true) })
+      logger,
+      image: () => image,
+      reportedBy: (id) => reports.get(id) ?? [],
+      avoid: () => Promise.resolve(true)
+    })
     monitor.begin()
     await time.advance(5_000)
     monitor.end()
-    expect(logger.lines).to.deep.equal(
-      [{ level: 'warn', text: 'brokers cannot reach each other', fields: { pairs: '1-2' } }])
+    expect(logger.lines).to.deep.equal([
+      { level: 'warn', text: 'brokers cannot reach each other', fields: { pairs: '1-2' } }
+    ])
   })
 })

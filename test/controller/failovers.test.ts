@@ -14,28 +14,45 @@ import { creation, newTopic, StateCluster } from './state/cluster.ts'
 
 const SEEDS = 60
 const STEPS = 250
-const turn = () => new Promise<void>((resolve) => { setImmediate(resolve) })
+const turn = () =>
+  new Promise<void>((resolve) => {
+    setImmediate(resolve)
+  })
 
 /** Three controllers on one log, which has the leader's entries. Entries before `committed` are never truncated. */
 class Quorum {
   readonly log: CommittedEntry[] = new StateCluster().brokers(1, 2, 3).log.map(({ offset, records }) => ({
-    index: offset, term: 0, data: joinRecords(records.map(encodeRecord)) }))
+    index: offset,
+    term: 0,
+    data: joinRecords(records.map(encodeRecord))
+  }))
   committed = this.log.length
   term = 0
   leader = 0
   /** Applied entries, and the newest term known, by node id − 1. */
   readonly applied = [0, 0, 0]
   readonly knows = [0, 0, 0]
-  readonly nodes = [1, 2, 3].map((id) => new ActiveController({
-    nodeId: id, logger: new FakeLogger(), metrics: noMetrics, queueMax: 100, addressOf: () => 'c:1',
-    propose: (data) => {
-      // A deposed leader that does not know it yet appends to its own log only, and those entries are lost.
-      if (this.leader === id) this.log.push({ index: this.log.length + 1, term: this.term, data })
-      return true
-    },
-    lastIndex: () => this.leader === id ? this.log.length : 0,
-    readBarrier: () => Promise.resolve(), activated: () => undefined, deactivated: () => undefined,
-    applied: () => undefined, restored: () => undefined }))
+  readonly nodes = [1, 2, 3].map(
+    (id) =>
+      new ActiveController({
+        nodeId: id,
+        logger: new FakeLogger(),
+        metrics: noMetrics,
+        queueMax: 100,
+        addressOf: () => 'c:1',
+        propose: (data) => {
+          // A deposed leader that does not know it yet appends to its own log only, and those entries are lost.
+          if (this.leader === id) this.log.push({ index: this.log.length + 1, term: this.term, data })
+          return true
+        },
+        lastIndex: () => (this.leader === id ? this.log.length : 0),
+        readBarrier: () => Promise.resolve(),
+        activated: () => undefined,
+        deactivated: () => undefined,
+        applied: () => undefined,
+        restored: () => undefined
+      })
+  )
 
   /** `kept`: number of uncommitted entries that the new leader has. */
   elect(id: number, kept: number): void {
@@ -52,7 +69,9 @@ class Quorum {
     this.nodes[id - 1]!.leadershipChanged({ leaderId: this.leader, term: this.term })
   }
 
-  commit(entries: number): void { this.committed = Math.min(this.log.length, this.committed + entries) }
+  commit(entries: number): void {
+    this.committed = Math.min(this.log.length, this.committed + entries)
+  }
 
   apply(id: number, entries = Infinity): void {
     this.tell(id)
@@ -79,7 +98,9 @@ describe('controllers during failovers', () => {
           if (!node.isActive) continue
           submitted++
           try {
-            return await node.submit(command, requestId).finally(() => { answered++ })
+            return await node.submit(command, requestId).finally(() => {
+              answered++
+            })
           } catch (error) {
             if (!(error instanceof WeirError) || error.name !== 'NOT_CONTROLLER') throw error
             unanswered++
@@ -106,7 +127,7 @@ describe('controllers during failovers', () => {
       do {
         quorum.commit(9)
         for (const id of [1, 2, 3]) quorum.apply(id)
-      } while (await Promise.race([all, turn()]) !== 'done')
+      } while ((await Promise.race([all, turn()])) !== 'done')
       expect(answered).to.equal(submitted)
       expect(new Set(quorum.nodes.map(({ image }) => imageHash(image))).size, `seed ${seed}`).to.equal(1)
       const records = quorum.log.flatMap(({ data }) => splitRecords(data).map(decodeRecord))

@@ -12,16 +12,35 @@ function bench() {
   const time = new FakeTime()
   const moves: string[] = []
   const sessions = new BrokerSessions({
-    clock: time, timers: time, logger: new FakeLogger(), sessionTimeoutMs: 700, hints: false, graceMs: 20,
-    onHeartbeat: () => {}, expire: () => { /* nobody is silent here */ } })
+    clock: time,
+    timers: time,
+    logger: new FakeLogger(),
+    sessionTimeoutMs: 700,
+    hints: false,
+    graceMs: 20,
+    onHeartbeat: () => {},
+    expire: () => {
+      /* nobody is silent here */
+    }
+  })
   const rebalancer = new PreferredLeaderRebalancer({
-    clock: time, timers: time, delayMs: 0, image: () => EMPTY_IMAGE, rebalance: () => { /* never asked */ },
-    fullFor: (ms) => sessions.fullFor(ms), fullWithin: (ms) => sessions.fullWithin(ms),
-    disconnected: () => [], damaged: () => [], leaveDamagedReplicas: () => {},
+    clock: time,
+    timers: time,
+    delayMs: 0,
+    image: () => EMPTY_IMAGE,
+    rebalance: () => {
+      /* never asked */
+    },
+    fullFor: (ms) => sessions.fullFor(ms),
+    fullWithin: (ms) => sessions.fullWithin(ms),
+    disconnected: () => [],
+    damaged: () => [],
+    leaveDamagedReplicas: () => {},
     leaveFullBrokers: (full, notTo) => {
       const fit = [1, 2, 3].filter((id) => !full.includes(id) && !notTo.includes(id))
       if (fit.length > 0) moves.push(`${full.join()} to ${fit.join()}`)
-    } })
+    }
+  })
   sessions.begin()
   rebalancer.begin()
   for (const id of [1, 2, 3]) sessions.started(id, 10)

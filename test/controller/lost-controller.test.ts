@@ -19,7 +19,10 @@ import { FakeTime } from '../support/fake-time.ts'
 const { createTopics, listTopics } = methods.admin
 const TIMEOUT_MS = 5_000
 const caller = { principal: ANONYMOUS, timeoutMs: TIMEOUT_MS }
-const never = () => new Promise<never>(() => { /* it dies before */ })
+const never = () =>
+  new Promise<never>(() => {
+    /* it dies before */
+  })
 
 describe('a controller lost during a call', () => {
   let time: FakeTime
@@ -37,11 +40,19 @@ describe('a controller lost during a call', () => {
     const topics = () => Promise.resolve({ topics: [] })
     await serve('second', unary(listTopics, topics), unary(createTopics, topics))
     const link = new ControllerLink({
-      clock: time, timers: time, logger: new FakeLogger(), network: network.node('broker'),
-      controllers: () => [{ id: 1, address: 'first:1' }, { id: 2, address: 'second:1' }] })
+      clock: time,
+      timers: time,
+      logger: new FakeLogger(),
+      network: network.node('broker'),
+      controllers: () => [
+        { id: 1, address: 'first:1' },
+        { id: 2, address: 'second:1' }
+      ]
+    })
     const calls = adminCalls(link, { brokerId: 1, brokerEpoch: () => 1 })
     const listed = calls.listTopics({}, caller)
-    const created = calls.createTopics({ topics: [], validateOnly: false, requestId: '' }, caller)
+    const created = calls
+      .createTopics({ topics: [], validateOnly: false, requestId: '' }, caller)
       .catch((error: unknown) => error)
     await time.advance(10)
     network.kill('first')
@@ -52,13 +63,23 @@ describe('a controller lost during a call', () => {
   it('a standby that forwarded the request answers it when it becomes active', async () => {
     const controller = {
       isActive: false,
-      notController: () => (
-        { ...fault('NOT_CONTROLLER', 'standby'), leader: { id: 1, address: 'first:1', leaderEpoch: 1 } })
+      notController: () => ({
+        ...fault('NOT_CONTROLLER', 'standby'),
+        leader: { id: 1, address: 'first:1', leaderEpoch: 1 }
+      })
     }
     const forwarder = new Forwarder({
-      controller: controller as unknown as ActiveController, network: network.node('standby'), clock: time,
-      timers: time, delays: new CancellableDelays(time), access: OPEN_ACCESS })
-    await serve('standby', forwarder.active(listTopics, () => Promise.resolve({ topics: [] })))
+      controller: controller as unknown as ActiveController,
+      network: network.node('standby'),
+      clock: time,
+      timers: time,
+      delays: new CancellableDelays(time),
+      access: OPEN_ACCESS
+    })
+    await serve(
+      'standby',
+      forwarder.active(listTopics, () => Promise.resolve({ topics: [] }))
+    )
     const listed = network.node('client').dial('standby:1').call(listTopics, {}, TIMEOUT_MS)
     await time.advance(10)
     controller.isActive = true

@@ -40,34 +40,68 @@ class Bench {
   constructor(more: Partial<MaintenanceNeeds> = {}, queueMax = 100) {
     const { time, logger } = this
     const metrics: Metrics = {
-      count: (name) => { this.metrics.set(name, (this.metrics.get(name) ?? 0) + 1) },
-      gauge: (name, value) => { this.metrics.set(name, Number(value)) }, observe: () => {} }
+      count: (name) => {
+        this.metrics.set(name, (this.metrics.get(name) ?? 0) + 1)
+      },
+      gauge: (name, value) => {
+        this.metrics.set(name, Number(value))
+      },
+      observe: () => {}
+    }
     this.controller = new ActiveController({
-      nodeId: 1, logger, metrics, queueMax,
+      nodeId: 1,
+      logger,
+      metrics,
+      queueMax,
       propose: (data) => {
         if (this.#leads) this.#append(data)
         return this.#leads
       },
-      lastIndex: () => this.#log.length, readBarrier: () => Promise.resolve(), addressOf: () => '',
-      activated: () => { this.maintenance.begin() }, deactivated: () => { this.maintenance.end() },
-      applied: (_data, delta) => { if (this.controller.isActive) this.maintenance.committed(delta) },
-      restored: () => {} })
+      lastIndex: () => this.#log.length,
+      readBarrier: () => Promise.resolve(),
+      addressOf: () => '',
+      activated: () => {
+        this.maintenance.begin()
+      },
+      deactivated: () => {
+        this.maintenance.end()
+      },
+      applied: (_data, delta) => {
+        if (this.controller.isActive) this.maintenance.committed(delta)
+      },
+      restored: () => {}
+    })
     const { controller, submitted } = this
     const watched = {
-      get image() { return controller.image },
+      get image() {
+        return controller.image
+      },
       submit: <C extends Command>(command: C) => {
         submitted.push(command.kind)
         return controller.submit(command)
-      } }
+      }
+    }
     this.maintenance = new Maintenance({
-      clusterId: 'c', clock: time, timers: time, logger, metrics, sessionTimeoutMs: SESSION_MS, fenceOnHints: false,
-      graceMs: 20, rebalanceDelayMs: REBALANCE_MS, controller: () => watched,
-      onInternalError: failOnInternalError, ...more })
+      clusterId: 'c',
+      clock: time,
+      timers: time,
+      logger,
+      metrics,
+      sessionTimeoutMs: SESSION_MS,
+      fenceOnHints: false,
+      graceMs: 20,
+      rebalanceDelayMs: REBALANCE_MS,
+      controller: () => watched,
+      onInternalError: failOnInternalError,
+      ...more
+    })
   }
 
   #append(data: Uint8Array): void {
     this.#log.push({ index: this.#log.length + 1, term: this.#term, data })
-    this.time.soon(() => { if (this.commits) this.commit() })
+    this.time.soon(() => {
+      if (this.commits) this.commit()
+    })
   }
 
   /** Commits only the next entry. The others are lost in a failover. */
@@ -130,21 +164,35 @@ class Bench {
     }
   }
 
-  get leader(): number { return topicByName(this.controller.image, 't')!.partitions[0]!.leader }
-  get isr(): readonly number[] { return topicByName(this.controller.image, 't')!.partitions[0]!.isr }
-  isFenced(id: number): boolean { return this.controller.image.brokers.get(id)!.fenced }
+  get leader(): number {
+    return topicByName(this.controller.image, 't')!.partitions[0]!.leader
+  }
+  get isr(): readonly number[] {
+    return topicByName(this.controller.image, 't')!.partitions[0]!.isr
+  }
+  isFenced(id: number): boolean {
+    return this.controller.image.brokers.get(id)!.fenced
+  }
 
   /** Puts a broker that was fenced back into the ISR, as the leader of `t` would ask. */
   async rejoin(id: number): Promise<void> {
     await this.join(id)
     const { controller, time } = this
-    const { id: topicId, partitions: [partition] } = topicByName(controller.image, 't')!
+    const {
+      id: topicId,
+      partitions: [partition]
+    } = topicByName(controller.image, 't')!
     const { leader, leaderEpoch, partitionEpoch, isr } = partition!
     const epochOf = (brokerId: number) => controller.image.brokers.get(brokerId)!.epoch
     const newIsr = [...isr, id].map((brokerId) => ({ brokerId, brokerEpoch: epochOf(brokerId) }))
-    const [result] = await time.result(controller.submit({
-      kind: 'alterPartition', brokerId: leader, brokerEpoch: epochOf(leader),
-      partitions: [{ topicId, partition: 0, leaderEpoch, partitionEpoch, newIsr }] }))
+    const [result] = await time.result(
+      controller.submit({
+        kind: 'alterPartition',
+        brokerId: leader,
+        brokerEpoch: epochOf(leader),
+        partitions: [{ topicId, partition: 0, leaderEpoch, partitionEpoch, newIsr }]
+      })
+    )
     expect(result!.fault).to.equal(undefined)
   }
 }
@@ -184,8 +232,11 @@ describe('controller maintenance', () => {
         await bench.failOverAfterOneEntry()
         expect(await failure).to.be.instanceOf(OutcomeUnknown)
       }
-      const leaders = () => [...new Set(
-        [...controller.image.topics.values()].flatMap(({ partitions }) => partitions.map(({ leader }) => leader)))]
+      const leaders = () => [
+        ...new Set(
+          [...controller.image.topics.values()].flatMap(({ partitions }) => partitions.map(({ leader }) => leader))
+        )
+      ]
       return { bench, submit, interrupt, leaders }
     }
 
@@ -307,8 +358,9 @@ describe('controller maintenance', () => {
       const other = bench.controller.submit({ kind: 'drainBroker', brokerId: 3 })
       bench.beating.delete(1)
       await bench.pass(1_000)
-      expect(bench.logger.lines.find(({ text }) => text === 'own decision not taken')?.fields)
-        .to.include({ code: 'THROTTLING_QUOTA_EXCEEDED' })
+      expect(bench.logger.lines.find(({ text }) => text === 'own decision not taken')?.fields).to.include({
+        code: 'THROTTLING_QUOTA_EXCEEDED'
+      })
       bench.commits = true
       bench.commit()
       await other
@@ -339,10 +391,16 @@ describe('controller maintenance', () => {
 
   it('does not wait for a broker that is fenced or unregistered', async () => {
     const bench = await new Bench().cluster()
-    const { controller, maintenance: { sessions }, time } = bench
+    const {
+      controller,
+      maintenance: { sessions },
+      time
+    } = bench
     for (const kind of ['fenceBroker', 'unregisterBroker'] as const) {
       let isDone = false
-      void sessions.whenAt(controller.image.offset + 10, [3], 60_000).then(() => { isDone = true })
+      void sessions.whenAt(controller.image.offset + 10, [3], 60_000).then(() => {
+        isDone = true
+      })
       await time.settle()
       expect(isDone).to.equal(false)
       await time.result(controller.submit({ kind, brokerId: 3, brokerEpoch: controller.image.brokers.get(3)!.epoch }))

@@ -87,7 +87,9 @@ describe('metadata feed', () => {
   })
 
   for (const [what, limits] of [
-    ['entries', { ringEntriesMax: 4 }], ['bytes', { ringBytesMax: 4 * 45 }]] as const) {
+    ['entries', { ringEntriesMax: 4 }],
+    ['bytes', { ringBytesMax: 4 * 45 }]
+  ] as const) {
     it(`gives an image to a reader whose offset is before the ring, which is limited by ${what}`, () => {
       const source = new Source(limits)
       const images = [source.image]

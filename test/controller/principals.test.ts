@@ -20,7 +20,12 @@ import { writeRequest, type Api } from '../../src/kafka/api.ts'
 import { describeQuorum, metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../src/kafka/messages/config-messages.ts'
 import {
-  alterPartitionReassignments, createPartitions, createTopics, deleteTopics, electLeaders, listPartitionReassignments
+  alterPartitionReassignments,
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  electLeaders,
+  listPartitionReassignments
 } from '../../src/kafka/messages/topic-messages.ts'
 import type { Sent, Shape } from '../../src/kafka/schema.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
@@ -36,7 +41,10 @@ const EPOCH = 7
 const TIMEOUT_MS = 5_000
 
 type AnyMethod = Method<unknown, unknown>
-interface Arrival { readonly path: string; readonly principal: Principal }
+interface Arrival {
+  readonly path: string
+  readonly principal: Principal
+}
 
 describe('the principal of an admin request', () => {
   let time: FakeTime
@@ -55,31 +63,59 @@ describe('the principal of an admin request', () => {
   /** Records the sender of every call, and refuses the call. */
   const startController = (name: string, isActive: boolean) => {
     const controller = {
-      isActive, image: { ...EMPTY_IMAGE, brokers: new Map([[1, { epoch: EPOCH }]]) },
-      latestImage: EMPTY_IMAGE, leadership: { leaderId: 1 },
-      notController: () => (
-        { ...fault('NOT_CONTROLLER', 'standby'), leader: { id: 1, address: 'active:1', leaderEpoch: 1 } })
+      isActive,
+      image: { ...EMPTY_IMAGE, brokers: new Map([[1, { epoch: EPOCH }]]) },
+      latestImage: EMPTY_IMAGE,
+      leadership: { leaderId: 1 },
+      notController: () => ({
+        ...fault('NOT_CONTROLLER', 'standby'),
+        leader: { id: 1, address: 'active:1', leaderEpoch: 1 }
+      })
     } as unknown as ActiveController
     const forwarder = new Forwarder({
-      controller, network: network.node(name), clock: time, delays: new CancellableDelays(time), access: OPEN_ACCESS,
-      timers: time })
-    return network.node(name).listen(`${name}:1`, Object.values(methods.admin).map((method) => (
-      forwarder.active(method as AnyMethod, (_request, { principal }) => {
-        arrived.push({ path: method.path, principal })
-        return Promise.reject(weirError('INVALID_REQUEST', 'enough seen'))
-      }))))
+      controller,
+      network: network.node(name),
+      clock: time,
+      delays: new CancellableDelays(time),
+      access: OPEN_ACCESS,
+      timers: time
+    })
+    return network.node(name).listen(
+      `${name}:1`,
+      Object.values(methods.admin).map((method) =>
+        forwarder.active(method as AnyMethod, (_request, { principal }) => {
+          arrived.push({ path: method.path, principal })
+          return Promise.reject(weirError('INVALID_REQUEST', 'enough seen'))
+        })
+      )
+    )
   }
 
-  const callsOfBroker = (controller = 'active'): AdminCalls => adminCalls(new ControllerLink({
-    clock: time, timers: time, logger: new FakeLogger(), network: network.node('broker'),
-    controllers: () => [{ id: 1, address: `${controller}:1` }] }), { brokerId: 1, brokerEpoch: () => brokerEpoch })
+  const callsOfBroker = (controller = 'active'): AdminCalls =>
+    adminCalls(
+      new ControllerLink({
+        clock: time,
+        timers: time,
+        logger: new FakeLogger(),
+        network: network.node('broker'),
+        controllers: () => [{ id: 1, address: `${controller}:1` }]
+      }),
+      { brokerId: 1, brokerEpoch: () => brokerEpoch }
+    )
 
   it('arrives from the gRPC listener, for every method', async () => {
     const caller: Caller = {
-      principal: ALICE, peer: 'app', dialled: 'broker:1', timeoutMs: TIMEOUT_MS, signal: new AbortController().signal }
+      principal: ALICE,
+      peer: 'app',
+      dialled: 'broker:1',
+      timeoutMs: TIMEOUT_MS,
+      signal: new AbortController().signal
+    }
     for (const handler of adminService(callsOfBroker())) {
       const { method, run } = handler as unknown as {
-        readonly method: AnyMethod; readonly run: (request: unknown, caller: Caller) => Promise<unknown> }
+        readonly method: AnyMethod
+        readonly run: (request: unknown, caller: Caller) => Promise<unknown>
+      }
       const answer = run(method.decodeRequest(new Uint8Array(0)), caller).catch((error: unknown) => error)
       expect(await time.result(answer)).to.include({ name: 'INVALID_REQUEST' })
     }
@@ -91,8 +127,10 @@ describe('the principal of an admin request', () => {
     const named = { name: 'a', topicId: '0'.repeat(32) }
     const resources = [{ resourceType: 2, resourceName: 'a', configs: [] }]
     const options = { timeoutMs: TIMEOUT_MS, validateOnly: false }
-    send(createTopics, { ...options, topics: [
-      { name: 'a', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }] })
+    send(createTopics, {
+      ...options,
+      topics: [{ name: 'a', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
+    })
     send(deleteTopics, { ...options, topics: [named] })
     send(createPartitions, { ...options, topics: [{ name: 'a', count: 2, assignments: null }] })
     send(electLeaders, { ...options, electionType: 0, topicPartitions: [{ topic: 'a', partitions: [0] }] })
@@ -105,11 +143,22 @@ describe('the principal of an admin request', () => {
     send(metadata, { topics: [{ name: 'a' }] })
     await time.advance(1_000)
     const { admin } = methods
-    expect(arrived).to.deep.equal([
-      admin.createTopics, admin.deleteTopics, admin.addPartitions, admin.electLeaders, admin.movePartitions,
-      admin.listMoves, admin.describeConfigs, admin.alterConfigs, admin.alterConfigs, admin.describeQuorum,
-      admin.describeCluster, admin.createTopics
-    ].map(({ path }) => ({ path, principal: ALICE })))
+    expect(arrived).to.deep.equal(
+      [
+        admin.createTopics,
+        admin.deleteTopics,
+        admin.addPartitions,
+        admin.electLeaders,
+        admin.movePartitions,
+        admin.listMoves,
+        admin.describeConfigs,
+        admin.alterConfigs,
+        admin.alterConfigs,
+        admin.describeQuorum,
+        admin.describeCluster,
+        admin.createTopics
+      ].map(({ path }) => ({ path, principal: ALICE }))
+    )
   })
 
   /** Sends requests on a connection whose client is Alice. */
@@ -118,21 +167,43 @@ describe('the principal of an admin request', () => {
     const tcp: Ports['tcp'] = {
       listen: (address, accept) => {
         connection = accept({
-          principal: ALICE, peer: '10.0.0.1', dialled: '127.0.0.1', write: () => true, pause: () => {},
-          resume: () => {}, end: () => {}, destroy: () => {} })
+          principal: ALICE,
+          peer: '10.0.0.1',
+          dialled: '127.0.0.1',
+          write: () => true,
+          pause: () => {},
+          resume: () => {},
+          end: () => {},
+          destroy: () => {}
+        })
         return Promise.resolve({ address, close: () => Promise.resolve() })
       }
     }
     const ports = {
-      tcp, clock: time, timers: time, random: seededRandom(1), logger: new FakeLogger(), metrics: noMetrics
+      tcp,
+      clock: time,
+      timers: time,
+      random: seededRandom(1),
+      logger: new FakeLogger(),
+      metrics: noMetrics
     } as unknown as Ports
     const config = Object.fromEntries(Object.entries(BROKER_KEYS).map(([name, key]) => [name, key.default]))
     const listener = kafkaListener({
-      access: OPEN_ACCESS, quotas: new Quotas(time, () => new Map()),
-      config: config as unknown as BrokerConfig, ports, calls: callsOfBroker(), image: () => EMPTY_IMAGE,
-      replicas: undefined as never, producerIds: undefined as never, groups: undefined as never,
-      internalTopics: undefined as never, transactions: undefined as never, logins: undefined,
-      joinTransaction: () => Promise.resolve(undefined), onMarker: noop })
+      access: OPEN_ACCESS,
+      quotas: new Quotas(time, () => new Map()),
+      config: config as unknown as BrokerConfig,
+      ports,
+      calls: callsOfBroker(),
+      image: () => EMPTY_IMAGE,
+      replicas: undefined as never,
+      producerIds: undefined as never,
+      groups: undefined as never,
+      internalTopics: undefined as never,
+      transactions: undefined as never,
+      logins: undefined,
+      joinTransaction: () => Promise.resolve(undefined),
+      onMarker: noop
+    })
     await listener.listen('broker:9092')
     listener.serve()
     return <Req extends Shape>(api: Api<Req>, request: Sent<Req>) => {
@@ -160,7 +231,8 @@ describe('the principal of an admin request', () => {
     }
     const forwarded: ForwardedCaller = { principal: ALICE, brokerId: 2, brokerEpoch: EPOCH }
     const peer = network.node('app').dial('active:1')
-    expect(await principalAtController(peer.call(methods.admin.listTopics, {}, TIMEOUT_MS, forwarded)))
-      .to.equal(ANONYMOUS)
+    expect(await principalAtController(peer.call(methods.admin.listTopics, {}, TIMEOUT_MS, forwarded))).to.equal(
+      ANONYMOUS
+    )
   })
 })

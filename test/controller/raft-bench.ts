@@ -31,11 +31,14 @@ export class RaftBench {
     return this
   }
 
-  node(id: number): Voter { return this.nodes[id - 1]! }
+  node(id: number): Voter {
+    return this.nodes[id - 1]!
+  }
 
   /** The leader of the newest term that any node knows. */
   get leader(): Voter | undefined {
-    return this.nodes.filter(({ running, leads }) => running && leads)
+    return this.nodes
+      .filter(({ running, leads }) => running && leads)
       .sort((a, b) => b.leadership.term - a.leadership.term)[0]
   }
 
@@ -44,10 +47,14 @@ export class RaftBench {
     return this.leader!
   }
 
-  others(node: Voter): Voter[] { return this.nodes.filter((other) => other !== node) }
+  others(node: Voter): Voter[] {
+    return this.nodes.filter((other) => other !== node)
+  }
 
   /** Cuts the links between one node and all others. */
-  isolate(node: Voter): void { for (const other of this.others(node)) this.network.cut(node.name, other.name) }
+  isolate(node: Voter): void {
+    for (const other of this.others(node)) this.network.cut(node.name, other.name)
+  }
 
   /** Proposes an entry on the leader, and waits until all running nodes, or those in `on`, have applied it. */
   async commit(content: string, on: readonly Voter[] = this.nodes.filter(({ running }) => running)): Promise<void> {
@@ -94,7 +101,9 @@ export class Voter {
     this.#options = options
   }
 
-  get leads(): boolean { return this.leadership.leaderId === this.id }
+  get leads(): boolean {
+    return this.leadership.leaderId === this.id
+  }
 
   async start(): Promise<void> {
     const { time, network } = this.#bench
@@ -106,37 +115,79 @@ export class Voter {
     this.saves = []
     this.sent = []
     this.restores = 0
-    this.store = await time.result(RaftStore.open({
-      disk: this.data.disk, openKeyValueStore: this.data.openKeyValueStore, dir: '/data', nodeId: this.id,
-      clusterId: 'c', votersHash: this.#voters.join(','), logger, timers, random: this.ports.random }))
+    this.store = await time.result(
+      RaftStore.open({
+        disk: this.data.disk,
+        openKeyValueStore: this.data.openKeyValueStore,
+        dir: '/data',
+        nodeId: this.id,
+        clusterId: 'c',
+        votersHash: this.#voters.join(','),
+        logger,
+        timers,
+        random: this.ports.random
+      })
+    )
     this.#recordSaves()
     this.transport = new RaftTransport({
-      nodeId: this.id, clusterId: 'c', voters: this.#voters, clock, network: this.ports.network, logger,
-      addressOf: (id) => `c${id}:1`, isNearlyFull: () => false, receive: (messages) => { this.driver.step(messages) },
-      unreachable: (id) => { this.driver.unreachable(id) },
-      connectionLost: (id) => { this.driver.connectionLost(id) },
-      snapshotSent: (id, ok) => { this.driver.snapshotSent(id, ok) } })
-    this.driver = new RaftDriver({
-      nodeId: this.id, voters: this.#voters, timers, random: seededRandom(seed), logger, metrics, store: this.store,
-      heartbeatIntervalMs: 45, electionTimeoutMs: 150, snapshotBytes: this.#options.snapshotBytes ?? 1e6,
-      snapshotEntries: this.#options.snapshotEntries ?? 1e6,
-      tuning: this.#options.tuning ?? {},
-      send: (messages) => {
-        this.sent.push(...messages)
-        this.transport.send(messages)
+      nodeId: this.id,
+      clusterId: 'c',
+      voters: this.#voters,
+      clock,
+      network: this.ports.network,
+      logger,
+      addressOf: (id) => `c${id}:1`,
+      isNearlyFull: () => false,
+      receive: (messages) => {
+        this.driver.step(messages)
       },
-      die: (reason, cause) => {
-        this.running = false
-        this.ports.die(reason, cause)
+      unreachable: (id) => {
+        this.driver.unreachable(id)
+      },
+      connectionLost: (id) => {
+        this.driver.connectionLost(id)
+      },
+      snapshotSent: (id, ok) => {
+        this.driver.snapshotSent(id, ok)
       }
-    }, {
-      leadershipChanged: (leadership) => { this.leadership = leadership },
-      committed: (entries) => { this.#apply(entries) },
-      takeSnapshot: () => ({ index: this.driver.status().applied, data: bytes(JSON.stringify(this.applied)) }),
-      restore: (_index, data) => {
-        this.restores++
-        this.applied = JSON.parse(text(data)) as string[]
-      } })
+    })
+    this.driver = new RaftDriver(
+      {
+        nodeId: this.id,
+        voters: this.#voters,
+        timers,
+        random: seededRandom(seed),
+        logger,
+        metrics,
+        store: this.store,
+        heartbeatIntervalMs: 45,
+        electionTimeoutMs: 150,
+        snapshotBytes: this.#options.snapshotBytes ?? 1e6,
+        snapshotEntries: this.#options.snapshotEntries ?? 1e6,
+        tuning: this.#options.tuning ?? {},
+        send: (messages) => {
+          this.sent.push(...messages)
+          this.transport.send(messages)
+        },
+        die: (reason, cause) => {
+          this.running = false
+          this.ports.die(reason, cause)
+        }
+      },
+      {
+        leadershipChanged: (leadership) => {
+          this.leadership = leadership
+        },
+        committed: (entries) => {
+          this.#apply(entries)
+        },
+        takeSnapshot: () => ({ index: this.driver.status().applied, data: bytes(JSON.stringify(this.applied)) }),
+        restore: (_index, data) => {
+          this.restores++
+          this.applied = JSON.parse(text(data)) as string[]
+        }
+      }
+    )
     this.#listener = await this.ports.network.listen(this.address, raftService(this.transport))
     this.driver.start()
     this.running = true
@@ -162,7 +213,9 @@ export class Voter {
   }
 
   /** Empties the data directory while the node is down. */
-  wipe(): void { this.data = fakeData(this.#bench.time) }
+  wipe(): void {
+    this.data = fakeData(this.#bench.time)
+  }
 
   #apply(entries: readonly CommittedEntry[]): void {
     for (const { data } of entries) if (data.length > 0) this.applied.push(text(data))

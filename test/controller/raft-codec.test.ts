@@ -4,7 +4,11 @@ import { expect } from 'chai'
 
 import { decodeMessage, encodeMessage, SnapshotAssembly } from '../../controller/raft-codec.ts'
 import {
-  MESSAGE_KINDS, plainMessage, snapshotMessage, type Message, type SnapshotMessage
+  MESSAGE_KINDS,
+  plainMessage,
+  snapshotMessage,
+  type Message,
+  type SnapshotMessage
 } from '../../controller/raft/types.ts'
 import type { RaftMessage } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -25,7 +29,9 @@ function snapshotOf(bytes: number, index = 7): SnapshotMessage {
 /** The messages that a receiver decodes from these chunks. */
 function received(chunks: readonly RaftMessage[]): Message[] {
   const assembly = new SnapshotAssembly()
-  return carried(chunks).map((chunk) => decodeMessage(chunk, assembly)).filter((message) => message !== undefined)
+  return carried(chunks)
+    .map((chunk) => decodeMessage(chunk, assembly))
+    .filter((message) => message !== undefined)
 }
 
 describe('raft codec', () => {
@@ -34,16 +40,32 @@ describe('raft codec', () => {
     it(`carries ${kind} unchanged`, () => {
       const data = Uint8Array.of(1, 2, 3)
       const message = plainMessage(kind, 1, 2, 2 ** 53 - 1, {
-        index: 2 ** 40, logTerm: 3, commit: 4, reject: true, rejectHint: 5, hintTerm: 6, context: 1, storeId: 2 ** 48,
+        index: 2 ** 40,
+        logTerm: 3,
+        commit: 4,
+        reject: true,
+        rejectHint: 5,
+        hintTerm: 6,
+        context: 1,
+        storeId: 2 ** 48,
         nonVoting: true,
-        entries: [{ index: 8, term: 3, data: new Uint8Array(0) }, { index: 9, term: 3, data }] })
+        entries: [
+          { index: 8, term: 3, data: new Uint8Array(0) },
+          { index: 9, term: 3, data }
+        ]
+      })
       expect(received(encodeMessage(message))).to.deep.equal([message])
     })
   }
 
   it('copies entry data out of the received buffer', () => {
-    const [encoded] = carried(encodeMessage(plainMessage('append', 1, 2, 1, {
-      entries: [{ index: 1, term: 1, data: Uint8Array.of(1, 2, 3) }] })))
+    const [encoded] = carried(
+      encodeMessage(
+        plainMessage('append', 1, 2, 1, {
+          entries: [{ index: 1, term: 1, data: Uint8Array.of(1, 2, 3) }]
+        })
+      )
+    )
     const message = decodeMessage(encoded!, new SnapshotAssembly())
     expect(message!.entries[0]!.data.buffer.byteLength).to.equal(3)
   })
@@ -72,14 +94,42 @@ describe('raft codec', () => {
       ['the last is missing', ([a, b, c]) => [a!, b!, c!]],
       ['two are swapped', ([a, b, c, d]) => [a!, c!, b!, d!]],
       ['one comes twice', ([a, b, c, d]) => [a!, b!, b!, c!, d!]],
-      ['one is of another snapshot', ([a, , c, d]) => [
-        a!, encodeMessage(snapshotOf(3 * CHUNK_BYTES + 5, 8))[1]!, c!, d!]],
-      ['the last is too long', ([a, b, c, d]) => [a!, b!, c!, {
-        ...d!, snapshot: { ...d!.snapshot!, data: new Uint8Array(6) } }]],
-      ['the last is too short', ([a, b, c, d]) => [a!, b!, c!, {
-        ...d!, snapshot: { ...d!.snapshot!, data: new Uint8Array(4) } }]],
-      ['it claims to be larger than any', ([a, b, c, d]) => [a!, b!, c!, d!].map((chunk) => ({
-        ...chunk, snapshot: { ...chunk.snapshot!, totalBytes: 2 ** 31 } }))],
+      [
+        'one is of another snapshot',
+        ([a, , c, d]) => [a!, encodeMessage(snapshotOf(3 * CHUNK_BYTES + 5, 8))[1]!, c!, d!]
+      ],
+      [
+        'the last is too long',
+        ([a, b, c, d]) => [
+          a!,
+          b!,
+          c!,
+          {
+            ...d!,
+            snapshot: { ...d!.snapshot!, data: new Uint8Array(6) }
+          }
+        ]
+      ],
+      [
+        'the last is too short',
+        ([a, b, c, d]) => [
+          a!,
+          b!,
+          c!,
+          {
+            ...d!,
+            snapshot: { ...d!.snapshot!, data: new Uint8Array(4) }
+          }
+        ]
+      ],
+      [
+        'it claims to be larger than any',
+        ([a, b, c, d]) =>
+          [a!, b!, c!, d!].map((chunk) => ({
+            ...chunk,
+            snapshot: { ...chunk.snapshot!, totalBytes: 2 ** 31 }
+          }))
+      ],
       ['it carries no chunk', ([a]) => [{ ...a!, snapshot: null }]]
     ]
     for (const [what, change] of wrongs) {
@@ -96,8 +146,13 @@ describe('raft codec', () => {
     it('arrive with heartbeats between their chunks', () => {
       const heartbeat = plainMessage('heartbeat', 1, 2, 5)
       const mixed = parts().flatMap((chunk) => [chunk, ...encodeMessage(heartbeat)])
-      expect(received(mixed).map(({ kind }) => kind)).to.deep.equal(
-        ['heartbeat', 'heartbeat', 'heartbeat', 'snapshot', 'heartbeat'])
+      expect(received(mixed).map(({ kind }) => kind)).to.deep.equal([
+        'heartbeat',
+        'heartbeat',
+        'heartbeat',
+        'snapshot',
+        'heartbeat'
+      ])
     })
   })
 })

@@ -45,10 +45,11 @@ describe('raft driver', () => {
     for (const timers of new Set(bench.nodes.map(({ ports }) => ports.timers))) {
       const after = timers.after.bind(timers)
       // Shorter timers are those of the fake network.
-      timers.after = (delayMs, fire) => after(delayMs, () => {
-        if (delayMs > 5) wakeUps++
-        fire()
-      })
+      timers.after = (delayMs, fire) =>
+        after(delayMs, () => {
+          if (delayMs > 5) wakeUps++
+          fire()
+        })
     }
     await bench.time.advance(100 * 45)
     expect(wakeUps).to.be.within(100, 130)
@@ -67,8 +68,9 @@ describe('raft driver', () => {
     leader.saves = []
     for (let at = 0; at < 100; at++) expect(leader.driver.propose(bytes(`w${at}`))).to.equal(true)
     await bench.time.until('all are applied', () => leader.applied.length === 101)
-    expect(leader.saves.filter(({ entries }) => entries.length > 0).map(({ entries }) => entries.length))
-      .to.deep.equal([100])
+    expect(leader.saves.filter(({ entries }) => entries.length > 0).map(({ entries }) => entries.length)).to.deep.equal(
+      [100]
+    )
   })
 
   it('does not write when only the commit index moved', async () => {
@@ -102,7 +104,9 @@ describe('raft driver', () => {
   it('ends the node when a call from a stream breaks an invariant, although the stream contains errors', async () => {
     const leader = await begin(1)
     injectBug(RaftNode.prototype, 'leaderLost')
-    expect(() => { leader.driver.connectionLost(2) }).to.throw('injected')
+    expect(() => {
+      leader.driver.connectionLost(2)
+    }).to.throw('injected')
     restoreMethods()
     expect(leader.ports.deaths).to.have.length(1)
   })
@@ -170,14 +174,18 @@ describe('raft driver', () => {
     const { term } = leader.leadership
     const [other] = bench.others(leader)
     let release: (() => void) | undefined
-    leader.store.save = () => new Promise<void>((resolve) => { release = resolve })
+    leader.store.save = () =>
+      new Promise<void>((resolve) => {
+        release = resolve
+      })
     leader.driver.propose(bytes('b'))
     await bench.time.until('it writes', () => release !== undefined)
     // During the write the node loses the leadership and wins it again.
     leader.driver.step([
       plainMessage('heartbeat', other!.id, leader.id, term + 1),
       plainMessage('timeout-now', other!.id, leader.id, term + 1),
-      plainMessage('vote-reply', other!.id, leader.id, term + 2)])
+      plainMessage('vote-reply', other!.id, leader.id, term + 2)
+    ])
     expect(leader.driver.status()).to.include({ role: 'leader', term: term + 2 })
     expect(leader.leadership).to.deep.equal({ leaderId: leader.id, term })
     const { last } = leader.driver.status()
@@ -258,7 +266,9 @@ describe('raft driver', () => {
       const compactTo = leader.store.compactTo.bind(leader.store)
       leader.store.compactTo = async (snapshot, keepFrom) => {
         begun++
-        await new Promise<void>((resolve) => { release = resolve })
+        await new Promise<void>((resolve) => {
+          release = resolve
+        })
         return compactTo(snapshot, keepFrom)
       }
       for (const word of words(20)) await bench.commit(word)
@@ -302,7 +312,10 @@ describe('raft driver', () => {
       bench.network.onSent = ({ from, message }) => {
         const { messages } = message as { messages?: { kind: string }[] }
         if (from !== leader.name || messages?.[0]?.kind !== 'snapshot') return
-        if (++chunks === 4) bench.time.soon(() => { bench.network.reset(leader.name, slow!.name) })
+        if (++chunks === 4)
+          bench.time.soon(() => {
+            bench.network.reset(leader.name, slow!.name)
+          })
       }
       await slow!.start()
       const startMs = bench.time.monotonicMs()
@@ -316,8 +329,18 @@ describe('raft driver', () => {
 
   describe('a failed write', () => {
     for (const [what, fail] of [
-      ['of an entry', (data) => { data.stores.failNextWrite('/data/meta', 'EIO') }],
-      ['of the witness', (data) => { data.disk.failNext('sync', /witness/, 'EIO') }]
+      [
+        'of an entry',
+        (data) => {
+          data.stores.failNextWrite('/data/meta', 'EIO')
+        }
+      ],
+      [
+        'of the witness',
+        (data) => {
+          data.disk.failNext('sync', /witness/, 'EIO')
+        }
+      ]
     ] as const satisfies [string, (data: RaftBench['nodes'][number]['data']) => void][]) {
       it(`${what} ends the node, which sends nothing more`, async () => {
         const leader = await begin(3)
@@ -333,8 +356,9 @@ describe('raft driver', () => {
         const { length } = follower!.sent
         await bench.time.advance(2_000)
         expect(follower!.sent.length).to.equal(length)
-        expect(follower!.ports.deaths.map(({ reason }) => reason)).to.deep.equal(
-          ['the Raft state could not be written or applied'])
+        expect(follower!.ports.deaths.map(({ reason }) => reason)).to.deep.equal([
+          'the Raft state could not be written or applied'
+        ])
         expect(bench.leader!.applied).to.deep.equal(['a', 'b'])
         await follower!.powerLoss()
       })
@@ -414,7 +438,9 @@ describe('raft driver', () => {
       await bench.time.advance(3_000)
       await follower!.stop()
       const starting = follower!.start()
-      setImmediate(() => { follower!.data.stores.setFull(level, false) })
+      setImmediate(() => {
+        follower!.data.stores.setFull(level, false)
+      })
       await starting
       await bench.time.until('it caught up', () => follower!.applied.at(-1) === 'b')
     })
@@ -427,14 +453,18 @@ describe('raft driver', () => {
     let release: (() => void) | undefined
     const save = follower!.store.save.bind(follower!.store)
     follower!.store.save = async (change) => {
-      await new Promise<void>((resolve) => { release = resolve })
+      await new Promise<void>((resolve) => {
+        release = resolve
+      })
       await save(change)
     }
     leader.driver.propose(bytes('b'))
     await bench.time.until('it writes', () => release !== undefined)
     follower!.sent = []
     let closed = false
-    const closing = follower!.driver.close().then(() => { closed = true })
+    const closing = follower!.driver.close().then(() => {
+      closed = true
+    })
     await bench.time.advance(10)
     expect(closed).to.equal(false)
     release!()

@@ -10,8 +10,15 @@ function sentDuringWork(role: Role, before: readonly Message[] = []): readonly (
   const clock = new FakeTime()
   const sent: (readonly Message[])[] = []
   const keepAlive = new RaftKeepAlive({
-    nodeId: 1, voters: [1, 2, 3], clock, heartbeatIntervalMs: 60, raft: () => ({ role, term: 5 }),
-    send: (messages) => { sent.push(messages) } })
+    nodeId: 1,
+    voters: [1, 2, 3],
+    clock,
+    heartbeatIntervalMs: 60,
+    raft: () => ({ role, term: 5 }),
+    send: (messages) => {
+      sent.push(messages)
+    }
+  })
   keepAlive.sent(before)
   for (let item = 0; item < 100_000; item++) {
     clock.standStill(0.01)
@@ -28,8 +35,9 @@ describe('a busy controller', () => {
 
   it('that follows repeats its last reply to a heartbeat, unless that is of another term', () => {
     const reply = plainMessage('heartbeat-reply', 1, 2, 5, { context: 7, storeId: 9 })
-    expect(sentDuringWork('follower', [reply, plainMessage('append-reply', 1, 2, 5, {})]))
-      .to.deep.equal(Array.from({ length: 17 }, () => [reply]))
+    expect(sentDuringWork('follower', [reply, plainMessage('append-reply', 1, 2, 5, {})])).to.deep.equal(
+      Array.from({ length: 17 }, () => [reply])
+    )
     expect(sentDuringWork('follower', [{ ...reply, term: 4 }]).flat()).to.deep.equal([])
   })
 })

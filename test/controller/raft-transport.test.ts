@@ -43,11 +43,28 @@ describe('raft transport', () => {
     const events: string[] = []
     const logger = new FakeLogger()
     const transport = new RaftTransport({
-      nodeId, clusterId: 'c', voters: [1, 2, 3], clock: time, network: network.node(`c${nodeId}`), logger,
-      addressOf: (id) => `c${id}:1`, isNearlyFull: () => false, receive: (messages) => { received.push(...messages) },
-      unreachable: (id) => { events.push(`unreachable ${id}`) },
-      connectionLost: (id) => { events.push(`lost ${id}`) },
-      snapshotSent: (id, ok) => { events.push(`snapshot ${id} ${ok}`) }, ...more })
+      nodeId,
+      clusterId: 'c',
+      voters: [1, 2, 3],
+      clock: time,
+      network: network.node(`c${nodeId}`),
+      logger,
+      addressOf: (id) => `c${id}:1`,
+      isNearlyFull: () => false,
+      receive: (messages) => {
+        received.push(...messages)
+      },
+      unreachable: (id) => {
+        events.push(`unreachable ${id}`)
+      },
+      connectionLost: (id) => {
+        events.push(`lost ${id}`)
+      },
+      snapshotSent: (id, ok) => {
+        events.push(`snapshot ${id} ${ok}`)
+      },
+      ...more
+    })
     const listener = await network.node(`c${nodeId}`).listen(`c${nodeId}:1`, raftService(transport))
     const made = { transport, received, events, logger, listener }
     sides.push(made)
@@ -84,8 +101,9 @@ describe('raft transport', () => {
       a.transport.send([heartbeat(1, 2)])
       await time.advance(1_000)
     }
-    expect(a.logger.lines.map(({ text, fields }) => `${text} ${String(fields['address'])}`))
-      .to.deep.equal(Array.from({ length: 2 }, () => 'cannot reach controller, retrying mistyped:1'))
+    expect(a.logger.lines.map(({ text, fields }) => `${text} ${String(fields['address'])}`)).to.deep.equal(
+      Array.from({ length: 2 }, () => 'cannot reach controller, retrying mistyped:1')
+    )
   })
 
   describe('refuses', () => {
@@ -93,8 +111,11 @@ describe('raft transport', () => {
       ['a controller of another cluster', { clusterId: 'x' }, 'cluster.id x is not c'],
       ['one with other voters', { voters: [1, 2] }, 'its list of controllers differs from ours: check controllers='],
       ['one that is no voter here', { nodeId: 4, voters: [1, 2, 3] }, 'controller 4 is no voter'],
-      ['one that looks for another', { addressOf: () => 'c2:1', voters: [1, 3, 2] },
-        'looks for controller 3, this is 2: check controllers=']
+      [
+        'one that looks for another',
+        { addressOf: () => 'c2:1', voters: [1, 3, 2] },
+        'looks for controller 3, this is 2: check controllers='
+      ]
     ]
     for (const [what, more, reason] of refusals) {
       it(what, async () => {
@@ -105,8 +126,7 @@ describe('raft transport', () => {
         a.transport.send([heartbeat(from, to)])
         await time.settle()
         expect(b.received).to.deep.equal([])
-        expect(b.logger.lines).to.deep.equal([
-          { level: 'error', text: 'controller refused', fields: { from, reason } }])
+        expect(b.logger.lines).to.deep.equal([{ level: 'error', text: 'controller refused', fields: { from, reason } }])
         expect(b.transport.lastHeardMs(from)).to.equal(undefined)
         expect(a.events).to.deep.equal([`unreachable ${to}`])
       })
@@ -116,7 +136,12 @@ describe('raft transport', () => {
       const b = await side(2)
       const stream = network.node('x').dial('c2:1').open(methods.raft.exchange)
       let closed = false
-      stream.handle({ message: () => {}, close: () => { closed = true } })
+      stream.handle({
+        message: () => {},
+        close: () => {
+          closed = true
+        }
+      })
       stream.send({ hello: null, messages: [], nearlyFull: false })
       await time.settle()
       expect(closed).to.equal(true)
@@ -210,8 +235,10 @@ describe('raft transport', () => {
   })
 
   describe('a full stream', () => {
-    const big = (term: number) => plainMessage('append', 1, 2, term, {
-      entries: [{ index: term, term, data: new Uint8Array(900_000) }] })
+    const big = (term: number) =>
+      plainMessage('append', 1, 2, term, {
+        entries: [{ index: term, term, data: new Uint8Array(900_000) }]
+      })
 
     it('drops messages until it has drained', async () => {
       const [a, b] = [await side(1), await side(2)]

@@ -10,8 +10,20 @@ describe('recovery gate', () => {
   /** This store is of recovery 50. */
   function meet(own: { canVote: boolean; last: number }, other: { recoveryEpoch?: number; canVote?: boolean }) {
     let died = false
-    const store = { recoveryEpoch: 50, joinRecovery: async (epoch: number) => { store.recoveryEpoch = epoch } }
-    const gate = new RecoveryGate({ store, logger: new FakeLogger(), status: () => own, die: () => { died = true } })
+    const store = {
+      recoveryEpoch: 50,
+      joinRecovery: async (epoch: number) => {
+        store.recoveryEpoch = epoch
+      }
+    }
+    const gate = new RecoveryGate({
+      store,
+      logger: new FakeLogger(),
+      status: () => own,
+      die: () => {
+        died = true
+      }
+    })
     const admitted = gate.admit({ from: 2, to: 1, clusterId: 'c', votersHash: '', ...other }) === undefined
     return { admitted, died, epoch: gate.epoch, gate }
   }
@@ -34,8 +46,8 @@ describe('recovery gate', () => {
 
   it('drops the campaign of a store without the snapshot of the seed', () => {
     const { gate } = meet(EMPTY, { recoveryEpoch: 50 })
-    const passing = (logTerm: number) => (['pre-vote', 'vote', 'append'] as const)
-      .filter((kind) => gate.passes(plainMessage(kind, 2, 1, 51, { logTerm })))
+    const passing = (logTerm: number) =>
+      (['pre-vote', 'vote', 'append'] as const).filter((kind) => gate.passes(plainMessage(kind, 2, 1, 51, { logTerm })))
     expect([passing(0), passing(50)]).to.deep.equal([['append'], ['pre-vote', 'vote', 'append']])
   })
 })

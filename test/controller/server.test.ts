@@ -93,11 +93,19 @@ describe('controller', () => {
       broker.freeze()
       const { time } = bench
       const peer = bench.network.node('app').dial('c1:1')
-      const creation = peer.call(methods.admin.createTopics, {
-        requestId: '', topics: [topic('a')], validateOnly: false
-      }, 5_000)
+      const creation = peer.call(
+        methods.admin.createTopics,
+        {
+          requestId: '',
+          topics: [topic('a')],
+          validateOnly: false
+        },
+        5_000
+      )
       let answered = false
-      void creation.then(() => { answered = true })
+      void creation.then(() => {
+        answered = true
+      })
       await time.advance(50)
       expect(answered).to.equal(false)
       const startMs = time.monotonicMs()
@@ -123,8 +131,10 @@ describe('controller', () => {
     it('report whose volume is nearly full, for as long as it is', async () => {
       bench = await new ControllerBench(3).start()
       await bench.active()
-      const nearlyFull = async () => (await bench.call(methods.admin.describeCluster, {})).controllers
-        .filter((one) => one.nearlyFull).map(({ id }) => id)
+      const nearlyFull = async () =>
+        (await bench.call(methods.admin.describeCluster, {})).controllers
+          .filter((one) => one.nearlyFull)
+          .map(({ id }) => id)
       await bench.time.advance(2_000)
       expect(await nearlyFull()).to.deep.equal([])
       const standby = bench.nodes.find(({ isActive }) => !isActive)!
@@ -182,7 +192,9 @@ describe('controller', () => {
       await bench.time.advance(500)
       const offset = bench.activeNode!.server!.status().metadataOffset
       const sent = new Map<string, number>()
-      bench.network.onSent = ({ path }) => { sent.set(path, (sent.get(path) ?? 0) + 1) }
+      bench.network.onSent = ({ path }) => {
+        sent.set(path, (sent.get(path) ?? 0) + 1)
+      }
       await bench.time.advance(1_000)
       expect(bench.activeNode!.server!.status().metadataOffset).to.equal(offset)
       // Ten heartbeats of three brokers and their answers; 22 rounds to two followers and their answers.
@@ -193,10 +205,20 @@ describe('controller', () => {
   })
 
   describe('a start that fails', () => {
-    beforeEach(() => { bench = new ControllerBench(1) })
-    const config = (more: Readonly<Record<string, string>> = {}) => loadConfig(CONTROLLER_KEYS, 'controller', {
-      flags: {
-        'node.id': '1', 'cluster.id': 'c', 'listen': 'c1:1', 'data.dir': '/data', 'controllers': '1@c1:1', ...more } })
+    beforeEach(() => {
+      bench = new ControllerBench(1)
+    })
+    const config = (more: Readonly<Record<string, string>> = {}) =>
+      loadConfig(CONTROLLER_KEYS, 'controller', {
+        flags: {
+          'node.id': '1',
+          'cluster.id': 'c',
+          listen: 'c1:1',
+          'data.dir': '/data',
+          controllers: '1@c1:1',
+          ...more
+        }
+      })
 
     it('because the address is in use releases the data directory', async () => {
       const [node] = bench.nodes
@@ -210,7 +232,7 @@ describe('controller', () => {
     it('because this node is not a voter gives the reason', async () => {
       const [node] = bench.nodes
       await node!.start()
-      const failure = await failureOf(startController(config({ 'controllers': '2@c2:1,3@c3:1' }), node!.ports))
+      const failure = await failureOf(startController(config({ controllers: '2@c2:1,3@c3:1' }), node!.ports))
       expect(failure).to.include({ name: 'INVALID_CONFIG', message: 'node.id=1 is none of controllers=2@c2:1,3@c3:1' })
     })
 
@@ -219,7 +241,8 @@ describe('controller', () => {
       await node!.start()
       await node!.stop()
       const failure = await bench.time.result(
-        failureOf(startController(config({ 'cluster.id': 'other' }), node!.ports)))
+        failureOf(startController(config({ 'cluster.id': 'other' }), node!.ports))
+      )
       expect(failure).to.include({ name: 'INCONSISTENT_CLUSTER_ID' })
     })
 

@@ -19,8 +19,9 @@ describe('a queue of markers', () => {
   })
 
   it('goes on after calls that have failed', async () => {
-    const queue = new MarkerQueue((markers: readonly string[]) => (
-      markers.includes('bad') ? Promise.reject(new Error('broken')) : Promise.resolve(markers)))
+    const queue = new MarkerQueue((markers: readonly string[]) =>
+      markers.includes('bad') ? Promise.reject(new Error('broken')) : Promise.resolve(markers)
+    )
     for (let call = 0; call < 20; call++) expect(await queue.write(['bad']).catch(String)).to.equal('Error: broken')
     expect(await queue.write(['good'])).to.deep.equal(['good'])
   })

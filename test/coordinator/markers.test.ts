@@ -20,14 +20,22 @@ describe('the markers of a reloaded coordinator', () => {
     const partition = { leader: 1 }
     const timedOut = deferred<void>()
     const events: string[] = []
-    const markers = transactionMarkers({
-      image: () => ({ topicIdByName: new Map([['t', 'id']]), topics: new Map([['id', { partitions: [partition] }]]) }),
-      brokerCalls: { askLeaders: async (_method: unknown, sent: readonly Marker[]) => {
-        if (partition.leader === 1) await timedOut.promise
-        if (sent.some(({ producerId }) => producerId === 99)) events.push('marker')
-        return sent.map(() => ({ code: 0 }))
-      } }
-    } as unknown as MarkerRoutes, seededRandom(1))
+    const markers = transactionMarkers(
+      {
+        image: () => ({
+          topicIdByName: new Map([['t', 'id']]),
+          topics: new Map([['id', { partitions: [partition] }]])
+        }),
+        brokerCalls: {
+          askLeaders: async (_method: unknown, sent: readonly Marker[]) => {
+            if (partition.leader === 1) await timedOut.promise
+            if (sent.some(({ producerId }) => producerId === 99)) events.push('marker')
+            return sent.map(() => ({ code: 0 }))
+          }
+        }
+      } as unknown as MarkerRoutes,
+      seededRandom(1)
+    )
     const failed = new ShardTimers(time)
     // Broker 1 is silent, and the marker of producer 99 waits behind the calls to it.
     const before = Array.from({ length: 100 }, (_, id) => markers.write(markerOf(id), PARTITIONS, failed))

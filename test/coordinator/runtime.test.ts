@@ -25,21 +25,33 @@ const codec: RecordCodec<string> = {
   }
 }
 
-function bug(): never { throw new Error('bug') }
+function bug(): never {
+  throw new Error('bug')
+}
 
 class Remembering implements Shard<string> {
   readonly context: ShardContext<string>
   readonly replayed: string[] = []
   state = 'new'
-  constructor(context: ShardContext<string>) { this.context = context }
+  constructor(context: ShardContext<string>) {
+    this.context = context
+  }
   replay(record: string): void {
     if (record === 'poison') bug()
     this.replayed.push(record)
   }
-  start(): void { this.state = 'started' }
-  stop(): void { this.state = 'stopped' }
-  metadataChanged(): void { /* nothing depends on it */ }
-  endTransaction(): void { /* it has no transactions */ }
+  start(): void {
+    this.state = 'started'
+  }
+  stop(): void {
+    this.state = 'stopped'
+  }
+  metadataChanged(): void {
+    /* nothing depends on it */
+  }
+  endTransaction(): void {
+    /* it has no transactions */
+  }
 }
 
 /** A log in memory, with the hands of its replicas and of its disk in those of the test. */
@@ -54,25 +66,40 @@ class TestPartition implements LedPartition {
   isStillLeader = true
   readonly batchBytesMax = Infinity
   readonly waiting: ((code: number) => void)[] = []
-  lose: () => void = () => { /* nobody leads yet */ }
+  lose: () => void = () => {
+    /* nobody leads yet */
+  }
 
   constructor(...batches: readonly (readonly string[])[]) {
     for (const batch of batches) this.batches.push(batchOf(batch))
   }
 
-  get logEndOffset(): number { return this.batches.length }
-  read(offset: number) {
-    return Promise.resolve(this.isReadable ? { bytes: this.batches[offset]!, nextOffset: offset + 1 }
-      : { bytes: new Uint8Array(0), nextOffset: offset })
+  get logEndOffset(): number {
+    return this.batches.length
   }
-  append(batch: Uint8Array): Result<number> { return this.refusal ?? ok(this.batches.push(batch)) }
+  read(offset: number) {
+    return Promise.resolve(
+      this.isReadable
+        ? { bytes: this.batches[offset]!, nextOffset: offset + 1 }
+        : { bytes: new Uint8Array(0), nextOffset: offset }
+    )
+  }
+  append(batch: Uint8Array): Result<number> {
+    return this.refusal ?? ok(this.batches.push(batch))
+  }
   awaitReplicas(_endOffset: number, wake: (code: number) => void) {
     if (!this.mayWait) return undefined
     this.waiting.push(wake)
-    return () => { this.waiting.splice(this.waiting.indexOf(wake), 1) }
+    return () => {
+      this.waiting.splice(this.waiting.indexOf(wake), 1)
+    }
   }
-  confirmLeadership(): Promise<boolean> { return Promise.resolve(this.isStillLeader) }
-  onLost(lost: () => void): void { this.lose = lost }
+  confirmLeadership(): Promise<boolean> {
+    return Promise.resolve(this.isStillLeader)
+  }
+  onLost(lost: () => void): void {
+    this.lose = lost
+  }
 }
 
 function batchOf(records: readonly string[]): Uint8Array {
@@ -93,9 +120,19 @@ describe('coordinator runtime', () => {
     internalErrors = []
     const { image } = new CoordinatorBench()
     runtime = new CoordinatorRuntime({
-      topic: OFFSETS_TOPIC, brokerId: 1, codec, clock: time, timers: time, random: seededRandom(1), logger,
-      metrics: noMetrics, writeTimeoutMs: TIMEOUT_MS, image: () => image,
-      onInternalError: (error) => { internalErrors.push((error as Error).message) },
+      topic: OFFSETS_TOPIC,
+      brokerId: 1,
+      codec,
+      clock: time,
+      timers: time,
+      random: seededRandom(1),
+      logger,
+      metrics: noMetrics,
+      writeTimeoutMs: TIMEOUT_MS,
+      image: () => image,
+      onInternalError: (error) => {
+        internalErrors.push((error as Error).message)
+      },
       newShard: (context) => {
         shards.push(new Remembering(context))
         return shards.at(-1)!
@@ -120,7 +157,9 @@ describe('coordinator runtime', () => {
   /** What `answer` is by now: `ok`, the name of an error, or `waiting`. */
   async function stateOf(answer: Promise<Result<undefined>>): Promise<string> {
     let state = 'waiting'
-    void answer.then((result) => { state = result.ok ? 'ok' : errorName(result.fault.code) })
+    void answer.then((result) => {
+      state = result.ok ? 'ok' : errorName(result.fault.code)
+    })
     await time.settle()
     return state
   }
@@ -157,8 +196,9 @@ describe('coordinator runtime', () => {
       const partition = new TestPartition(['a', 'damaged', 'unknown', 'b'], ['x'], ['c'])
       partition.batches[1] = torn
       expect((await lead(partition)).replayed).to.include.members(['a', 'b', 'c'])
-      expect(logger.lines.filter(({ level }) => level === 'error').map(({ fields }) => fields['offset']))
-        .to.deep.equal([1, 0])
+      expect(logger.lines.filter(({ level }) => level === 'error').map(({ fields }) => fields['offset'])).to.deep.equal(
+        [1, 0]
+      )
     })
 
     it('goes on with a log that could not be read for a while', async () => {
@@ -209,8 +249,10 @@ describe('coordinator runtime', () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
       for (const [refused, told] of [
-        ['NOT_ENOUGH_REPLICAS', 'COORDINATOR_NOT_AVAILABLE'], ['NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR'],
-        ['RECORD_LIST_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']] as const) {
+        ['NOT_ENOUGH_REPLICAS', 'COORDINATOR_NOT_AVAILABLE'],
+        ['NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR'],
+        ['RECORD_LIST_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']
+      ] as const) {
         partition.refusal = refuse(refused, 'no')
         expect(await stateOf(shard.context.write(['a']))).to.equal(told)
       }
@@ -238,7 +280,9 @@ describe('coordinator runtime', () => {
 
   it('ends the timers of a shard with it', async () => {
     const partition = new TestPartition()
-    const { context: { timers } } = await lead(partition)
+    const {
+      context: { timers }
+    } = await lead(partition)
     const fired: string[] = []
     timers.after(10, () => fired.push('after'))
     timers.soon(() => fired.push('soon'))
@@ -254,13 +298,22 @@ describe('coordinator runtime', () => {
       },
       'the awaited part of a request': async () => {
         const answer = callShardAsync<Remembering, string>(
-          runtime.find('any'), () => Promise.resolve().then(bug), nameOf)
+          runtime.find('any'),
+          () => Promise.resolve().then(bug),
+          nameOf
+        )
         expect(await answer).to.equal('UNKNOWN_SERVER_ERROR')
       },
-      'a listing': () => { expect(runtime.listAll(bug).ok).to.equal(false) },
+      'a listing': () => {
+        expect(runtime.listAll(bug).ok).to.equal(false)
+      },
       'a timer': ({ context }) => context.timers.after(0, bug),
-      'a deferred callback': ({ context }) => { context.timers.soon(bug) },
-      'a promise that nobody awaits': ({ context }) => { context.spawn(Promise.resolve().then(bug)) },
+      'a deferred callback': ({ context }) => {
+        context.timers.soon(bug)
+      },
+      'a promise that nobody awaits': ({ context }) => {
+        context.spawn(Promise.resolve().then(bug))
+      },
       'a metadata change': (shard) => {
         shard.metadataChanged = bug
         runtime.metadataChanged(new MetadataDelta(EMPTY_IMAGE), EMPTY_IMAGE, EMPTY_IMAGE)

@@ -36,18 +36,36 @@ function elected() {
   const image = delta.apply(1)
   let nextId = NEXT.producerId
   const runtime = new CoordinatorRuntime<TransactionRecord, TransactionShard>({
-    topic: TRANSACTIONS_TOPIC, brokerId: 1, codec: transactionCodec, clock: time, timers: time, random: seededRandom(1),
-    logger: new FakeLogger(), metrics: noMetrics, writeTimeoutMs: 5_000, image: () => image,
+    topic: TRANSACTIONS_TOPIC,
+    brokerId: 1,
+    codec: transactionCodec,
+    clock: time,
+    timers: time,
+    random: seededRandom(1),
+    logger: new FakeLogger(),
+    metrics: noMetrics,
+    writeTimeoutMs: 5_000,
+    image: () => image,
     onInternalError: failOnInternalError,
-    newShard: (context) => new TransactionShard(context, {
-      settings: { timeoutMaxMs: TIMEOUT_MS, expirationMs: 2 ** 40 }, markers: { write: () => Promise.resolve() },
-      checkLimit: () => undefined, newProducerId: () => Promise.resolve(ok(nextId++)) })
+    newShard: (context) =>
+      new TransactionShard(context, {
+        settings: { timeoutMaxMs: TIMEOUT_MS, expirationMs: 2 ** 40 },
+        markers: { write: () => Promise.resolve() },
+        checkLimit: () => undefined,
+        newProducerId: () => Promise.resolve(ok(nextId++))
+      })
   })
   const openLog = () => {
     runtime.lead({
-      index: 0, leaderEpoch: 0, logStartOffset: 0, logEndOffset: 0, append: () => ok(1), onLost: () => undefined,
+      index: 0,
+      leaderEpoch: 0,
+      logStartOffset: 0,
+      logEndOffset: 0,
+      append: () => ok(1),
+      onLost: () => undefined,
       batchBytesMax: Infinity,
-      read: () => Promise.reject(new Error('the log is empty')), confirmLeadership: () => Promise.resolve(true),
+      read: () => Promise.reject(new Error('the log is empty')),
+      confirmLeadership: () => Promise.resolve(true),
       awaitReplicas: (_endOffset, wake) => {
         wake(0)
         return () => undefined
@@ -64,8 +82,8 @@ describe('a transaction in the last epoch of its producer id', () => {
     const shard = openLog()
     shard.replay({ transactionalId: ID, value: { ...newState(LAST.producerId, TIMEOUT_MS, time.wallMs()), ...LAST } })
     expect(await shard.join(ID, LAST, [PARTITION])).to.equal(undefined)
-    const end = async (isCommitted: boolean) => (
-      valueOf(await shard.end(ID, { ...LAST, isCommitted, raisesEpoch: true })))
+    const end = async (isCommitted: boolean) =>
+      valueOf(await shard.end(ID, { ...LAST, isCommitted, raisesEpoch: true }))
     return { shard, time, end }
   }
 
@@ -82,7 +100,10 @@ describe('a transaction in the last epoch of its producer id', () => {
     expect([await end(false), await end(false)]).to.deep.equal([NEXT, NEXT])
   })
 
-  for (const [when, waitMs] of [['before', 0], ['after', TIMEOUT_MS]] as const) {
+  for (const [when, waitMs] of [
+    ['before', 0],
+    ['after', TIMEOUT_MS]
+  ] as const) {
     it(`is followed by a new producer id when its producer initializes again ${when} the timeout`, async () => {
       const { shard, time } = await begin()
       await time.advance(waitMs)

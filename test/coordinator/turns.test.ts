@@ -9,8 +9,16 @@ describe('turns', () => {
   it('give each turn of the event loop to one load, the earliest first', async () => {
     let waiting: (() => void)[] = []
     const timers: Timers = {
-      after: () => { throw new Error('no timer is needed') }, cancel: () => { /* none */ },
-      soon: (run) => { waiting.push(run) } }
+      after: () => {
+        throw new Error('no timer is needed')
+      },
+      cancel: () => {
+        /* none */
+      },
+      soon: (run) => {
+        waiting.push(run)
+      }
+    }
     const turns = new Turns(timers)
     const order: string[] = []
     const load = async (name: string) => {
@@ -22,12 +30,16 @@ describe('turns', () => {
     }
     const loads = Promise.all([load('a'), load('b'), load('c')])
     for (let turn = 1; turn <= 6; turn++) {
-      await new Promise((resolve) => { setImmediate(resolve) })
+      await new Promise((resolve) => {
+        setImmediate(resolve)
+      })
       expect(waiting.length).to.equal(1)
       const runs = waiting
       waiting = []
       for (const run of runs) run()
-      await new Promise((resolve) => { setImmediate(resolve) })
+      await new Promise((resolve) => {
+        setImmediate(resolve)
+      })
       expect(order.length).to.equal(turn)
     }
     await loads

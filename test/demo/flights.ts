@@ -18,9 +18,13 @@ function rows(name: string): readonly Readonly<Record<string, unknown>>[] {
 
 /** 20,000 flights in order of departure. */
 export function flights(): readonly Flight[] {
-  return rows('flights-20k.json').map((row) => ({
-    origin: String(row['origin']), departedMs: dateMs(String(row['date'])), json: JSON.stringify(row)
-  })).sort((a, b) => a.departedMs - b.departedMs)
+  return rows('flights-20k.json')
+    .map((row) => ({
+      origin: String(row['origin']),
+      departedMs: dateMs(String(row['date'])),
+      json: JSON.stringify(row)
+    }))
+    .sort((a, b) => a.departedMs - b.departedMs)
 }
 
 /** 200,000 rows of delay, distance and time of day. */

@@ -19,26 +19,41 @@ const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 
 let faults = 0
 
-function say(text: string): void { process.stdout.write(`${text}\n`) }
+function say(text: string): void {
+  process.stdout.write(`${text}\n`)
+}
 
 function check(what: string, holds: boolean): void {
   if (!holds) faults++
   say(`  ${holds ? 'yes' : 'NO '}  ${what}`)
 }
 
-function number(value: number): string { return Math.round(value).toLocaleString('en-US') }
+function number(value: number): string {
+  return Math.round(value).toLocaleString('en-US')
+}
 
 function progress(what: string, total: number): Promise<Progress> {
   return startProgress({
-    total, what, show: (done) => `${number(done)} records`, terminal: process.stderr.isTTY,
-    nowMs: () => performance.now(), write: (text) => { process.stderr.write(text) } })
+    total,
+    what,
+    show: (done) => `${number(done)} records`,
+    terminal: process.stderr.isTTY,
+    nowMs: () => performance.now(),
+    write: (text) => {
+      process.stderr.write(text)
+    }
+  })
 }
 
 async function main(): Promise<void> {
   say('Starting 3 controllers and 3 brokers …')
   const data = process.env['DEMO_DATA']
   const cluster = await LocalCluster.start({
-    controllers: 3, brokers: 3, port: 'free', ...(data === undefined ? {} : { data }) })
+    controllers: 3,
+    brokers: 3,
+    port: 'free',
+    ...(data === undefined ? {} : { data })
+  })
   process.once('SIGINT', () => {
     cluster.killAll()
     process.exit(1)
@@ -71,11 +86,16 @@ class Gaps {
 
 async function playFeed(cluster: LocalCluster, weir: Weir): Promise<void> {
   const feed = flights()
-  say(`\nPlaying ${number(feed.length)} flights of early 2001 as a live feed, ${number(FEED_RATE)} records/s, `
-    + 'acks=all …')
+  say(
+    `\nPlaying ${number(feed.length)} flights of early 2001 as a live feed, ${number(FEED_RATE)} records/s, ` +
+      'acks=all …'
+  )
   await weir.admin.createTopic({
-    name: 'flights', partitions: 6, replicationFactor: 3,
-    configs: { 'min.insync.replicas': '2', 'retention.ms': '-1' } })
+    name: 'flights',
+    partitions: 6,
+    replicationFactor: 3,
+    configs: { 'min.insync.replicas': '2', 'retention.ms': '-1' }
+  })
   const gaps = await send(cluster, weir, feed)
   const out = await readAll(weir, 'flights')
   compare(feed, out)
@@ -92,14 +112,16 @@ async function send(cluster: LocalCluster, weir: Weir, feed: readonly Flight[]):
   let acknowledged = 0
   const begunMs = performance.now()
   while (sends.length < feed.length) {
-    const due = Math.min(feed.length, Math.floor((performance.now() - begunMs) * FEED_RATE / 1000))
+    const due = Math.min(feed.length, Math.floor(((performance.now() - begunMs) * FEED_RATE) / 1000))
     while (sends.length < due) {
       const { origin, departedMs, json } = feed[sends.length]!
       const flight = { topic: 'flights', key: origin, value: json, timestamp: departedMs }
-      sends.push(producer.send(flight).then((delivery) => {
-        gaps.acknowledged(delivery.partition, performance.now())
-        bar.update(++acknowledged)
-      }))
+      sends.push(
+        producer.send(flight).then((delivery) => {
+          gaps.acknowledged(delivery.partition, performance.now())
+          bar.update(++acknowledged)
+        })
+      )
     }
     if (restarted === undefined && due >= feed.length / 2) restarted = killLeader(cluster, weir)
     await sleep(TICK_MS)
@@ -132,7 +154,9 @@ async function readAll(weir: Weir, topic: string): Promise<readonly ConsumedReco
   return records
 }
 
-function textOf(bytes: Uint8Array | null): string { return bytes === null ? '' : Buffer.from(bytes).toString() }
+function textOf(bytes: Uint8Array | null): string {
+  return bytes === null ? '' : Buffer.from(bytes).toString()
+}
 
 function compare(feed: readonly Flight[], out: readonly ConsumedRecord[]): void {
   const values = out.map(({ value }) => textOf(value))
@@ -147,8 +171,10 @@ function compare(feed: readonly Flight[], out: readonly ConsumedRecord[]): void 
   const origins = [...new Set(feed.map(({ origin }) => origin))]
   const sent = grouped(feed.map(({ origin, json }) => [origin, json]))
   const received = grouped(out.map(({ key, value }) => [textOf(key), textOf(value)]))
-  check(`the flights of each of ${origins.length} airports are in the order they were sent`,
-    origins.every((origin) => sent.get(origin)!.join('\n') === received.get(origin)?.join('\n')))
+  check(
+    `the flights of each of ${origins.length} airports are in the order they were sent`,
+    origins.every((origin) => sent.get(origin)!.join('\n') === received.get(origin)?.join('\n'))
+  )
 }
 
 function grouped(pairs: readonly (readonly [string, string])[]): ReadonlyMap<string, readonly string[]> {
@@ -171,16 +197,21 @@ async function lookup(weir: Weir, feed: readonly Flight[], out: readonly Consume
   })
   const firstMs = Math.min(...found.filter(({ timestamp }) => timestamp >= 0).map(({ timestamp }) => timestamp))
   const expected = feed.find(({ departedMs }) => departedMs >= fromMs)!
-  check(`first flight from ${LOOKUP} on, by offset lookup in each partition, is that of the file `
-    + `(${new Date(firstMs).toISOString()})`, exact && firstMs === expected.departedMs)
+  check(
+    `first flight from ${LOOKUP} on, by offset lookup in each partition, is that of the file ` +
+      `(${new Date(firstMs).toISOString()})`,
+    exact && firstMs === expected.departedMs
+  )
 }
 
 // ---- the bulk load ------------------------------------------------------------------------------------------
 
 async function loadRows(weir: Weir): Promise<void> {
   const rows = delays()
-  say(`\nLoading ${number(rows.length)} rows as fast as it goes, one fifth in each codec (${CODECS.join(', ')}), `
-    + 'acks=all …')
+  say(
+    `\nLoading ${number(rows.length)} rows as fast as it goes, one fifth in each codec (${CODECS.join(', ')}), ` +
+      'acks=all …'
+  )
   await weir.admin.createTopic({ name: 'delays', partitions: 6, replicationFactor: 3 })
   const bar = await progress('delays', rows.length)
   const begunMs = performance.now()
@@ -191,7 +222,9 @@ async function loadRows(weir: Weir): Promise<void> {
     let last: Promise<unknown> = Promise.resolve()
     for (const value of rows.slice(index * share, (index + 1) * share)) {
       last = producer.send({ topic: 'delays', value })
-      last.catch(() => { faults++ })
+      last.catch(() => {
+        faults++
+      })
       if (++sent % 2_000 === 0) {
         await last
         bar.update(sent)

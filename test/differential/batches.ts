@@ -8,15 +8,25 @@ import type { Struct } from './script.ts'
 /** The fields of each whole batch. A fetch may end with a part of a batch, which clients ignore. */
 export function decodeBatches(bytes: Uint8Array): Struct[] {
   return wholeBatches(bytes).map((at) => {
-    const { baseOffset, lastOffsetDelta, leaderEpoch, producerId, producerEpoch, baseSequence, maxTimestamp } = (
-      batch.headerOf(bytes, at))
+    const { baseOffset, lastOffsetDelta, leaderEpoch, producerId, producerEpoch, baseSequence, maxTimestamp } =
+      batch.headerOf(bytes, at)
     const isControl = batch.isControl(bytes, at)
     return {
-      baseOffset, lastOffsetDelta, leaderEpoch, producerId, producerEpoch, baseSequence, maxTimestamp, isControl,
-      isTransactional: batch.isTransactional(bytes, at), timestampType: batch.timestampType(bytes, at),
-      codec: codecById(batch.codecOf(bytes, at))?.name, defect: batch.checkBatch(bytes, at, bytes.length),
+      baseOffset,
+      lastOffsetDelta,
+      leaderEpoch,
+      producerId,
+      producerEpoch,
+      baseSequence,
+      maxTimestamp,
+      isControl,
+      isTransactional: batch.isTransactional(bytes, at),
+      timestampType: batch.timestampType(bytes, at),
+      codec: codecById(batch.codecOf(bytes, at))?.name,
+      defect: batch.checkBatch(bytes, at, bytes.length),
       // The value of a marker is the coordinator's epoch, which no client reads.
-      contents: contentsOf(bytes, at).map((record) => (isControl ? { ...record, value: null } : record)) }
+      contents: contentsOf(bytes, at).map((record) => (isControl ? { ...record, value: null } : record))
+    }
   })
 }
 

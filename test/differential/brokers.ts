@@ -27,7 +27,8 @@ export interface Broker {
 const READY_MS = 120_000
 /** Retention and compaction run on timers, so they would make responses depend on timing. */
 const SHARED = {
-  'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512', 'log.retention.check.interval.ms': '86400000',
+  'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512',
+  'log.retention.check.interval.ms': '86400000',
   'log.cleaner.backoff.ms': '86400000'
 }
 
@@ -37,23 +38,35 @@ export async function startKafka(port: number): Promise<Broker> {
   if ('missing' in found) throw new Error(`cannot start Kafka: ${found.missing}`)
   const dir = mkdtempSync(join(tmpdir(), 'weir-differential-'))
   const listeners = `CLIENT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${port + 10},BROKER://127.0.0.1:${port + 20}`
-  const jaas = (mechanism: string, module: string) => (
-    { [`listener.name.client.${mechanism}.sasl.jaas.config`]: `org.apache.kafka.common.security.${module};` })
+  const jaas = (mechanism: string, module: string) => ({
+    [`listener.name.client.${mechanism}.sasl.jaas.config`]: `org.apache.kafka.common.security.${module};`
+  })
   const passwords = USERS.map((user) => `user_${user}="${passwordOf(user)}"`).join(' ')
-  const kafka = new KafkaCluster(found.classpath, dir, port, { nodes: 1, heapMib: 1024, isMeasured: false, settings: {
-    ...KAFKA_SETTINGS, ...SHARED, listeners, 'advertised.listeners': listeners,
-    // The node talks to itself as ANONYMOUS.
-    'super.users': 'User:admin;User:ANONYMOUS',
-    'listener.security.protocol.map': 'CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT,BROKER:PLAINTEXT',
-    'inter.broker.listener.name': 'BROKER',
-    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    ...jaas('plain', `plain.PlainLoginModule required ${passwords}`),
-    ...jaas('scram-sha-256', 'scram.ScramLoginModule required'),
-    ...jaas('scram-sha-512', 'scram.ScramLoginModule required'),
-    'log.initial.task.delay.ms': '86400000', 'controller.quorum.append.linger.ms': '0',
-    'group.coordinator.append.linger.ms': '0', 'connection.failed.authentication.delay.ms': '0',
-    // A loaded machine must not fence the only broker.
-    'broker.session.timeout.ms': '120000' } })
+  const kafka = new KafkaCluster(found.classpath, dir, port, {
+    nodes: 1,
+    heapMib: 1024,
+    isMeasured: false,
+    settings: {
+      ...KAFKA_SETTINGS,
+      ...SHARED,
+      listeners,
+      'advertised.listeners': listeners,
+      // The node talks to itself as ANONYMOUS.
+      'super.users': 'User:admin;User:ANONYMOUS',
+      'listener.security.protocol.map': 'CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT,BROKER:PLAINTEXT',
+      'inter.broker.listener.name': 'BROKER',
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      ...jaas('plain', `plain.PlainLoginModule required ${passwords}`),
+      ...jaas('scram-sha-256', 'scram.ScramLoginModule required'),
+      ...jaas('scram-sha-512', 'scram.ScramLoginModule required'),
+      'log.initial.task.delay.ms': '86400000',
+      'controller.quorum.append.linger.ms': '0',
+      'group.coordinator.append.linger.ms': '0',
+      'connection.failed.authentication.delay.ms': '0',
+      // A loaded machine must not fence the only broker.
+      'broker.session.timeout.ms': '120000'
+    }
+  })
   const close = async () => {
     await kafka.stop('SIGKILL')
     await kafka.close()
@@ -71,11 +84,21 @@ export async function startWeir(): Promise<Broker> {
   const dir = mkdtempSync(join(tmpdir(), 'weir-differential-'))
   const secure = await secureCluster(dir)
   const address = secure.cluster.broker(1).kafkaAddress
-  const close = () => secure.cluster.close().finally(() => { rmSync(dir, { recursive: true, force: true }) })
+  const close = () =>
+    secure.cluster.close().finally(() => {
+      rmSync(dir, { recursive: true, force: true })
+    })
   return prepared({ name: 'Weir', address, close }, async () => {
     await withClient(KafkaClient.connect(address), createUsers)
-    await secure.restart({ 'super.users': 'User:admin' }, {
-      ...SETTINGS, ...SHARED, 'kafka.listen': `CLIENT://${address}`, 'kafka.security': 'CLIENT:SASL_PLAINTEXT' })
+    await secure.restart(
+      { 'super.users': 'User:admin' },
+      {
+        ...SETTINGS,
+        ...SHARED,
+        'kafka.listen': `CLIENT://${address}`,
+        'kafka.security': 'CLIENT:SASL_PLAINTEXT'
+      }
+    )
   })
 }
 
@@ -95,13 +118,23 @@ async function prepared(broker: Broker, start: () => Promise<void>): Promise<Bro
 
 async function withClient(connecting: Promise<KafkaClient>, use: (client: KafkaClient) => Promise<void>) {
   const client = await connecting
-  await use(client).finally(() => { client.close() })
+  await use(client).finally(() => {
+    client.close()
+  })
 }
 
 async function grantClusterRights(client: KafkaClient): Promise<void> {
-  const creations = USERS.flatMap((user) => CLUSTER_RIGHTS[user].map((operation) => ({
-    resourceType: RESOURCE_TYPES.CLUSTER, resourceName: 'kafka-cluster', resourcePatternType: PATTERN_TYPES.LITERAL,
-    principal: `User:${user}`, host: '*', operation: OPERATIONS[operation], permissionType: PERMISSIONS.ALLOW })))
+  const creations = USERS.flatMap((user) =>
+    CLUSTER_RIGHTS[user].map((operation) => ({
+      resourceType: RESOURCE_TYPES.CLUSTER,
+      resourceName: 'kafka-cluster',
+      resourcePatternType: PATTERN_TYPES.LITERAL,
+      principal: `User:${user}`,
+      host: '*',
+      operation: OPERATIONS[operation],
+      permissionType: PERMISSIONS.ALLOW
+    }))
+  )
   const { results } = await client.send(createAcls, createAcls.last, { creations })
   const failed = results.find(({ errorCode }) => errorCode !== 0)
   if (failed !== undefined) throw new Error(`failed to create an ACL: ${failed.errorMessage}`)
@@ -115,8 +148,9 @@ async function loadCoordinators(client: KafkaClient): Promise<void> {
     const { groups } = await client.send(describeGroups, 0, { groups: names })
     const { transactionStates } = await client.send(describeTransactions, 0, { transactionalIds: names })
     const producer = await client.send(initProducerId, 0, { transactionTimeoutMs: 0 })
-    const failed = [...groups, ...transactionStates, producer].find(({ errorCode }) => (
-      errorCode !== 0 && errorCode !== ErrorCode.TRANSACTIONAL_ID_NOT_FOUND))
+    const failed = [...groups, ...transactionStates, producer].find(
+      ({ errorCode }) => errorCode !== 0 && errorCode !== ErrorCode.TRANSACTIONAL_ID_NOT_FOUND
+    )
     return failed === undefined ? undefined : `a coordinator responds with error ${failed.errorCode}`
   }, READY_MS)
 }

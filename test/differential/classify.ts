@@ -9,8 +9,10 @@ export function classify(differences: readonly Difference[]) {
   const causes = differences.filter((_, index) => entries[index]?.changesState)
   return {
     listed: entries.filter((entry) => entry !== undefined),
-    unlisted: differences.filter((one, index) => (
-      entries[index] === undefined && !causes.some((cause) => isInItemOf(cause, one)))) }
+    unlisted: differences.filter(
+      (one, index) => entries[index] === undefined && !causes.some((cause) => isInItemOf(cause, one))
+    )
+  }
 }
 
 /** An item is the innermost struct with an error code. The partitions of a fetch share its limit and its session. */

@@ -32,23 +32,39 @@ export interface Divergence {
 }
 
 export function differencesOf(
-  step: RequestStep, kafka: Outcome, weir: Outcome, history: readonly Exchange[]): Difference[] {
+  step: RequestStep,
+  kafka: Outcome,
+  weir: Outcome,
+  history: readonly Exchange[]
+): Difference[] {
   const { api, version, request, connection } = step
-  return [...mismatches({ path: '', kafka, weir, kafkaParents: [], weirParents: [] })].map((mismatch) => (
-    { ...mismatch, api, version, request, history, user: connection.split('#')[0]! }))
+  return [...mismatches({ path: '', kafka, weir, kafkaParents: [], weirParents: [] })].map((mismatch) => ({
+    ...mismatch,
+    api,
+    version,
+    request,
+    history,
+    user: connection.split('#')[0]!
+  }))
 }
 
 function* mismatches(place: Mismatch): Generator<Mismatch> {
   const { path, kafka, weir } = place
   if (kafka === weir) return
   if (isStruct(kafka) && isStruct(weir)) {
-    const [kafkaParents, weirParents] = [[kafka, ...place.kafkaParents], [weir, ...place.weirParents]]
+    const [kafkaParents, weirParents] = [
+      [kafka, ...place.kafkaParents],
+      [weir, ...place.weirParents]
+    ]
     for (const field of new Set([...Object.keys(kafka), ...Object.keys(weir)])) {
       const inner = path === '' ? field : `${path}.${field}`
       yield* mismatches({ path: inner, kafka: kafka[field], weir: weir[field], kafkaParents, weirParents })
     }
-  } else if (Array.isArray(kafka) && Array.isArray(weir)
-    && [...kafka as unknown[], ...weir as unknown[]].every(isStruct)) {
+  } else if (
+    Array.isArray(kafka) &&
+    Array.isArray(weir) &&
+    [...(kafka as unknown[]), ...(weir as unknown[])].every(isStruct)
+  ) {
     const isOrdered = ORDERED.has(path.split('.').at(-1)!)
     for (const pair of paired(kafka as Struct[], weir as Struct[], isOrdered)) yield* mismatches({ ...place, ...pair })
   } else if (toJson(kafka) !== toJson(weir)) yield place
@@ -56,8 +72,10 @@ function* mismatches(place: Mismatch): Generator<Mismatch> {
 
 /** Pairs equal elements first, then those with the same identity, then those with the same name. */
 function paired(kafka: readonly Struct[], weir: readonly Struct[], isOrdered: boolean) {
-  const keys: readonly ((element: Struct) => unknown)[] = isOrdered || identityOf(kafka[0] ?? {}).length === 0
-    ? [() => 0] : [(element) => element, identityOf, (element) => identityOf(element).slice(0, 1)]
+  const keys: readonly ((element: Struct) => unknown)[] =
+    isOrdered || identityOf(kafka[0] ?? {}).length === 0
+      ? [() => 0]
+      : [(element) => element, identityOf, (element) => identityOf(element).slice(0, 1)]
   const [left, right] = [new Set(kafka), new Set(weir)]
   const pairs: { kafka: Struct | undefined; weir: Struct | undefined }[] = []
   for (const key of keys) {
@@ -71,6 +89,9 @@ function paired(kafka: readonly Struct[], weir: readonly Struct[], isOrdered: bo
       right.delete(other)
     }
   }
-  return [...pairs, ...[...left].map((one) => ({ kafka: one, weir: undefined })),
-    ...[...right].map((one) => ({ kafka: undefined, weir: one }))]
+  return [
+    ...pairs,
+    ...[...left].map((one) => ({ kafka: one, weir: undefined })),
+    ...[...right].map((one) => ({ kafka: undefined, weir: one }))
+  ]
 }

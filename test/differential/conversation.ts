@@ -27,7 +27,7 @@ export interface PendingRequest<Response> {
 /** Ends a conversation in which Kafka closed a connection or did not respond. Weir must do the same. */
 class NoResponse extends Error {}
 
-type StepWithoutId = Step extends infer One ? One extends Step ? Omit<One, 'id'> : never : never
+type StepWithoutId = Step extends infer One ? (One extends Step ? Omit<One, 'id'> : never) : never
 
 export class Conversation {
   readonly dice: Dice
@@ -44,9 +44,13 @@ export class Conversation {
   }
 
   /** A name that no other conversation uses. It may be part of any string or bytes, except records. */
-  name(suffix: string): string { return OWN + suffix }
+  name(suffix: string): string {
+    return OWN + suffix
+  }
 
-  connect(user: User | typeof NOBODY): Connection { return new Connection(this, `${user}#${++this.#connections}`) }
+  connect(user: User | typeof NOBODY): Connection {
+    return new Connection(this, `${user}#${++this.#connections}`)
+  }
 
   /** A random version that Weir advertises, within the limits. The newest is the most likely. */
   version(api: Pick<Api, 'first' | 'last'>, min = api.first, max = api.last): number {
@@ -58,7 +62,9 @@ export class Conversation {
     for (let left = this.dice.int(min, max); left > 0; left--) await this.dice.weighted(actions)()
   }
 
-  async sleep(ms: number): Promise<void> { await this.play({ kind: 'sleep', ms }) }
+  async sleep(ms: number): Promise<void> {
+    await this.play({ kind: 'sleep', ms })
+  }
 
   /** Plays and records one step. Steps must not overlap. */
   async play(fields: StepWithoutId, isSettled?: Condition): Promise<Exchange> {
@@ -81,25 +87,39 @@ export class Connection {
 
   /** After a change of topics, settings or ACLs it also waits until the broker has applied it. */
   async send<Req extends Shape, Res extends Shape>(
-    api: Api<Req, Res>, request: Sent<Req>, version?: number): Promise<Received<Res>> {
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    version?: number
+  ): Promise<Received<Res>> {
     return responseOf((await this.#play('send', api, request, version)).outcome)
   }
 
   /** As `send`, but the conversation continues if the broker closes the connection. */
   async trySend<Req extends Shape, Res extends Shape>(
-    api: Api<Req, Res>, request: Sent<Req>, version?: number): Promise<Received<Res> | undefined> {
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    version?: number
+  ): Promise<Received<Res> | undefined> {
     const { outcome } = await this.#play('send', api, request, version)
     return isStruct(outcome) ? responseOf<Res>(outcome) : undefined
   }
 
   /** Sends a request that may stay pending. Follow it with a `poll` that shows that the broker has processed it. */
   async start<Req extends Shape, Res extends Shape>(
-    api: Api<Req, Res>, request: Sent<Req>, version?: number): Promise<PendingRequest<Received<Res>>> {
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    version?: number
+  ): Promise<PendingRequest<Received<Res>>> {
     const conversation = this.#conversation
-    const { step: { id } } = await this.#play('start', api, request, version)
+    const {
+      step: { id }
+    } = await this.#play('start', api, request, version)
     return {
-      get isAnswered() { return conversation.player.isAnswered(id) },
-      response: async () => responseOf((await conversation.play({ kind: 'receive', of: id })).outcome) }
+      get isAnswered() {
+        return conversation.player.isAnswered(id)
+      },
+      response: async () => responseOf((await conversation.play({ kind: 'receive', of: id })).outcome)
+    }
   }
 
   /** Sends a request that has no response. */
@@ -111,8 +131,12 @@ export class Connection {
    * Repeats a request without side effects until `isSettled`, or by default until two responses agree. Weir is then
    * polled until it gives the same response. When the time is up, the last response counts.
    */
-  async poll<Req extends Shape, Res extends Shape>(api: Api<Req, Res>, request: Sent<Req>,
-    isSettled?: (response: Received<Res>) => boolean, version?: number): Promise<Received<Res>> {
+  async poll<Req extends Shape, Res extends Shape>(
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    isSettled?: (response: Received<Res>) => boolean,
+    version?: number
+  ): Promise<Received<Res>> {
     return responseOf((await this.#play('poll', api, request, version, isSettled as Condition)).outcome)
   }
 
@@ -122,12 +146,21 @@ export class Connection {
   }
 
   /** The next request opens it again. */
-  async close(): Promise<void> { await this.#conversation.play({ kind: 'close', connection: this.#name }) }
+  async close(): Promise<void> {
+    await this.#conversation.play({ kind: 'close', connection: this.#name })
+  }
 
-  #play(kind: RequestKind, api: Api, request: object, version = this.#conversation.version(api),
-    isSettled?: Condition) {
+  #play(
+    kind: RequestKind,
+    api: Api,
+    request: object,
+    version = this.#conversation.version(api),
+    isSettled?: Condition
+  ) {
     return this.#conversation.play(
-      { kind, connection: this.#name, api: api.name, version, request: { ...request } }, isSettled)
+      { kind, connection: this.#name, api: api.name, version, request: { ...request } },
+      isSettled
+    )
   }
 }
 

@@ -13,13 +13,17 @@ const EPOCH_FIELDS = ['memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generatio
 
 /** The earlier successful heartbeats of the member that sends `request`. */
 function heartbeats({ history, request }: Difference): Call[] {
-  return callsOf(history, 'ConsumerGroupHeartbeat').filter(({ response }) => (
-    response['errorCode'] === 0 && response['memberId'] === request['memberId']))
+  return callsOf(history, 'ConsumerGroupHeartbeat').filter(
+    ({ response }) => response['errorCode'] === 0 && response['memberId'] === request['memberId']
+  )
 }
 
 function partitionsIn(value: unknown): string[] {
-  return structsIn(value).flatMap(({ topicId, partitions }) => (
-    Array.isArray(partitions) ? partitions.map((partition) => `${String(topicId)}-${String(partition)}`) : [])).sort()
+  return structsIn(value)
+    .flatMap(({ topicId, partitions }) =>
+      Array.isArray(partitions) ? partitions.map((partition) => `${String(topicId)}-${String(partition)}`) : []
+    )
+    .sort()
 }
 
 function lastAssignment(one: Difference): string[] {
@@ -27,8 +31,11 @@ function lastAssignment(one: Difference): string[] {
 }
 
 export function isStaticRejoin(one: Difference): boolean {
-  return one.request['memberEpoch'] === 0 && typeof one.request['instanceId'] === 'string'
-    && Number(heartbeats(one).at(-1)?.response['memberEpoch']) > 0
+  return (
+    one.request['memberEpoch'] === 0 &&
+    typeof one.request['instanceId'] === 'string' &&
+    Number(heartbeats(one).at(-1)?.response['memberEpoch']) > 0
+  )
 }
 
 /** Whether Weir sends Kafka's last assignment again, to a member whose latest report since then is not of it. */
@@ -37,32 +44,46 @@ export function isUnacknowledgedAssignment(one: Difference): boolean {
   const assigned = lastAssignment(one).join()
   const since = earlier.slice(earlier.findLastIndex(({ response }) => response['assignment'] !== null) + 1)
   const report = [...since, one].map(({ request }) => request['topicPartitions']).findLast(Array.isArray)
-  return partitionsIn(one.weir).join() === assigned
-    && (report === undefined || partitionsIn(report).join() !== assigned)
+  return (
+    partitionsIn(one.weir).join() === assigned && (report === undefined || partitionsIn(report).join() !== assigned)
+  )
 }
 
 /** Whether the heartbeat has the member's previous epoch, and reports only partitions that it is assigned. */
 export function isPreviousEpoch(one: Difference): boolean {
   const { memberEpoch, topicPartitions } = one.request
   const epochs = [...new Set(heartbeats(one).map(({ response }) => response['memberEpoch']))]
-  return epochs.at(-2) === memberEpoch && Array.isArray(topicPartitions)
-    && partitionsIn(topicPartitions).every((partition) => lastAssignment(one).includes(partition))
+  return (
+    epochs.at(-2) === memberEpoch &&
+    Array.isArray(topicPartitions) &&
+    partitionsIn(topicPartitions).every((partition) => lastAssignment(one).includes(partition))
+  )
 }
 
 /** Whether the heartbeat drops a topic, while the member has not yet reported Kafka's last assignment. */
 export function dropsTopicWhileRevoking(one: Difference): boolean {
   const { subscribedTopicNames: topics, topicPartitions } = one.request
-  const before = heartbeats(one).map(({ request }) => request['subscribedTopicNames']).findLast(Array.isArray) ?? []
-  return Array.isArray(topics) && before.some((topic) => !topics.includes(topic))
-    && partitionsIn(topicPartitions).some((partition) => !lastAssignment(one).includes(partition))
+  const before =
+    heartbeats(one)
+      .map(({ request }) => request['subscribedTopicNames'])
+      .findLast(Array.isArray) ?? []
+  return (
+    Array.isArray(topics) &&
+    before.some((topic) => !topics.includes(topic)) &&
+    partitionsIn(topicPartitions).some((partition) => !lastAssignment(one).includes(partition))
+  )
 }
 
 /** Whether one of the two epochs first appeared before the group was deleted. */
 export function isEpochOfDeletedGroup({ history, path, kafka, weir }: Difference): boolean {
-  const deleted = history.findLastIndex((one) => callsOf([one], 'DeleteGroups')
-    .some(({ response }) => errorAt(structsIn(response)) === 'NONE'))
-  const former = new Set(structsIn(history.slice(0, Math.max(deleted, 0)).map(({ outcome }) => outcome))
-    .flatMap((one) => EPOCH_FIELDS.flatMap((field) => (Number(one[field]) > 0 ? [one[field]] : []))))
+  const deleted = history.findLastIndex((one) =>
+    callsOf([one], 'DeleteGroups').some(({ response }) => errorAt(structsIn(response)) === 'NONE')
+  )
+  const former = new Set(
+    structsIn(history.slice(0, Math.max(deleted, 0)).map(({ outcome }) => outcome)).flatMap((one) =>
+      EPOCH_FIELDS.flatMap((field) => (Number(one[field]) > 0 ? [one[field]] : []))
+    )
+  )
   return EPOCH_FIELDS.includes(path.split('.').at(-1)!) && (former.has(kafka) || former.has(weir))
 }
 
@@ -70,17 +91,24 @@ export function isEpochOfDeletedGroup({ history, path, kafka, weir }: Difference
 
 /** The states of the classic group, as polled after each request that could change it. */
 export function classicStates({ history }: Difference): unknown[] {
-  return callsOf(history.filter(({ step }) => step.kind === 'poll'), 'DescribeGroups')
-    .map(({ response }) => structsIn(response).find((one) => 'groupState' in one)?.['groupState'])
+  return callsOf(
+    history.filter(({ step }) => step.kind === 'poll'),
+    'DescribeGroups'
+  ).map(({ response }) => structsIn(response).find((one) => 'groupState' in one)?.['groupState'])
 }
 
 /** Whether a member of the new protocol joins, or has joined, after a rebalance that ended before its SyncGroup. */
 export function isUpgradeAfterInterruption(one: Difference): boolean {
   const states = classicStates(one).filter((state) => state !== 'Dead' && state !== '')
-  const isInterrupted = states.includes('Stable') && states.at(-1) !== 'Empty'
-    && states.slice(states.lastIndexOf('Stable'), -1).includes('CompletingRebalance')
-  return isInterrupted && (one.api === 'ConsumerGroupHeartbeat'
-    || callsOf(one.history, 'ConsumerGroupHeartbeat').some(({ response }) => response['errorCode'] === 0))
+  const isInterrupted =
+    states.includes('Stable') &&
+    states.at(-1) !== 'Empty' &&
+    states.slice(states.lastIndexOf('Stable'), -1).includes('CompletingRebalance')
+  return (
+    isInterrupted &&
+    (one.api === 'ConsumerGroupHeartbeat' ||
+      callsOf(one.history, 'ConsumerGroupHeartbeat').some(({ response }) => response['errorCode'] === 0))
+  )
 }
 
 /** Whether the last member of the new protocol has left, and the classic members have not been assigned anew since. */
@@ -105,8 +133,12 @@ export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boole
   const since = history.slice(last + 1)
   const former = structsIn(history[last]?.outcome)[0]?.['leader']
   const members = new Set(structsIn(callsOf(history, 'DescribeGroups').at(-1)?.response).map((one) => one['memberId']))
-  return members.has(kafka) && members.has(weir) && (callsOf(since, 'ConsumerGroupHeartbeat').length > 0
-    || (callsOf(since, 'LeaveGroup').length > 0 && !members.has(former)))
+  return (
+    members.has(kafka) &&
+    members.has(weir) &&
+    (callsOf(since, 'ConsumerGroupHeartbeat').length > 0 ||
+      (callsOf(since, 'LeaveGroup').length > 0 && !members.has(former)))
+  )
 }
 
 /** Whether a JoinGroup with a member id found the group empty and of the new protocol, and nobody has joined since. */
@@ -132,31 +164,46 @@ export function followsStaleJoin({ history }: Difference): boolean {
 
 export function sortedAssignment(bytes: unknown): string | undefined {
   const read = bytes instanceof Uint8Array ? readConsumerAssignment(bytes) : undefined
-  return read?.ok !== true ? undefined : read.value.assignedPartitions
-    .flatMap(({ partitions, topic }) => partitions.map((partition) => `${topic}-${partition}`)).sort().join()
+  return read?.ok !== true
+    ? undefined
+    : read.value.assignedPartitions
+        .flatMap(({ partitions, topic }) => partitions.map((partition) => `${topic}-${partition}`))
+        .sort()
+        .join()
 }
 
 // ---- offsets and transactions -----------------------------------------------------------------------------
 
 /** Whether Weir returns the last successful commit for the partition, and that was outside a transaction. */
 export function isSuperseded({ history, weirParents: [partition, topic] }: Difference): boolean {
-  const find = (message: Struct, { name, topicId }: Struct) => structsIn(structsIn(message).find((one) => (
-    'partitions' in one && (one['name'] === name || one['topicId'] === topicId))))
+  const find = (message: Struct, { name, topicId }: Struct) =>
+    structsIn(
+      structsIn(message).find((one) => 'partitions' in one && (one['name'] === name || one['topicId'] === topicId))
+    )
   const isPartition = ({ partitionIndex }: Struct) => partitionIndex === partition!['partitionIndex']
   const last = callsOf(history, 'OffsetCommit', 'TxnOffsetCommit').findLast(({ request, response }) => {
     const [sent] = find(request, topic!)
-    return String(request['groupId']).endsWith('group') && sent !== undefined
-      && find(response, sent).some((one) => isPartition(one) && one['errorCode'] === 0)
+    return (
+      String(request['groupId']).endsWith('group') &&
+      sent !== undefined &&
+      find(response, sent).some((one) => isPartition(one) && one['errorCode'] === 0)
+    )
   })
-  return last?.api === 'OffsetCommit'
-    && find(last.request, topic!).find(isPartition)?.['committedOffset'] === partition!['committedOffset']
+  return (
+    last?.api === 'OffsetCommit' &&
+    find(last.request, topic!).find(isPartition)?.['committedOffset'] === partition!['committedOffset']
+  )
 }
 
 /** Whether a group had a commit with oversized metadata, and since it was last deleted no other commit or member. */
 export function followsOversizedCommit({ history }: Difference): boolean {
   const isUnstored = new Map<unknown, boolean>()
   const apis = ['OffsetCommit', 'TxnOffsetCommit', 'JoinGroup', 'ConsumerGroupHeartbeat', 'DeleteGroups']
-  for (const { api, request: { groupId }, response } of callsOf(history, ...apis)) {
+  for (const {
+    api,
+    request: { groupId },
+    response
+  } of callsOf(history, ...apis)) {
     for (const item of structsIn(response)) {
       const error = errorAt([item])
       if (error === 'NONE' && api === 'DeleteGroups') isUnstored.delete(item['groupId'])
@@ -175,16 +222,21 @@ export function isEpochOfPredecessor({ history, request }: Difference): boolean 
   if (join === undefined || typeof instanceOf(join) !== 'string') return false
   const epoch = Number(request['generationIdOrMemberEpoch'])
   // Symbols grow in the order of their first appearance.
-  return joins.find((call) => instanceOf(call) === instanceOf(join)) !== join
-    && epoch > 0 && epoch < Number(join.response['generationId'] ?? join.response['memberEpoch'])
+  return (
+    joins.find((call) => instanceOf(call) === instanceOf(join)) !== join &&
+    epoch > 0 &&
+    epoch < Number(join.response['generationId'] ?? join.response['memberEpoch'])
+  )
 }
 
 /** Whether the request has the epoch of a transaction that has been aborted, and no other has begun. */
 export function isOfAbortedTransaction({ history, request }: Difference): boolean {
-  const state = callsOf(history, 'DescribeTransactions').flatMap(({ response }) => structsIn(response))
+  const state = callsOf(history, 'DescribeTransactions')
+    .flatMap(({ response }) => structsIn(response))
     .findLast(({ producerId }) => producerId === request['producerId'])
-  return state?.['transactionState'] === 'CompleteAbort'
-    && state['producerEpoch'] === Number(request['producerEpoch']) + 1
+  return (
+    state?.['transactionState'] === 'CompleteAbort' && state['producerEpoch'] === Number(request['producerEpoch']) + 1
+  )
 }
 
 /** The header of the only batch of a Produce request, and its partition. */
@@ -197,7 +249,8 @@ function batchIn(request: Struct): Struct {
 /** The earlier batches of the producer for the same partition that got `error`. */
 function earlierBatches({ history, request }: Difference, error: ErrorName): Struct[] {
   const now = batchIn(request)
-  return callsOf(history, 'Produce').filter(({ response }) => errorAt(structsIn(response)) === error)
+  return callsOf(history, 'Produce')
+    .filter(({ response }) => errorAt(structsIn(response)) === error)
     .map((call) => batchIn(call.request))
     .filter(({ place, producerId }) => place === now['place'] && producerId === now['producerId'])
 }
@@ -205,7 +258,8 @@ function earlierBatches({ history, request }: Difference, error: ErrorName): Str
 /** Those of the same epoch. The batches of transactions have one record each. */
 function acceptedSequences(one: Difference): number[] {
   const { producerEpoch } = batchIn(one.request)
-  return earlierBatches(one, 'NONE').filter((batch) => batch['producerEpoch'] === producerEpoch)
+  return earlierBatches(one, 'NONE')
+    .filter((batch) => batch['producerEpoch'] === producerEpoch)
     .map(({ baseSequence }) => Number(baseSequence))
 }
 
@@ -213,26 +267,43 @@ function acceptedSequences(one: Difference): number[] {
 export function followsRejectedEpoch(one: Difference): boolean {
   const now = batchIn(one.request)
   const sequences = acceptedSequences(one)
-  return earlierBatches(one, 'INVALID_PRODUCER_EPOCH').some(({ producerEpoch, baseSequence }) => (
-    Number(producerEpoch) > Number(now['producerEpoch']) && Number(baseSequence) < Number(now['baseSequence'])))
-    && (sequences.length === 0 || now['baseSequence'] === Math.max(...sequences) + 1)
+  return (
+    earlierBatches(one, 'INVALID_PRODUCER_EPOCH').some(
+      ({ producerEpoch, baseSequence }) =>
+        Number(producerEpoch) > Number(now['producerEpoch']) && Number(baseSequence) < Number(now['baseSequence'])
+    ) &&
+    (sequences.length === 0 || now['baseSequence'] === Math.max(...sequences) + 1)
+  )
 }
 
 /** Whether the batch has the next sequence number, and the last one that the partition accepted was a duplicate. */
 export function followsDuplicate(one: Difference): boolean {
   const sequences = acceptedSequences(one)
-  return sequences.slice(0, -1).includes(sequences.at(-1)!)
-    && batchIn(one.request)['baseSequence'] === Math.max(...sequences) + 1
+  return (
+    sequences.slice(0, -1).includes(sequences.at(-1)!) &&
+    batchIn(one.request)['baseSequence'] === Math.max(...sequences) + 1
+  )
 }
 
 /** Whether Kafka takes the batch for an earlier one, after which a transaction was aborted. */
 export function repeatsAbortedBatch({ history, kafkaParents: [partition, topic] }: Difference): boolean {
   const calls = callsOf(history, 'Produce', 'EndTxn', 'WriteTxnMarkers')
-  const first = calls.findIndex(({ response }) => structsIn(response).some(({ name }) => name === topic!['name'])
-    && structsIn(response).some(({ index, baseOffset }) => (
-      index === partition!['index'] && baseOffset === partition!['baseOffset'])))
-  return first >= 0 && calls.slice(first).some(({ api, request, response }) => errorAt(structsIn(response)) === 'NONE'
-    && (api === 'WriteTxnMarkers' || request['committed'] === false))
+  const first = calls.findIndex(
+    ({ response }) =>
+      structsIn(response).some(({ name }) => name === topic!['name']) &&
+      structsIn(response).some(
+        ({ index, baseOffset }) => index === partition!['index'] && baseOffset === partition!['baseOffset']
+      )
+  )
+  return (
+    first >= 0 &&
+    calls
+      .slice(first)
+      .some(
+        ({ api, request, response }) =>
+          errorAt(structsIn(response)) === 'NONE' && (api === 'WriteTxnMarkers' || request['committed'] === false)
+      )
+  )
 }
 
 export function followsFencedInit({ history }: Difference): boolean {
@@ -241,7 +312,10 @@ export function followsFencedInit({ history }: Difference): boolean {
 
 /** Whether Weir lists exactly those of Kafka's topics on which the conversation has granted a right. */
 export function listsGrantedTopics({ history, kafka, weir }: Difference): boolean {
-  const granted = new Set(callsOf(history, 'CreateAcls').flatMap(({ request }) => structsIn(request))
-    .map(({ resourceName }) => resourceName))
+  const granted = new Set(
+    callsOf(history, 'CreateAcls')
+      .flatMap(({ request }) => structsIn(request))
+      .map(({ resourceName }) => resourceName)
+  )
   return toJson(weir) === toJson((kafka as string[]).filter((topic) => granted.has(topic)))
 }

@@ -17,7 +17,9 @@ describe('recorded conversations with Kafka', () => {
   const random = readCorpus('random')
   let weir: Broker
 
-  before(async () => { weir = await startWeir() })
+  before(async () => {
+    weir = await startWeir()
+  })
   after(() => weir.close())
 
   async function expectNoDifference(corpus: readonly Stored[]): Promise<void> {

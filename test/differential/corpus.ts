@@ -11,7 +11,10 @@ import { fromJson, toJson, type Exchange } from './script.ts'
 /** `random`: generated conversations, chosen for their coverage. `regressions`: those that once showed a difference. */
 export type CorpusName = 'random' | 'regressions'
 
-export interface Stored { readonly title: string; readonly exchanges: readonly Exchange[] }
+export interface Stored {
+  readonly title: string
+  readonly exchanges: readonly Exchange[]
+}
 
 const pathOf = (name: CorpusName) => repoPath(`test/differential/corpus/${name}.json.br`)
 
@@ -26,8 +29,10 @@ export function writeCorpus(name: CorpusName, conversations: readonly Stored[]):
 /** Each error of each API, each version that succeeded, and each topic setting that was accepted. */
 function goalsOf({ exchanges }: Stored): Set<string> {
   const settings = structsIn(exchanges.map(({ outcome }) => outcome)).filter((one) => one['configSource'] === 1)
-  return new Set([...settings.map(({ name }) => String(name)),
-    ...cellsOf(exchanges).map(({ api, version, error }) => `${api} ${error === 'NONE' ? version : error}`)])
+  return new Set([
+    ...settings.map(({ name }) => String(name)),
+    ...cellsOf(exchanges).map(({ api, version, error }) => `${api} ${error === 'NONE' ? version : error}`)
+  ])
 }
 
 /** A few of `all` that between them reach the same goals. */

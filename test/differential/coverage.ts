@@ -4,7 +4,11 @@ import { APIS } from '../kafka/apis.ts'
 import { errorText } from './print.ts'
 import { isStruct, requestOf, type Exchange, type Outcome } from './script.ts'
 
-export interface Cell { readonly api: string; readonly version: number; readonly error: string }
+export interface Cell {
+  readonly api: string
+  readonly version: number
+  readonly error: string
+}
 
 /** Each distinct error code of each response; NONE for a response that has no other. */
 export function cellsOf(exchanges: readonly Exchange[]): Cell[] {
@@ -35,31 +39,46 @@ export class Coverage {
 
   add(exchanges: readonly Exchange[]): void {
     for (const { api, version, error } of cellsOf(exchanges)) {
-      const byVersion = (this.counts[api] ??= {})[error] ??= {}
+      const byVersion = ((this.counts[api] ??= {})[error] ??= {})
       byVersion[version] = (byVersion[version] ?? 0) + 1
     }
   }
 
   get cells(): number {
-    return Object.values(this.counts).flatMap((byError) => Object.values(byError))
+    return Object.values(this.counts)
+      .flatMap((byError) => Object.values(byError))
       .reduce((sum, byVersion) => sum + Object.keys(byVersion).length, 0)
   }
 
   /** The advertised versions without any response, such as `Fetch v4`. */
   get missing(): string[] {
-    return APIS.flatMap(({ name, first, last }) => range(first, last).flatMap((version) => (
-      Object.values(this.counts[name] ?? {}).some((byVersion) => version in byVersion) ? [] : [`${name} v${version}`])))
+    return APIS.flatMap(({ name, first, last }) =>
+      range(first, last).flatMap((version) =>
+        Object.values(this.counts[name] ?? {}).some((byVersion) => version in byVersion) ? [] : [`${name} v${version}`]
+      )
+    )
   }
 
   /** A block for each API, with a column for each version and a row for each error code. */
   toString(): string {
-    const row = (title: string, cells: readonly (string | number)[]) => (
-      title.padEnd(42) + cells.map((cell) => String(cell).padStart(5)).join(''))
+    const row = (title: string, cells: readonly (string | number)[]) =>
+      title.padEnd(42) + cells.map((cell) => String(cell).padStart(5)).join('')
     return APIS.flatMap(({ name, first, last }) => {
       const versions = range(first, last)
-      return [row(name, versions.map((version) => `v${version}`)),
-        ...Object.entries(this.counts[name] ?? {}).sort(([a], [b]) => (a < b ? -1 : 1)).map(([error, byVersion]) => (
-          row(`  ${error}`, versions.map((version) => byVersion[version] ?? '.'))))]
+      return [
+        row(
+          name,
+          versions.map((version) => `v${version}`)
+        ),
+        ...Object.entries(this.counts[name] ?? {})
+          .sort(([a], [b]) => (a < b ? -1 : 1))
+          .map(([error, byVersion]) =>
+            row(
+              `  ${error}`,
+              versions.map((version) => byVersion[version] ?? '.')
+            )
+          )
+      ]
     }).join('\n')
   }
 }

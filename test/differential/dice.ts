@@ -10,11 +10,17 @@ export class Dice {
   }
 
   /** An integer from `min` to `max`, both inclusive. */
-  int(min: number, max: number): number { return min + this.#random.below(max - min + 1) }
+  int(min: number, max: number): number {
+    return min + this.#random.below(max - min + 1)
+  }
 
-  chance(probability: number): boolean { return this.#random.uint32() / 2 ** 32 < probability }
+  chance(probability: number): boolean {
+    return this.#random.uint32() / 2 ** 32 < probability
+  }
 
-  pick<const T>(values: readonly T[]): T { return values[this.#random.below(values.length)]! }
+  pick<const T>(values: readonly T[]): T {
+    return values[this.#random.below(values.length)]!
+  }
 
   /** `usual`, or with `probability` one of `unusual`. */
   mostly<T>(usual: T, unusual: readonly T[], probability = 0.15): T {
@@ -22,15 +28,18 @@ export class Dice {
   }
 
   weighted<T>(choices: readonly (readonly [weight: number, value: T])[]): T {
-    let left = this.#random.uint32() / 2 ** 32 * choices.reduce((sum, [weight]) => sum + weight, 0)
+    let left = (this.#random.uint32() / 2 ** 32) * choices.reduce((sum, [weight]) => sum + weight, 0)
     return (choices.find(([weight]) => (left -= weight) < 0) ?? choices.at(-1)!)[1]
   }
 
   /** From `min` to `max` distinct elements, in random order. */
   some<const T>(values: readonly T[], min = 1, max = values.length): T[] {
     const left = [...values]
-    return this.times(Math.min(min, left.length), Math.min(max, left.length), () => (
-      left.splice(this.#random.below(left.length), 1)[0]!))
+    return this.times(
+      Math.min(min, left.length),
+      Math.min(max, left.length),
+      () => left.splice(this.#random.below(left.length), 1)[0]!
+    )
   }
 
   /** From `min` to `max` results of `make`. */

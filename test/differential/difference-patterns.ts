@@ -5,7 +5,9 @@ import type { Difference } from './compare.ts'
 import { identityOf } from './fields.ts'
 import { isStruct, toJson, type Exchange, type Struct } from './script.ts'
 
-export function nameOf(element: unknown): unknown { return isStruct(element) ? element['name'] : undefined }
+export function nameOf(element: unknown): unknown {
+  return isStruct(element) ? element['name'] : undefined
+}
 
 /** The error of the innermost of `parents` that has one. */
 export function errorAt(parents: readonly Struct[]): ErrorName | undefined {
@@ -37,19 +39,32 @@ export function isOfRepeated({ request, kafka, weir, kafkaParents, weirParents }
   if ((kafka !== undefined && weir !== undefined) || !isStruct(element)) return false
   const other = structsIn((kafka === undefined ? kafkaParents : weirParents).at(-1))
   if (!other.some((one) => toJson(identityOf(one)) === toJson(identityOf(element)))) return false
-  const lists = structsIn(request).flatMap((struct) => Object.values(struct)).filter(Array.isArray)
-  const repeated = new Set(lists.flatMap((list) => list
-    .flatMap((one: unknown) => (isStruct(one) ? identityOf(one) : [one]))
-    .filter((name, index, names) => names.indexOf(name) < index)))
+  const lists = structsIn(request)
+    .flatMap((struct) => Object.values(struct))
+    .filter(Array.isArray)
+  const repeated = new Set(
+    lists.flatMap((list) =>
+      list
+        .flatMap((one: unknown) => (isStruct(one) ? identityOf(one) : [one]))
+        .filter((name, index, names) => names.indexOf(name) < index)
+    )
+  )
   return [element, ...kafkaParents].flatMap(identityOf).some((name) => repeated.has(name))
 }
 
 /** A request and Kafka's response. */
-export interface Call { readonly api: string; readonly request: Struct; readonly response: Struct }
+export interface Call {
+  readonly api: string
+  readonly request: Struct
+  readonly response: Struct
+}
 
 export function callsOf(history: readonly Exchange[], ...apis: readonly string[]): Call[] {
-  return history.flatMap(({ step, outcome }) => ('api' in step && apis.includes(step.api) && isStruct(outcome)
-    ? [{ api: step.api, request: step.request, response: outcome }] : []))
+  return history.flatMap(({ step, outcome }) =>
+    'api' in step && apis.includes(step.api) && isStruct(outcome)
+      ? [{ api: step.api, request: step.request, response: outcome }]
+      : []
+  )
 }
 
 export function lastApiOf(history: readonly Exchange[]): string | undefined {

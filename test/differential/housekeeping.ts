@@ -19,8 +19,17 @@ const ANY = 1
 const WITNESS: User = 'bob'
 /** The controller responds to these before the broker has applied the change. */
 const METADATA_CHANGES = new Set([
-  'CreateTopics', 'DeleteTopics', 'CreatePartitions', 'AlterConfigs', 'IncrementalAlterConfigs', 'CreateAcls',
-  'DeleteAcls', 'AlterClientQuotas', 'AlterUserScramCredentials', 'AlterPartitionReassignments'])
+  'CreateTopics',
+  'DeleteTopics',
+  'CreatePartitions',
+  'AlterConfigs',
+  'IncrementalAlterConfigs',
+  'CreateAcls',
+  'DeleteAcls',
+  'AlterClientQuotas',
+  'AlterUserScramCredentials',
+  'AlterPartitionReassignments'
+])
 
 export class Housekeeping {
   readonly #clientOf: (user: User) => Promise<KafkaClient>
@@ -60,7 +69,9 @@ export class Housekeeping {
     if (filters.length > 0) await admin.send(deleteAcls, 3, { filters: filters.map(aclFilter) })
   }
 
-  #admin(): Promise<KafkaClient> { return this.#clientOf('admin') }
+  #admin(): Promise<KafkaClient> {
+    return this.#clientOf('admin')
+  }
 
   /**
    * Brokers apply metadata in order, and Kafka applies ACLs last: a new ACL shows that all before it is applied. It is
@@ -71,18 +82,32 @@ export class Housekeeping {
     // A name of no play, so that every play ignores it.
     const key = `qzmarker-${this.#normalizer.prefix}${this.#markers.length}`
     this.#markers.push(key)
-    await admin.send(createAcls, 3, { creations: [{
-      resourceType: RESOURCE_TYPES.GROUP, resourceName: key, resourcePatternType: PATTERN_TYPES.LITERAL,
-      principal: `User:${WITNESS}`, host: '*', operation: OPERATIONS.READ, permissionType: PERMISSIONS.ALLOW }] })
-    await eventually('the marker ACL', async () => (
-      await witness.send(findCoordinator, 0, { key })).errorCode === ErrorCode.NONE)
+    await admin.send(createAcls, 3, {
+      creations: [
+        {
+          resourceType: RESOURCE_TYPES.GROUP,
+          resourceName: key,
+          resourcePatternType: PATTERN_TYPES.LITERAL,
+          principal: `User:${WITNESS}`,
+          host: '*',
+          operation: OPERATIONS.READ,
+          permissionType: PERMISSIONS.ALLOW
+        }
+      ]
+    })
+    await eventually(
+      'the marker ACL',
+      async () => (await witness.send(findCoordinator, 0, { key })).errorCode === ErrorCode.NONE
+    )
   }
 
   async #awaitLeaders(created: readonly unknown[]): Promise<void> {
     const admin = await this.#admin()
     await eventually('a leader for each partition', async () => {
       const described = await admin.send(metadata, 12, {
-        topics: this.#named('CreateTopics.name').map((name) => ({ name })), allowAutoTopicCreation: false })
+        topics: this.#named('CreateTopics.name').map((name) => ({ name })),
+        allowAutoTopicCreation: false
+      })
       const existing = described.topics.filter(({ errorCode }) => errorCode === 0)
       if (!created.every((name) => existing.some((topic) => topic.name === name))) return false
       for (const { name, topicId, partitions } of existing) {
@@ -93,9 +118,13 @@ export class Housekeeping {
           this.#normalizer.setFirstEpoch(name!, topicId, partitionIndex, leaderEpoch)
         }
       }
-      const { topics } = await admin.send(listOffsets, 1, { replicaId: -1, topics: existing.map((topic) => ({
-        name: topic.name!, partitions: topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, timestamp: -1 }))
-      })) })
+      const { topics } = await admin.send(listOffsets, 1, {
+        replicaId: -1,
+        topics: existing.map((topic) => ({
+          name: topic.name!,
+          partitions: topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, timestamp: -1 }))
+        }))
+      })
       return topics.every(({ partitions }) => partitions.every(({ errorCode }) => errorCode === ErrorCode.NONE))
     })
   }
@@ -119,7 +148,7 @@ function aclFilter(resourceNameFilter: string) {
 
 async function eventually(what: string, isDone: () => Promise<boolean>): Promise<void> {
   const endMs = performance.now() + SETTLE_MS
-  for (let delayMs = 2; !await isDone(); delayMs = Math.min(2 * delayMs, 100)) {
+  for (let delayMs = 2; !(await isDone()); delayMs = Math.min(2 * delayMs, 100)) {
     if (performance.now() > endMs) throw new Error(`timed out after ${SETTLE_MS} ms waiting for ${what}`)
     await pause(delayMs)
   }

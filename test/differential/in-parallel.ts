@@ -1,7 +1,14 @@
 // Runs asynchronous work on many items, a few at a time.
 
 export async function inParallel<T>(
-  items: readonly T[], concurrency: number, work: (item: T) => Promise<void>): Promise<void> {
+  items: readonly T[],
+  concurrency: number,
+  work: (item: T) => Promise<void>
+): Promise<void> {
   const queue = items.values()
-  await Promise.all(Array.from({ length: concurrency }, async () => { for (const item of queue) await work(item) }))
+  await Promise.all(
+    Array.from({ length: concurrency }, async () => {
+      for (const item of queue) await work(item)
+    })
+  )
 }

@@ -48,19 +48,37 @@ describe('intended differences from Kafka', function () {
 
   it('allow no arbitrary number in any recorded response', () => {
     // An element with another identity would only count as missing, and its fields would not be compared.
-    expect(allowed((value, field) => (typeof value === 'number' && !/errorCode$/i.test(field)
-      && identityOf({ [field]: value }).length === 0 ? 424_242 : value))).to.deep.equal([])
+    expect(
+      allowed((value, field) =>
+        typeof value === 'number' && !/errorCode$/i.test(field) && identityOf({ [field]: value }).length === 0
+          ? 424_242
+          : value
+      )
+    ).to.deep.equal([])
   })
 
   it('excuse the other fields of the item that changes the state, but not the other items', () => {
     const configs = [{ name: 'segment.bytes', value: '60000' }]
     const step = {
-      id: 1, kind: 'send', connection: 'admin#1', api: 'CreateTopics', version: 7,
-      request: { topics: [{ name: 'small', configs }, { name: 'other', configs: [] }] } } as const
-    const respond = (errorCode: number, numPartitions: number) => (
-      { topics: ['small', 'other'].map((name) => ({ name, errorCode, numPartitions })) })
+      id: 1,
+      kind: 'send',
+      connection: 'admin#1',
+      api: 'CreateTopics',
+      version: 7,
+      request: {
+        topics: [
+          { name: 'small', configs },
+          { name: 'other', configs: [] }
+        ]
+      }
+    } as const
+    const respond = (errorCode: number, numPartitions: number) => ({
+      topics: ['small', 'other'].map((name) => ({ name, errorCode, numPartitions }))
+    })
     const { unlisted } = classify(differencesOf(step, respond(ErrorCode.INVALID_CONFIG, -1), respond(0, 1), []))
-    expect(unlisted.map(({ kafkaParents: [topic], path }) => [topic!['name'], path])).to.deep.equal(
-      [['other', 'topics.errorCode'], ['other', 'topics.numPartitions']])
+    expect(unlisted.map(({ kafkaParents: [topic], path }) => [topic!['name'], path])).to.deep.equal([
+      ['other', 'topics.errorCode'],
+      ['other', 'topics.numPartitions']
+    ])
   })
 })

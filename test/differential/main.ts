@@ -35,18 +35,32 @@ if (generators.length < (only?.length ?? 0)) {
 }
 
 /** The seeds that had the same kind of difference, and its shortest example. */
-interface Finding { readonly seeds: string[]; example: Divergence }
+interface Finding {
+  readonly seeds: string[]
+  example: Divergence
+}
 
 async function runAll(addresses: Addresses) {
   const results: SeedResult[] = []
   const findings = new Map<string, Finding>()
   const progress = await startProgress({
-    total: runs, what: 'conversations', show: String, terminal: process.stderr.isTTY, nowMs: () => performance.now(),
-    write: (text) => { process.stderr.write(text) } })
+    total: runs,
+    what: 'conversations',
+    show: String,
+    terminal: process.stderr.isTTY,
+    nowMs: () => performance.now(),
+    write: (text) => {
+      process.stderr.write(text)
+    }
+  })
   const endMs = performance.now() + limitMs
   const isKnown = ({ divergence }: Replay) => findings.has(signatureOf(divergence!))
   const add = (result: SeedResult) => {
-    const { divergence, recording, recording: { seed } } = result
+    const {
+      divergence,
+      recording,
+      recording: { seed }
+    } = result
     results.push(result)
     if (divergence !== undefined) {
       const finding = findings.get(signatureOf(divergence)) ?? { seeds: [], example: divergence }
@@ -59,13 +73,20 @@ async function runAll(addresses: Addresses) {
     progress.update(results.length, `${findings.size} kinds of difference`)
   }
   const postponed: SeedResult[] = []
-  await inParallel(Array.from({ length: runs }, (_, index) => firstSeed + index), concurrency, async (seed) => {
-    if (performance.now() > endMs) return
-    const result = await runSeed(addresses, seed, generators, isKnown)
-    if (mayBeOverload(result)) postponed.push(result)
-    else add(result)
-  })
-  for (const { recording: { seed }, divergence } of postponed) {
+  await inParallel(
+    Array.from({ length: runs }, (_, index) => firstSeed + index),
+    concurrency,
+    async (seed) => {
+      if (performance.now() > endMs) return
+      const result = await runSeed(addresses, seed, generators, isKnown)
+      if (mayBeOverload(result)) postponed.push(result)
+      else add(result)
+    }
+  )
+  for (const {
+    recording: { seed },
+    divergence
+  } of postponed) {
     const alone = await runSeed(addresses, seed, generators)
     add(alone.divergence === undefined ? { ...alone, unconfirmed: divergence } : alone)
   }
@@ -82,14 +103,27 @@ function report(results: readonly SeedResult[], findings: readonly Finding[], se
   const failed = results.filter(({ divergence }) => divergence !== undefined).length
   const steps = results.reduce((sum, { compared }) => sum + compared, 0)
   const recorded = results.reduce((sum, { recording }) => sum + recording.exchanges.length, 0)
-  const unconfirmed = results.flatMap(({ recording: { seed }, unconfirmed: one }) => (
-    one === undefined ? [] : [{ seed, kind: signatureOf(one) }]))
+  const unconfirmed = results.flatMap(({ recording: { seed }, unconfirmed: one }) =>
+    one === undefined ? [] : [{ seed, kind: signatureOf(one) }]
+  )
   const intended: Record<string, number> = {}
   for (const { here } of results.flatMap((result) => [...result.intended])) intended[here] = (intended[here] ?? 0) + 1
   const differences = findings.map(({ seeds, example }) => ({ seeds, conversation: printDivergence(example) }))
   if (process.env['FORMAT'] === 'json') {
-    console.log(JSON.stringify({ passed: results.length - failed, failed, steps, recorded, seconds, differences,
-      unconfirmed, intended, coverage: coverage.counts, missing: coverage.missing }))
+    console.log(
+      JSON.stringify({
+        passed: results.length - failed,
+        failed,
+        steps,
+        recorded,
+        seconds,
+        differences,
+        unconfirmed,
+        intended,
+        coverage: coverage.counts,
+        missing: coverage.missing
+      })
+    )
     return
   }
   if (runs === 1) console.log(`${printExchanges(results[0]!.recording.exchanges)}\n`)
@@ -101,20 +135,31 @@ function report(results: readonly SeedResult[], findings: readonly Finding[], se
   for (const { seeds, conversation } of differences) {
     console.log(`\nDIFFERENCE in ${seeds.length} conversations, seeds ${seeds.slice(0, 4).join(', ')}\n${conversation}`)
   }
-  console.log(`\n${steps} of ${recorded} steps compared, with ${coverage.cells} combinations of API, version and `
-    + `error, in ${seconds} s`)
+  console.log(
+    `\n${steps} of ${recorded} steps compared, with ${coverage.cells} combinations of API, version and ` +
+      `error, in ${seconds} s`
+  )
   console.log(`${results.length - failed} passed, ${failed} failed`)
 }
 
 function saveRegressions(findings: readonly Finding[]): void {
-  writeCorpus('regressions', [...readCorpus('regressions'),
-    ...findings.map(({ example }) => ({ title: signatureOf(example), exchanges: example.exchanges }))])
+  writeCorpus('regressions', [
+    ...readCorpus('regressions'),
+    ...findings.map(({ example }) => ({ title: signatureOf(example), exchanges: example.exchanges }))
+  ])
 }
 
 async function updateCorpus(kafka: string, results: readonly SeedResult[]): Promise<void> {
   const stable = results.filter(({ divergence, unconfirmed }) => divergence === undefined && unconfirmed === undefined)
-  writeCorpus('random', covering(stable.map(({ recording: { seed, generator, exchanges }, compared }) => (
-    { title: `seed ${seed} of ${generator}`, exchanges: exchanges.slice(0, compared) }))))
+  writeCorpus(
+    'random',
+    covering(
+      stable.map(({ recording: { seed, generator, exchanges }, compared }) => ({
+        title: `seed ${seed} of ${generator}`,
+        exchanges: exchanges.slice(0, compared)
+      }))
+    )
+  )
   const regressions = [...readCorpus('regressions')]
   await inParallel([...regressions.entries()], concurrency, async ([index, { title, exchanges }]) => {
     regressions[index] = { title, exchanges: await rerecord(kafka, exchanges, PATIENT) }
@@ -137,7 +182,10 @@ async function compareWith(kafka: string): Promise<void> {
 }
 
 // The exit handler of the Kafka cluster ends its process.
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => { process.exit(130) })
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => {
+    process.exit(130)
+  })
 const running = process.env['KAFKA']
 if (running === undefined || running === 'serve') {
   const kafka = await startKafka(port)

@@ -4,8 +4,18 @@ import { randomInt } from 'node:crypto'
 
 import { decodeBatches, withProducerIds } from './batches.ts'
 import {
-  identityOf, LEADER_EPOCHS, MASKED, MASKED_IN, NOW, ORDERED, PRODUCER_IDS, REMOVED, SYMBOL_KINDS, TIMES,
-  type Scope, type SymbolKind
+  identityOf,
+  LEADER_EPOCHS,
+  MASKED,
+  MASKED_IN,
+  NOW,
+  ORDERED,
+  PRODUCER_IDS,
+  REMOVED,
+  SYMBOL_KINDS,
+  TIMES,
+  type Scope,
+  type SymbolKind
 } from './fields.ts'
 import { apiNamed, inVersion, isStruct, OWN, toJson, type RequestStep, type Struct } from './script.ts'
 
@@ -14,12 +24,18 @@ const DAY_MS = 86_400_000
 const KINDS = new Map(SYMBOL_KINDS.flatMap((kind) => kind.fields.map((field) => [field, kind] as const)))
 
 type Leaf = (value: unknown, field: string, scope: Scope) => unknown
-interface Binding { readonly kind: SymbolKind; readonly scope: string; readonly actual: unknown
-  readonly symbol: unknown }
+interface Binding {
+  readonly kind: SymbolKind
+  readonly scope: string
+  readonly actual: unknown
+  readonly symbol: unknown
+}
 
 export class Normalizer {
   /** Begins the names of this play. */
-  readonly prefix = `qz${randomInt(36 ** 6).toString(36).padStart(6, '0')}-`
+  readonly prefix = `qz${randomInt(36 ** 6)
+    .toString(36)
+    .padStart(6, '0')}-`
   /** The first leader epochs of re-created topics, by their name in the script or their id, and the partition. */
   readonly #firstEpochs = new Map<string, number>()
   #bindings: Binding[] = []
@@ -34,7 +50,8 @@ export class Normalizer {
     // A topic id that is not sent must not decide from which leader epoch the request counts.
     return walk(inVersion(request, apiNamed(api).request, version), '', scopeOf(request), (value, field, scope) => {
       if (value instanceof Uint8Array) {
-        return field === 'records' ? withProducerIds(value, (id) => this.#actual(PRODUCER_IDS, id, scope) as number)
+        return field === 'records'
+          ? withProducerIds(value, (id) => this.#actual(PRODUCER_IDS, id, scope) as number)
           : replaceInBytes(value, OWN, this.prefix)
       }
       const kind = KINDS.get(field)
@@ -51,7 +68,7 @@ export class Normalizer {
     // Symbols are numbered in order of appearance, so the order must not depend on the values that they replace.
     const known: Leaf = (value, field, within) => {
       const kind = KINDS.get(field)
-      return kind?.isGenerated(value) === true ? this.#find(kind, within, 'actual', value)?.symbol ?? '?' : value
+      return kind?.isGenerated(value) === true ? (this.#find(kind, within, 'actual', value)?.symbol ?? '?') : value
     }
     const ordered = sorted(own, '', (element, field) => walk(element, field, scope, known))
     let count = 0
@@ -82,14 +99,17 @@ export class Normalizer {
       return value.filter((one) => !this.#isForeign(one, request)).map((one) => this.#own(one, field, request))
     }
     if (isStruct(value)) {
-      return Object.fromEntries(Object.entries(value).filter(([name, one]) => one !== undefined && !REMOVED.has(name))
-        .map(([name, one]) => [name, this.#own(one, name, request)]))
+      return Object.fromEntries(
+        Object.entries(value)
+          .filter(([name, one]) => one !== undefined && !REMOVED.has(name))
+          .map(([name, one]) => [name, this.#own(one, name, request)])
+      )
     }
     if (field in MASKED && value !== null && value !== '' && !(typeof value === 'number' && value < 0)) {
       // The host of an ACL is no broker's address.
       return field === 'host' && value !== '127.0.0.1' ? value : MASKED[field]
     }
-    if (TIMES.has(field) && Math.abs(value as number - Date.now()) < DAY_MS) return NOW
+    if (TIMES.has(field) && Math.abs((value as number) - Date.now()) < DAY_MS) return NOW
     return typeof value === 'string' ? value.replaceAll(this.prefix, OWN) : value
   }
 
@@ -97,14 +117,16 @@ export class Normalizer {
   #isForeign(element: unknown, request: string): boolean {
     if (!isStruct(element)) return false
     const identity = identityOf(element)
-    return ANY_PREFIX.test(toJson(identity).replaceAll(this.prefix, ''))
-      || identity.some((name) => typeof name === 'string' && name.startsWith('__') && !request.includes(name))
+    return (
+      ANY_PREFIX.test(toJson(identity).replaceAll(this.prefix, '')) ||
+      identity.some((name) => typeof name === 'string' && name.startsWith('__') && !request.includes(name))
+    )
   }
 
   #shiftEpoch(value: unknown, field: string, { topic, partition }: Scope, sign: 1 | -1): unknown {
     if (!LEADER_EPOCHS.has(field) || (value as number) < 0) return value
     const topicId = this.#bindings.find(({ symbol }) => symbol === topic)?.actual as string | undefined
-    return value as number + sign * (this.#firstEpochs.get(`${topicId ?? topic} ${partition}`) ?? 0)
+    return (value as number) + sign * (this.#firstEpochs.get(`${topicId ?? topic} ${partition}`) ?? 0)
   }
 
   #actual(kind: SymbolKind, symbol: unknown, scope: Scope): unknown {
@@ -125,11 +147,15 @@ export class Normalizer {
 }
 
 function scopeOf(struct: Struct, outer: Scope = { topic: '', partition: '', group: '' }): Scope {
-  const text = (...fields: string[]) => fields.map((field) => struct[field]).find((value) => (
-    typeof value === 'string' && !/^0*$/.test(value))) as string | undefined
+  const text = (...fields: string[]) =>
+    fields.map((field) => struct[field]).find((value) => typeof value === 'string' && !/^0*$/.test(value)) as
+      | string
+      | undefined
   return {
-    topic: text('topicId', 'topic', 'name') ?? outer.topic, group: text('groupId') ?? outer.group,
-    partition: String(struct['partitionIndex'] ?? struct['partition'] ?? struct['index'] ?? outer.partition) }
+    topic: text('topicId', 'topic', 'name') ?? outer.topic,
+    group: text('groupId') ?? outer.group,
+    partition: String(struct['partitionIndex'] ?? struct['partition'] ?? struct['index'] ?? outer.partition)
+  }
 }
 
 /** A copy with `leaf` applied to everything that is neither a list nor a struct. */
@@ -153,7 +179,8 @@ function withMergedTopics(response: Struct): Struct {
 function masked(value: unknown, masks: Struct | undefined): unknown {
   if (masks === undefined) return value
   if (Array.isArray(value)) return value.map((one) => masked(one, masks))
-  return !isStruct(value) ? value
+  return !isStruct(value)
+    ? value
     : Object.fromEntries(Object.entries(value).map(([name, one]) => [name, masks[name] ?? masked(one, masks)]))
 }
 

@@ -26,7 +26,11 @@ export const PATIENT: Patience = { responseMs: 30_000, pollMs: 10_000, quietMs: 
 export type Condition = ((response: Struct) => boolean) | undefined
 
 type Raw = Struct | 'connection closed'
-interface Pending { readonly step: RequestStep; readonly response: Promise<Raw>; isAnswered: boolean }
+interface Pending {
+  readonly step: RequestStep
+  readonly response: Promise<Raw>
+  isAnswered: boolean
+}
 
 export class Player {
   readonly #address: string
@@ -43,9 +47,12 @@ export class Player {
 
   async play(step: Step, isSettled?: Condition): Promise<Outcome> {
     switch (step.kind) {
-      case 'send': return this.#receive(step.id, await this.#start(step))
-      case 'poll': return this.#poll(step, isSettled)
-      case 'retry': return this.#poll(step, ({ errorCode }) => errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS)
+      case 'send':
+        return this.#receive(step.id, await this.#start(step))
+      case 'poll':
+        return this.#poll(step, isSettled)
+      case 'retry':
+        return this.#poll(step, ({ errorCode }) => errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS)
       case 'receive': {
         const pending = this.#pending.get(step.of)
         return pending === undefined ? null : this.#receive(step.id, pending)
@@ -54,19 +61,22 @@ export class Player {
         this.#pending.set(step.id, await this.#start(step))
         break
       case 'tell':
-        (await this.#client(step.connection)).tell(apiNamed(step.api), step.version, this.#normalizer.request(step))
+        ;(await this.#client(step.connection)).tell(apiNamed(step.api), step.version, this.#normalizer.request(step))
         break
       case 'close':
         this.#disconnect(step.connection)
         break
-      case 'sleep': await pause(step.ms)
+      case 'sleep':
+        await pause(step.ms)
     }
     await pause(this.#patience.quietMs)
     return null
   }
 
   /** Whether the response to the `start` step `id` has arrived. */
-  isAnswered(id: number): boolean { return this.#pending.get(id)?.isAnswered ?? false }
+  isAnswered(id: number): boolean {
+    return this.#pending.get(id)?.isAnswered ?? false
+  }
 
   async close(): Promise<void> {
     try {
@@ -81,14 +91,19 @@ export class Player {
     const request = this.#normalizer.request(step)
     // The broker may have closed the connection already, and then `send` never settles.
     const sent = Promise.race([client.send(apiNamed(step.api), step.version, request), client.closed])
-    const response = sent.catch(() => undefined).then(async (received): Promise<Raw> => {
-      if (isStruct(received)) {
-        await this.#housekeeping.settle(step.api, request, received)
-        return received
-      }
-      if (this.#clients.get(step.connection) === client) this.#disconnect(step.connection)
-      return 'connection closed'
-    }).finally(() => { pending.isAnswered = true })
+    const response = sent
+      .catch(() => undefined)
+      .then(async (received): Promise<Raw> => {
+        if (isStruct(received)) {
+          await this.#housekeeping.settle(step.api, request, received)
+          return received
+        }
+        if (this.#clients.get(step.connection) === client) this.#disconnect(step.connection)
+        return 'connection closed'
+      })
+      .finally(() => {
+        pending.isAnswered = true
+      })
     const pending: Pending = { step, response, isAnswered: false }
     return pending
   }
@@ -100,8 +115,12 @@ export class Player {
 
   async #await({ step, response }: Pending): Promise<Raw | 'no response'> {
     const late = deferred<'no response'>()
-    const timer = setTimeout(() => { late.resolve('no response') }, this.#patience.responseMs)
-    const raw = await Promise.race([response, late.promise]).finally(() => { clearTimeout(timer) })
+    const timer = setTimeout(() => {
+      late.resolve('no response')
+    }, this.#patience.responseMs)
+    const raw = await Promise.race([response, late.promise]).finally(() => {
+      clearTimeout(timer)
+    })
     if (raw === 'no response') this.#disconnect(step.connection)
     return raw
   }
@@ -122,7 +141,7 @@ export class Player {
   }
 
   async #client(connection: string): Promise<KafkaClient> {
-    const client = this.#clients.get(connection) ?? await connectAs(this.#address, connection.split('#')[0]!)
+    const client = this.#clients.get(connection) ?? (await connectAs(this.#address, connection.split('#')[0]!))
     this.#clients.set(connection, client)
     return client
   }

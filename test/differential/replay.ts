@@ -21,8 +21,8 @@ export async function replay(address: string, exchanges: readonly Exchange[], pa
   try {
     for (const [index, { step, outcome }] of exchanges.entries()) {
       const request = requestOf(step, steps)
-      const judge = (weir: Outcome) => (
-        classify(request === undefined ? [] : differencesOf(request, outcome, weir, exchanges.slice(0, index))))
+      const judge = (weir: Outcome) =>
+        classify(request === undefined ? [] : differencesOf(request, outcome, weir, exchanges.slice(0, index)))
       const weir = await player.play(step, (response) => judge(response).unlisted.length === 0)
       const { listed, unlisted } = judge(weir)
       for (const entry of listed) intended.add(entry)
@@ -63,9 +63,10 @@ export async function rerecord(address: string, exchanges: readonly Exchange[], 
 /** Equal for divergences that probably have the same cause. */
 export function signatureOf({ differences }: Divergence): string {
   const { api, path, kafka, weir } = differences.find((one) => /errorCode$/i.test(one.path)) ?? differences[0]!
-  const kind = (value: unknown) => (value === undefined ? 'missing' : typeof value === 'string' && path === '' ? value
-    : typeof value)
+  const kind = (value: unknown) =>
+    value === undefined ? 'missing' : typeof value === 'string' && path === '' ? value : typeof value
   const isCode = /errorCode$/i.test(path)
-  return `${api} ${path}: ${isCode ? `${errorText(kafka as number)}, not ${errorText(weir as number)}`
-    : `${kind(kafka)}, not ${kind(weir)}`}`
+  return `${api} ${path}: ${
+    isCode ? `${errorText(kafka as number)}, not ${errorText(weir as number)}` : `${kind(kafka)}, not ${kind(weir)}`
+  }`
 }

@@ -17,7 +17,11 @@ export interface SeedResult extends Replay {
 
 /** Weir gives its internal calls about 2 s, which concurrent conversations can use up on a loaded machine. */
 const DEADLINE_ERRORS: ReadonlySet<unknown> = new Set([
-  'BROKER_NOT_AVAILABLE', 'COORDINATOR_NOT_AVAILABLE', 'NOT_ENOUGH_REPLICAS', 'REQUEST_TIMED_OUT'])
+  'BROKER_NOT_AVAILABLE',
+  'COORDINATOR_NOT_AVAILABLE',
+  'NOT_ENOUGH_REPLICAS',
+  'REQUEST_TIMED_OUT'
+])
 
 function errorsOfWeir({ divergence }: Replay): unknown[] {
   return divergence?.differences.map(({ weirParents }) => errorAt(weirParents)) ?? []
@@ -28,8 +32,12 @@ export function mayBeOverload(replayed: Replay): boolean {
 }
 
 /** `known` says whether a difference has been confirmed for another seed, which saves confirming it again. */
-export async function runSeed(addresses: Addresses, seed: number, generators: readonly Generator[] = GENERATORS,
-  known: (replayed: Replay) => boolean = () => false): Promise<SeedResult> {
+export async function runSeed(
+  addresses: Addresses,
+  seed: number,
+  generators: readonly Generator[] = GENERATORS,
+  known: (replayed: Replay) => boolean = () => false
+): Promise<SeedResult> {
   const generator = new Dice(-seed).weighted(generators.map((one) => [one.weight, one] as const))
   const recording = await record(addresses.kafka, generator, seed)
   const first = await replay(addresses.weir, recording.exchanges, BRISK)
@@ -40,6 +48,8 @@ export async function runSeed(addresses: Addresses, seed: number, generators: re
   const exchanges = await rerecord(addresses.kafka, recording.exchanges, PATIENT)
   const second = await replay(addresses.weir, exchanges, PATIENT)
   return {
-    ...second, recording: { ...recording, exchanges },
-    unconfirmed: second.divergence === undefined ? first.divergence : undefined }
+    ...second,
+    recording: { ...recording, exchanges },
+    unconfirmed: second.divergence === undefined ? first.divergence : undefined
+  }
 }

@@ -40,7 +40,10 @@ export type Step =
 /** A normalised response, or why there is none. Null for a step that expects none. */
 export type Outcome = Struct | 'connection closed' | 'no response' | null
 
-export interface Exchange { readonly step: Step; readonly outcome: Outcome }
+export interface Exchange {
+  readonly step: Step
+  readonly outcome: Outcome
+}
 
 /** A conversation with Kafka. */
 export interface Recording {
@@ -69,13 +72,22 @@ export function isStruct(value: unknown): value is Struct {
 export function inVersion(value: unknown, shape: Shape, version: number): unknown {
   if (Array.isArray(value)) return value.map((one) => inVersion(one, shape, version))
   if (!isStruct(value)) return value
-  const shapeOf = (type: Type): Shape | undefined => (
-    type.kind === 'list' ? shapeOf(type.of) : type.kind === 'struct' ? type.shape : undefined)
-  return Object.fromEntries(Object.entries(shape).flatMap(([name, { traits: { first, last, type } }]) => {
-    if (version < first || version > last || name === 'throttleTimeMs') return []
-    const inner = shapeOf(type)
-    return [[name, inner === undefined ? value[name] : inVersion(value[name], inner, version)]]
-  }))
+  const shapeOf = (type: Type): Shape | undefined =>
+    type.kind === 'list' ? shapeOf(type.of) : type.kind === 'struct' ? type.shape : undefined
+  return Object.fromEntries(
+    Object.entries(shape).flatMap(
+      ([
+        name,
+        {
+          traits: { first, last, type }
+        }
+      ]) => {
+        if (version < first || version > last || name === 'throttleTimeMs') return []
+        const inner = shapeOf(type)
+        return [[name, inner === undefined ? value[name] : inVersion(value[name], inner, version)]]
+      }
+    )
+  )
 }
 
 /** JSON that keeps bytes. */
@@ -87,6 +99,7 @@ export function toJson(value: unknown): string {
 }
 
 export function fromJson(text: string): unknown {
-  return JSON.parse(text, (_key, value: unknown) => (
-    isStruct(value) && typeof value['$bytes'] === 'string' ? Buffer.from(value['$bytes'], 'latin1') : value))
+  return JSON.parse(text, (_key, value: unknown) =>
+    isStruct(value) && typeof value['$bytes'] === 'string' ? Buffer.from(value['$bytes'], 'latin1') : value
+  )
 }

@@ -5,7 +5,10 @@ import { BRISK } from './player.ts'
 import { replay, rerecord, signatureOf } from './replay.ts'
 import { isStruct, type Exchange } from './script.ts'
 
-export interface Addresses { readonly kafka: string; readonly weir: string }
+export interface Addresses {
+  readonly kafka: string
+  readonly weir: string
+}
 
 /** Without some steps, others wait for what never happens. */
 const HASTY = { ...BRISK, responseMs: 3_000, pollMs: 500 }
@@ -29,12 +32,12 @@ export async function shrink(addresses: Addresses, found: Divergence, limitMs: n
     }
   }
   for (let index = best.exchanges.length - 1; index >= 0; index--) {
-    for (let skipped = 0; ;) {
+    for (let skipped = 0; ; ) {
       const exchange = best.exchanges[index]
       if (exchange === undefined || !('request' in exchange.step)) break
       const request = withoutOneElement(exchange.step.request)[skipped]
       if (!isStruct(request)) break
-      if (!await isKept(best.exchanges.with(index, { ...exchange, step: { ...exchange.step, request } }))) skipped++
+      if (!(await isKept(best.exchanges.with(index, { ...exchange, step: { ...exchange.step, request } })))) skipped++
     }
   }
   return best
@@ -43,11 +46,14 @@ export async function shrink(addresses: Addresses, found: Divergence, limitMs: n
 /** Every copy of `value` in which one list of several elements lacks one. */
 function withoutOneElement(value: unknown): unknown[] {
   if (isStruct(value)) {
-    return Object.entries(value).flatMap(([name, one]) => (
-      withoutOneElement(one).map((smaller) => ({ ...value, [name]: smaller }))))
+    return Object.entries(value).flatMap(([name, one]) =>
+      withoutOneElement(one).map((smaller) => ({ ...value, [name]: smaller }))
+    )
   }
   if (!Array.isArray(value)) return []
   const list = value as unknown[]
-  return [...(list.length > 1 ? list.map((_, index) => list.toSpliced(index, 1)) : []),
-    ...list.flatMap((one, index) => withoutOneElement(one).map((smaller) => list.with(index, smaller)))]
+  return [
+    ...(list.length > 1 ? list.map((_, index) => list.toSpliced(index, 1)) : []),
+    ...list.flatMap((one, index) => withoutOneElement(one).map((smaller) => list.with(index, smaller)))
+  ]
 }

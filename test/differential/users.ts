@@ -9,7 +9,10 @@ import { KafkaClient } from '../support/kafka-client.ts'
 
 /** `admin` is a super user. */
 export const CLUSTER_RIGHTS = {
-  admin: [], alice: [], bob: [], auditor: ['DESCRIBE', 'DESCRIBE_CONFIGS'],
+  admin: [],
+  alice: [],
+  bob: [],
+  auditor: ['DESCRIBE', 'DESCRIBE_CONFIGS'],
   operator: ['ALTER', 'ALTER_CONFIGS', 'CREATE', 'CLUSTER_ACTION', 'IDEMPOTENT_WRITE']
 } as const satisfies Record<string, readonly Operation[]>
 
@@ -18,14 +21,17 @@ export const USERS = Object.keys(CLUSTER_RIGHTS) as readonly User[]
 /** In place of a user: the connection does not authenticate. */
 export const NOBODY = 'nobody'
 
-export function passwordOf(user: string): string { return `${user}-password` }
+export function passwordOf(user: string): string {
+  return `${user}-password`
+}
 
 export async function connectAs(address: string, user: string): Promise<KafkaClient> {
   const client = await KafkaClient.connect(address)
   if (user === NOBODY) return client
   await client.send(saslHandshake, 1, { mechanism: 'PLAIN' })
-  const { errorCode, errorMessage } = await client.send(
-    saslAuthenticate, 2, { authBytes: Buffer.from(`\0${user}\0${passwordOf(user)}`) })
+  const { errorCode, errorMessage } = await client.send(saslAuthenticate, 2, {
+    authBytes: Buffer.from(`\0${user}\0${passwordOf(user)}`)
+  })
   if (errorCode === 0) return client
   client.close()
   throw new Error(`${user} cannot authenticate at ${address}: ${errorMessage}`)
@@ -34,9 +40,15 @@ export async function connectAs(address: string, user: string): Promise<KafkaCli
 /** Stores a SCRAM-SHA-256 credential for each user. */
 export async function createUsers(client: KafkaClient): Promise<void> {
   const [salt, iterations] = [Buffer.from('differential'), 4096]
-  const upsertions = await Promise.all(USERS.map(async (name) => ({
-    name, mechanism: 1, iterations, salt,
-    saltedPassword: await saltedPassword('SCRAM-SHA-256', passwordOf(name), salt, iterations) })))
+  const upsertions = await Promise.all(
+    USERS.map(async (name) => ({
+      name,
+      mechanism: 1,
+      iterations,
+      salt,
+      saltedPassword: await saltedPassword('SCRAM-SHA-256', passwordOf(name), salt, iterations)
+    }))
+  )
   const { results } = await client.send(alterUserScramCredentials, 0, { deletions: [], upsertions })
   const failed = results.find(({ errorCode }) => errorCode !== 0)
   if (failed !== undefined) throw new Error(`failed to create user ${failed.user}: ${failed.errorMessage}`)

@@ -8,10 +8,13 @@ import { processIo } from '../../src/cli/process-io.ts'
 import { commandTree } from '../../src/cli/run-command-line.ts'
 import { code, table } from './markdown.ts'
 
-const silent = () => { /* nobody reads it */ }
+const silent = () => {
+  /* nobody reads it */
+}
 
 export const tree: Command = commandTree(await allCommands(), new CommandLine(processIo()), {
-  writeOut: silent, writeErr: silent
+  writeOut: silent,
+  writeErr: silent
 })
 
 export function globalOptions(): string {
@@ -26,12 +29,14 @@ export function commands(): string {
 function section(command: Command, parent: string, depth: number): string {
   const path = `${parent} ${command.name()}`
   const usage = code([path, ...command.registeredArguments.map(usageOf)].join(' '))
-  const explained = command.registeredArguments.filter(({ description }) => description !== '')
-    .map((argument) => ` ${code(usageOf(argument))}: ${argument.description}.`).join('')
+  const explained = command.registeredArguments
+    .filter(({ description }) => description !== '')
+    .map((argument) => ` ${code(usageOf(argument))}: ${argument.description}.`)
+    .join('')
   return [
     `${'#'.repeat(depth)} ${path}`,
     `${command.commands.length > 0 ? '' : `${usage}: `}${sentence(command.description())}${explained}`,
-    ...command.options.length > 0 ? [optionTable(command.options)] : [],
+    ...(command.options.length > 0 ? [optionTable(command.options)] : []),
     ...command.commands.map((child) => section(child, path, depth + 1))
   ].join('\n\n')
 }
@@ -42,8 +47,10 @@ function usageOf(argument: Argument): string {
 }
 
 function optionTable(options: readonly Option[]): string {
-  return table(['option', 'default', 'meaning'], options.map((option) => (
-    [code(option.flags), defaultOf(option), meaningOf(option)])))
+  return table(
+    ['option', 'default', 'meaning'],
+    options.map((option) => [code(option.flags), defaultOf(option), meaningOf(option)])
+  )
 }
 
 function defaultOf({ mandatory, defaultValue, defaultValueDescription }: Option): string {

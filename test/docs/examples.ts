@@ -26,6 +26,8 @@ export function unknownIn(words: readonly string[]): readonly string[] {
     path.push(next)
   }
   const flags = new Set(path.flatMap(({ options }) => options.flatMap(({ short, long }) => [short, long])))
-  return words.filter((word) => /^--?[a-z]/.test(word)).map((word) => word.split('=')[0]!)
+  return words
+    .filter((word) => /^--?[a-z]/.test(word))
+    .map((word) => word.split('=')[0]!)
     .filter((flag) => !flags.has(flag) && !['--help', '--version'].includes(flag))
 }

@@ -20,9 +20,13 @@ describe('the manual', () => {
       expect(text).to.equal(rendered(text))
     })
 
-    it(`${page} links to what there is`, () => { expect(brokenLinks(page, text)).to.deep.equal([]) })
+    it(`${page} links to what there is`, () => {
+      expect(brokenLinks(page, text)).to.deep.equal([])
+    })
 
-    it(`${page} names files that there are`, () => { expect(missingFiles(text)).to.deep.equal([]) })
+    it(`${page} names files that there are`, () => {
+      expect(missingFiles(text)).to.deep.equal([])
+    })
 
     it(`${page} shows command lines that there are`, () => {
       expect(commandLines(text).flatMap(unknownIn)).to.deep.equal([])
@@ -30,8 +34,9 @@ describe('the manual', () => {
 
     it(`${page} shows settings that there are`, () => {
       const names = codeBlocks(text, 'yaml').flatMap((block) => Object.keys(parse(block) as object))
-      expect(names.filter((name) => lookup({ ...BROKER_KEYS, ...CONTROLLER_KEYS }, name) === undefined))
-        .to.deep.equal([])
+      expect(names.filter((name) => lookup({ ...BROKER_KEYS, ...CONTROLLER_KEYS }, name) === undefined)).to.deep.equal(
+        []
+      )
     })
   }
 
@@ -52,8 +57,9 @@ describe('the checks of the manual', () => {
   })
 
   it('find unknown commands and options', () => {
-    const text = '```sh\nnpx weir topic create x -p 3 --config a=b | head\nweir topic mend x\n'
-      + 'weir topic list --wrong \\\n  --format json\n```\n'
+    const text =
+      '```sh\nnpx weir topic create x -p 3 --config a=b | head\nweir topic mend x\n' +
+      'weir topic list --wrong \\\n  --format json\n```\n'
     expect(commandLines(text).flatMap(unknownIn)).to.deep.equal(['topic mend', '--wrong'])
   })
 
@@ -73,6 +79,7 @@ function brokenLinks(page: string, text: string): readonly string[] {
 
 /** Files and folders of the sources, named as code in `text`, that do not exist. */
 function missingFiles(text: string): readonly string[] {
-  return [...text.matchAll(/`((?:src|broker|controller|proto|test)\/[\w./-]*)`/g)].map((match) => match[1]!)
+  return [...text.matchAll(/`((?:src|broker|controller|proto|test)\/[\w./-]*)`/g)]
+    .map((match) => match[1]!)
     .filter((path) => !existsSync(repoPath(path)))
 }

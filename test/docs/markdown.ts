@@ -5,7 +5,9 @@ export function table(heads: readonly string[], rows: readonly (readonly string[
   return [line(heads), `|${':--|'.repeat(heads.length)}`, ...rows.map(line)].join('\n')
 }
 
-export function code(text: string): string { return text === '' ? '' : `\`${text}\`` }
+export function code(text: string): string {
+  return text === '' ? '' : `\`${text}\``
+}
 
 /** Lines outside of fenced code, where `#` is a heading and `[…](…)` a link. */
 function prose(text: string): readonly string[] {
@@ -23,7 +25,10 @@ export function anchors(text: string): ReadonlySet<string> {
   for (const line of prose(text)) {
     const heading = /^#{1,6} (.+)$/.exec(line)?.[1]
     if (heading === undefined) continue
-    const name = heading.toLowerCase().replaceAll(/[^\p{L}\p{N}\p{M}_ -]/gu, '').replaceAll(' ', '-')
+    const name = heading
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\p{N}\p{M}_ -]/gu, '')
+      .replaceAll(' ', '-')
     let unique = name
     for (let copy = 1; found.has(unique); copy++) unique = `${name}-${copy}`
     found.add(unique)
@@ -34,12 +39,14 @@ export function anchors(text: string): ReadonlySet<string> {
 /** Targets of all links that lead to no other site. */
 export function localLinks(text: string): readonly string[] {
   const withoutCode = prose(text).map((line) => line.replaceAll(/`[^`]*`/g, ''))
-  return withoutCode.flatMap((line) => [...line.matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1]!))
+  return withoutCode
+    .flatMap((line) => [...line.matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1]!))
     .filter((target) => !/^[a-z]+:/.test(target))
 }
 
 /** The contents of fenced blocks in one language. */
 export function codeBlocks(text: string, language: string): readonly string[] {
   return [...text.matchAll(/^```(\S*)\n(.*?)^```$/gms)]
-    .filter((match) => match[1] === language).map((match) => match[2]!)
+    .filter((match) => match[1] === language)
+    .map((match) => match[2]!)
 }

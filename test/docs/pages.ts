@@ -9,11 +9,18 @@ const PART = /^(<!-- made: (\S+) -->\n).*?^(<!-- end -->)$/gms
 
 /** Paths from the root of the repository. */
 export function pages(): readonly string[] {
-  return ['README.md', ...readdirSync(repoPath('docs')).filter((name) => name.endsWith('.md')).sort()
-    .map((name) => `docs/${name}`)]
+  return [
+    'README.md',
+    ...readdirSync(repoPath('docs'))
+      .filter((name) => name.endsWith('.md'))
+      .sort()
+      .map((name) => `docs/${name}`)
+  ]
 }
 
-export function read(page: string): string { return readFileSync(repoPath(page), 'utf8') }
+export function read(page: string): string {
+  return readFileSync(repoPath(page), 'utf8')
+}
 
 /** `text` with its generated parts as the code has them now. Throws for a part that nobody makes. */
 export function rendered(text: string): string {

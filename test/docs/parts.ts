@@ -7,7 +7,12 @@ import { ACTIONS, type Action } from '../../src/access/actions.ts'
 import { errorName, ErrorCode, isRetriable, type ErrorName } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS } from '../../src/config/admin-keys.ts'
 import {
-  BROKER_KEYS, CONTROLLER_KEYS, formatValue, TOPIC_KEYS, type Key, type KeyTable
+  BROKER_KEYS,
+  CONTROLLER_KEYS,
+  formatValue,
+  TOPIC_KEYS,
+  type Key,
+  type KeyTable
 } from '../../src/config/keys.ts'
 import { DRILLS } from '../../src/drill/scripts.ts'
 import { METRICS } from '../../src/observe/metrics-table.ts'
@@ -21,55 +26,84 @@ import { code, table } from './markdown.ts'
 /** By the name that a page gives between its markers. */
 export const PARTS: Readonly<Record<string, () => string>> = {
   'global-options': globalOptions,
-  'commands': commands,
+  commands: commands,
   'topic-settings': () => settings(TOPIC_KEYS),
   'broker-settings': () => settings(BROKER_KEYS),
   'controller-settings': () => settings(CONTROLLER_KEYS),
-  'kafka-topic-settings': () => settings(
-    Object.fromEntries(Object.entries(ADMIN_KEYS.topic).filter(([name]) => !Object.hasOwn(TOPIC_KEYS, name)))),
+  'kafka-topic-settings': () =>
+    settings(Object.fromEntries(Object.entries(ADMIN_KEYS.topic).filter(([name]) => !Object.hasOwn(TOPIC_KEYS, name)))),
   'kafka-broker-settings': () => kafkaSettings(ADMIN_KEYS.broker, { ...BROKER_KEYS, ...CONTROLLER_KEYS }),
   'kafka-apis': kafkaApis,
-  'kafka-differences': () => table(['here', 'with Kafka', 'why', 'cost'],
-    INTENDED_DIFFERENCES.map(({ here, kafka, why, cost }) => [here, kafka, why, cost])),
+  'kafka-differences': () =>
+    table(
+      ['here', 'with Kafka', 'why', 'cost'],
+      INTENDED_DIFFERENCES.map(({ here, kafka, why, cost }) => [here, kafka, why, cost])
+    ),
   'data-methods': () => methods('data.proto', 'Data'),
   'groups-methods': () => methods('groups.proto', 'Groups'),
   'admin-methods': () => methods('admin.proto', 'Admin'),
   'node-methods': () => methods('node.proto', 'Node'),
   'transactions-methods': () => methods('transactions.proto', 'Transactions'),
-  'errors': errors,
-  'permissions': permissions,
-  'metrics': () => table(['metric', 'kind', 'meaning'], METRICS.map(({ name, kind, help }) => (
-    [code(name), kind, help]))),
-  'drills': () => table(['drill', 'what happens', 'p99 that is still green'], DRILLS.map(({ name, about, limitMs }) => (
-    [code(name), about, `${limitMs} ms`])))
+  errors: errors,
+  permissions: permissions,
+  metrics: () =>
+    table(
+      ['metric', 'kind', 'meaning'],
+      METRICS.map(({ name, kind, help }) => [code(name), kind, help])
+    ),
+  drills: () =>
+    table(
+      ['drill', 'what happens', 'p99 that is still green'],
+      DRILLS.map(({ name, about, limitMs }) => [code(name), about, `${limitMs} ms`])
+    )
 }
 
 // ---- settings ---------------------------------------------------------------------------------------------
 
 function settings(keys: KeyTable): string {
-  return table(['setting', 'default', 'unit', 'range', 'meaning'], Object.entries(keys).map(([name, key]) => [
-    code(name), key.required === true ? 'required' : key.default === '' ? 'empty' : code(valueText(key)),
-    key.type === 'int' ? key.unit : '', rangeOf(key), key.doc]))
+  return table(
+    ['setting', 'default', 'unit', 'range', 'meaning'],
+    Object.entries(keys).map(([name, key]) => [
+      code(name),
+      key.required === true ? 'required' : key.default === '' ? 'empty' : code(valueText(key)),
+      key.type === 'int' ? key.unit : '',
+      rangeOf(key),
+      key.doc
+    ])
+  )
 }
 
 /** Those that only Kafka's tools know. */
 function kafkaSettings(all: KeyTable, ours: KeyTable): string {
-  const others = Object.entries(all).filter(([name]) => !Object.hasOwn(ours, name)).sort(([a], [b]) => (a < b ? -1 : 1))
-  return table(['setting', 'value', 'meaning'], others.map(([name, key]) => [code(name),
-    key.dynamic === true ? code(valueText(key)) : 'of this broker', key.doc]))
+  const others = Object.entries(all)
+    .filter(([name]) => !Object.hasOwn(ours, name))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+  return table(
+    ['setting', 'value', 'meaning'],
+    others.map(([name, key]) => [code(name), key.dynamic === true ? code(valueText(key)) : 'of this broker', key.doc])
+  )
 }
 
-function valueText(key: Key): string { return numberText(formatValue(key.default)) }
+function valueText(key: Key): string {
+  return numberText(formatValue(key.default))
+}
 
 function rangeOf(key: Key): string {
   switch (key.type) {
-    case 'int': return `${numberText(String(key.min))} to ${numberText(String(key.max))}`
-    case 'double': return `${key.min} to ${key.max}`
-    case 'bool': return '`true`, `false`'
-    case 'enum': return key.values.map(code).join(', ')
-    case 'text': return (key.like ?? 'text').replace(/\[\S+\]/, code)
-    case 'nodes': return 'id@host:port,…'
-    case 'fixed': return code(key.default)
+    case 'int':
+      return `${numberText(String(key.min))} to ${numberText(String(key.max))}`
+    case 'double':
+      return `${key.min} to ${key.max}`
+    case 'bool':
+      return '`true`, `false`'
+    case 'enum':
+      return key.values.map(code).join(', ')
+    case 'text':
+      return (key.like ?? 'text').replace(/\[\S+\]/, code)
+    case 'nodes':
+      return 'id@host:port,…'
+    case 'fixed':
+      return code(key.default)
   }
 }
 
@@ -81,7 +115,9 @@ function numberText(digits: string): string {
 // ---- permissions ------------------------------------------------------------------------------------------
 
 const ALSO = {
-  produce: 'write its topics', fetch: 'read its topics', describeTopic: 'describe its topics',
+  produce: 'write its topics',
+  fetch: 'read its topics',
+  describeTopic: 'describe its topics',
   joinGroup: 'read its group'
 } as const
 
@@ -89,35 +125,55 @@ const ALSO = {
 const nameOf = (name: string) => name.toLowerCase().replaceAll('_', '-')
 
 function permissions(): string {
-  return table(['needed', 'for requests of Kafka clients', 'for gRPC methods'], Object.values(ACTIONS)
-    .map(({ also, operation, requests, resource }: Action) => {
+  return table(
+    ['needed', 'for requests of Kafka clients', 'for gRPC methods'],
+    Object.values(ACTIONS).map(({ also, operation, requests, resource }: Action) => {
       const ofKafka = requests.filter((name) => !name.includes('/'))
       const ofGrpc = requests.filter((name) => name.includes('/')).map((name) => name.replace('/', '.'))
       const needed = [`${nameOf(operation)} ${nameOf(resource)}`, ...(also ?? []).map((name) => ALSO[name])].join(', ')
       return [needed, ofKafka.join(', '), ofGrpc.join(', ')]
-    }))
+    })
+  )
 }
 
 // ---- protocols --------------------------------------------------------------------------------------------
 
 function kafkaApis(): string {
-  return table(['API', 'key', 'versions'], APIS.map(({ name, key, first, last }) => (
-    [name, String(key), first === last ? String(first) : `${first} to ${last}`])))
+  return table(
+    ['API', 'key', 'versions'],
+    APIS.map(({ name, key, first, last }) => [
+      name,
+      String(key),
+      first === last ? String(first) : `${first} to ${last}`
+    ])
+  )
 }
 
 function methods(file: string, name: string): string {
   const root = new protobuf.Root()
   root.resolvePath = (_origin, target) => repoPath('proto', target)
   const service = root.loadSync(file, { alternateCommentMode: true }).lookupService(`weir.v1.${name}`)
-  return table(['method', 'what it does'], service.methodsArray.map((method) => [
-    `${code(method.name)}${method.requestStream === true ? ' (stream)' : ''}`,
-    (method.comment ?? '').replaceAll(/\s+/g, ' ')]))
+  return table(
+    ['method', 'what it does'],
+    service.methodsArray.map((method) => [
+      `${code(method.name)}${method.requestStream === true ? ' (stream)' : ''}`,
+      (method.comment ?? '').replaceAll(/\s+/g, ' ')
+    ])
+  )
 }
 
 function errors(): string {
-  return table(['number', 'name', 'try again', 'gRPC status'], Object.entries(ErrorCode)
-    .filter(([name]) => name !== 'NONE').map(([name, number]) => [
-      String(number), code(name), isRetriable(number) ? 'yes' : 'no', grpcStatus[statusOf(name as ErrorName)]]))
+  return table(
+    ['number', 'name', 'try again', 'gRPC status'],
+    Object.entries(ErrorCode)
+      .filter(([name]) => name !== 'NONE')
+      .map(([name, number]) => [
+        String(number),
+        code(name),
+        isRetriable(number) ? 'yes' : 'no',
+        grpcStatus[statusOf(name as ErrorName)]
+      ])
+  )
 }
 
 function statusOf(name: ErrorName): grpcStatus {

@@ -33,9 +33,12 @@ describe('programs of the README @slow', () => {
   /** A compiled or shell program, on the cluster of this test. */
   function start(command: string, args: readonly string[]): ChildProcessByStdio<null, Readable, Readable> {
     return spawn(command, args, {
-      stdio: ['ignore', 'pipe', 'pipe'], timeout: PROCESS_TIMEOUT_MS, cwd: repoRoot,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      timeout: PROCESS_TIMEOUT_MS,
+      cwd: repoRoot,
       // npx must find the command in this checkout, and never look elsewhere.
-      env: { ...process.env, WEIR_BOOTSTRAP: cluster.bootstrap.join(','), npm_config_offline: 'true' } })
+      env: { ...process.env, WEIR_BOOTSTRAP: cluster.bootstrap.join(','), npm_config_offline: 'true' }
+    })
   }
 
   /** Runs it to its end, or until `isDone` says so of what it has printed. Returns that. */
@@ -54,8 +57,9 @@ describe('programs of the README @slow', () => {
   }
 
   function programs(language: string): string[] {
-    return codeBlocks(read('README.md'), language).map((text) => (
-      text.replace('127.0.0.1:7201', cluster.bootstrap[0]!).replace('127.0.0.1:9092', cluster.kafkaBootstrap[0]!)))
+    return codeBlocks(read('README.md'), language).map((text) =>
+      text.replace('127.0.0.1:7201', cluster.bootstrap[0]!).replace('127.0.0.1:9092', cluster.kafkaBootstrap[0]!)
+    )
   }
 
   it('in the shell', async () => {
@@ -74,8 +78,8 @@ describe('programs of the README @slow', () => {
       writeFileSync(join(scratch.path, `${name}.ts`), text!)
     }
     expect(compile(scratch.path)).to.deep.equal([])
-    const node = (name: string, isDone?: (out: string) => boolean) => (
-      run(process.execPath, [join(scratch.path, name)], isDone))
+    const node = (name: string, isDone?: (out: string) => boolean) =>
+      run(process.execPath, [join(scratch.path, name)], isDone)
     const hasRecord = (out: string) => out.includes(RECORD)
     for (const [name, text] of Object.entries({ kafka, kafkaGroup })) {
       writeFileSync(join(scratch.path, `${name}.js`), text!)

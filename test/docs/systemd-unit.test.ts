@@ -29,8 +29,11 @@ describe('the systemd unit of the manual', () => {
     const prefix = /npm install --prefix (\S+)/.exec(PAGE)![1]!
     const { bin } = JSON.parse(read('package.json')) as { bin: Record<string, string> }
     const script = repoPath(bin[command!.replace(`${prefix}/node_modules/.bin/`, '')]!)
-    const child = spawn('sh', [script, ...args.map((arg) => (arg === `/etc/weir/${kind}.yaml` ? file : arg))],
-      { stdio: ['ignore', 'ignore', 'pipe'], timeout: PROCESS_TIMEOUT_MS, killSignal: 'SIGKILL' })
+    const child = spawn('sh', [script, ...args.map((arg) => (arg === `/etc/weir/${kind}.yaml` ? file : arg))], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      timeout: PROCESS_TIMEOUT_MS,
+      killSignal: 'SIGKILL'
+    })
     let log = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       log += text
@@ -43,11 +46,14 @@ describe('the systemd unit of the manual', () => {
     it(`runs a ${kind}, which exits with 0 on SIGTERM and is not restarted with a wrong setting`, async () => {
       const { brokers, controllers } = await freePorts({ brokers: 1, controllers: 1 })
       const [broker, controller] = [...brokers, ...controllers].map(({ grpc }) => `127.0.0.1:${grpc}`)
-      const config = `node.id: 1\ncluster.id: prod\ndata.dir: ${newDir()}\ncontrollers: 1@${controller}\n`
-        + (kind === 'broker' ? `listen: ${broker}\nkafka.listen: 127.0.0.1:${brokers[0]!.kafka}\n`
+      const config =
+        `node.id: 1\ncluster.id: prod\ndata.dir: ${newDir()}\ncontrollers: 1@${controller}\n` +
+        (kind === 'broker'
+          ? `listen: ${broker}\nkafka.listen: 127.0.0.1:${brokers[0]!.kafka}\n`
           : `listen: ${controller}\n`)
-      expect(await Promise.all([exitStatus(kind, config), exitStatus(kind, `${config}log.level: loud\n`)]))
-        .to.deep.equal([0, Number(setting('RestartPreventExitStatus'))])
+      expect(
+        await Promise.all([exitStatus(kind, config), exitStatus(kind, `${config}log.level: loud\n`)])
+      ).to.deep.equal([0, Number(setting('RestartPreventExitStatus'))])
     })
   }
 

@@ -7,10 +7,13 @@ import { Silences } from '../../src/drill/silences.ts'
 
 describe('drills of consumer groups', () => {
   function readersTold(...reports: readonly MemberReport[]): GroupReaders {
-    const readers = new GroupReaders((report) => {
-      for (const one of reports) report(one)
-      return { kill: () => {}, stop: () => Promise.resolve() }
-    }, () => 0)
+    const readers = new GroupReaders(
+      (report) => {
+        for (const one of reports) report(one)
+        return { kill: () => {}, stop: () => Promise.resolve() }
+      },
+      () => 0
+    )
     readers.add()
     return readers
   }
@@ -19,19 +22,32 @@ describe('drills of consumer groups', () => {
   const ends = new Map([[0, 4]])
 
   it('find records that no member has read', () => {
-    expect(readersTold(read(0, 2), read(3, 4)).judge(ends)).to.deep.equal(
-      { unread: 1, readAgain: 0, wentBack: 0, crashed: 0 })
+    expect(readersTold(read(0, 2), read(3, 4)).judge(ends)).to.deep.equal({
+      unread: 1,
+      readAgain: 0,
+      wentBack: 0,
+      crashed: 0
+    })
   })
 
   it('count records that were read again', () => {
-    expect(readersTold(read(0, 3), read(1, 4)).judge(ends)).to.deep.equal(
-      { unread: 0, readAgain: 2, wentBack: 0, crashed: 0 })
+    expect(readersTold(read(0, 3), read(1, 4)).judge(ends)).to.deep.equal({
+      unread: 0,
+      readAgain: 2,
+      wentBack: 0,
+      crashed: 0
+    })
   })
 
   it('find committed offsets that went back', () => {
     const began = (offset: number): MemberReport => ({ kind: 'began', partition: 0, offset })
     const readers = readersTold(
-      began(0), read(0, 4), { kind: 'committed', partition: 0, offset: 4 }, began(4), began(3))
+      began(0),
+      read(0, 4),
+      { kind: 'committed', partition: 0, offset: 4 },
+      began(4),
+      began(3)
+    )
     expect(readers.judge(ends).wentBack).to.equal(1)
   })
 

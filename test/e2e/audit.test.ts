@@ -18,46 +18,89 @@ const id = { requestId: '' }
 const timeout = { timeoutMs: 10_000 }
 const topic = (name: string) => ({ name, partitions: 1, replicationFactor: 1, configs: [], assignment: [] })
 const kafkaTopic = (name: string) => ({ name, numPartitions: 1, replicationFactor: 1, configs: [], assignments: [] })
-const setting = (name: string, value: string) => (
-  { resource: { scope: 0, name }, set: [{ key: 'retention.ms', value }], unset: [] })
-const kafkaSetting = (value: string) => (
-  { resourceType: 2, resourceName: 't', configs: [{ name: 'retention.ms', value, configOperation: 0 }] })
+const setting = (name: string, value: string) => ({
+  resource: { scope: 0, name },
+  set: [{ key: 'retention.ms', value }],
+  unset: []
+})
+const kafkaSetting = (value: string) => ({
+  resourceType: 2,
+  resourceName: 't',
+  configs: [{ name: 'retention.ms', value, configOperation: 0 }]
+})
 const acl = (resourceName: string) => ({
-  resourceType: 'TOPIC', resourceName, patternType: 'LITERAL', principal: 'User:bob', host: '*', operation: 'READ',
-  permission: 'ALLOW' })
+  resourceType: 'TOPIC',
+  resourceName,
+  patternType: 'LITERAL',
+  principal: 'User:bob',
+  host: '*',
+  operation: 'READ',
+  permission: 'ALLOW'
+})
 const partition = { topic: 't', partition: 0 }
 const reset = { group: 'g', partitions: [partition], offset: 2 }
 const commit = (groupId: string, committedOffset: number) => ({
-  groupId, generationIdOrMemberEpoch: -1, memberId: '',
-  topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }] })
+  groupId,
+  generationIdOrMemberEpoch: -1,
+  memberId: '',
+  topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }]
+})
 const credential = { iterations: 4096, salt: Buffer.alloc(16, 1) }
 const quota = { entity: [{ type: 'user', name: 'bob' }], set: [{ key: 'producer_byte_rate', value: 1e6 }], unset: [] }
 
 const TOPIC_STEPS: readonly Step[] = [
-  ['Admin/CreateTopics', { topics: [topic('a'), topic('denied'), topic('t')], validateOnly: false, ...id },
-    'refused CREATE TOPIC:denied', 'changed CreateTopics TOPIC:a', 'failed CreateTopics TOPIC:t TOPIC_ALREADY_EXISTS'],
+  [
+    'Admin/CreateTopics',
+    { topics: [topic('a'), topic('denied'), topic('t')], validateOnly: false, ...id },
+    'refused CREATE TOPIC:denied',
+    'changed CreateTopics TOPIC:a',
+    'failed CreateTopics TOPIC:t TOPIC_ALREADY_EXISTS'
+  ],
   ['Admin/CreateTopics', { topics: [topic('b'), topic('t')], validateOnly: true, ...id }],
   ['CreateTopics', { topics: [kafkaTopic('b')], ...timeout }, 'changed CreateTopics TOPIC:b'],
-  ['Admin/AddPartitions', { topics: [{ name: 'a', total: 2, assignment: [] }], validateOnly: false, ...id },
-    'changed AddPartitions TOPIC:a'],
-  ['CreatePartitions', { topics: [{ name: 'a', count: 2, assignments: null }], validateOnly: false, ...timeout },
-    'failed AddPartitions TOPIC:a INVALID_PARTITIONS'],
+  [
+    'Admin/AddPartitions',
+    { topics: [{ name: 'a', total: 2, assignment: [] }], validateOnly: false, ...id },
+    'changed AddPartitions TOPIC:a'
+  ],
+  [
+    'CreatePartitions',
+    { topics: [{ name: 'a', count: 2, assignments: null }], validateOnly: false, ...timeout },
+    'failed AddPartitions TOPIC:a INVALID_PARTITIONS'
+  ],
   ['Admin/DeleteTopics', { names: ['a', 'a'], requestId: 'once' }, 'changed DeleteTopics TOPIC:a'],
   ['Admin/DeleteTopics', { names: ['a', 'a'], requestId: 'once' }],
-  ['DeleteTopics', { topics: ['b', 'denied'].map((name) => ({ name, topicId: '0'.repeat(32) })), ...timeout },
-    'refused DELETE TOPIC:denied', 'changed DeleteTopics TOPIC:b'],
-  ['Admin/AlterConfigs', { resources: [setting('t', '7000000')], validateOnly: false, ...id },
-    'changed AlterConfigs TOPIC:t'],
-  ['AlterConfigs', { resources: [kafkaSetting('x')], validateOnly: false },
-    'failed AlterConfigs TOPIC:t INVALID_CONFIG'],
+  [
+    'DeleteTopics',
+    { topics: ['b', 'denied'].map((name) => ({ name, topicId: '0'.repeat(32) })), ...timeout },
+    'refused DELETE TOPIC:denied',
+    'changed DeleteTopics TOPIC:b'
+  ],
+  [
+    'Admin/AlterConfigs',
+    { resources: [setting('t', '7000000')], validateOnly: false, ...id },
+    'changed AlterConfigs TOPIC:t'
+  ],
+  [
+    'AlterConfigs',
+    { resources: [kafkaSetting('x')], validateOnly: false },
+    'failed AlterConfigs TOPIC:t INVALID_CONFIG'
+  ],
   ['IncrementalAlterConfigs', { resources: [kafkaSetting('8000000')], validateOnly: true }],
-  ['IncrementalAlterConfigs', { resources: [kafkaSetting('8000000')], validateOnly: false },
-    'changed AlterConfigs TOPIC:t'],
+  [
+    'IncrementalAlterConfigs',
+    { resources: [kafkaSetting('8000000')], validateOnly: false },
+    'changed AlterConfigs TOPIC:t'
+  ],
   ['Data/TrimPartition', { ...partition, beforeOffset: 1 }, 'changed TrimPartition TOPIC:t'],
   ['Data/TrimPartition', { ...partition, beforeOffset: 1 }],
   ['Data/TrimPartition', { ...partition, beforeOffset: 99 }, 'failed TrimPartition TOPIC:t OFFSET_OUT_OF_RANGE'],
-  ['DeleteRecords', { topics: [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }], ...timeout },
-    'changed TrimPartition TOPIC:t']]
+  [
+    'DeleteRecords',
+    { topics: [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }], ...timeout },
+    'changed TrimPartition TOPIC:t'
+  ]
+]
 
 const GROUP_STEPS: readonly Step[] = [
   ['Groups/ResetOffsets', { ...reset, execute: false }],
@@ -65,60 +108,136 @@ const GROUP_STEPS: readonly Step[] = [
   ['Groups/ResetOffsets', { ...reset, group: 'busy', execute: true }, 'failed ResetOffsets GROUP:busy NON_EMPTY_GROUP'],
   ['OffsetCommit', commit('h', 3), 'changed ResetOffsets GROUP:h'],
   ['Groups/CommitOffsets', { group: 'h', memberId: '', partitions: [{ ...partition, offset: 4, metadata: '' }] }],
-  ['OffsetDelete', { groupId: 'g', topics: [{ name: 't', partitions: [{ partitionIndex: 0 }] }] },
-    'changed DeleteOffsets GROUP:g'],
-  ['Groups/DeleteGroups', { groups: ['g', 'busy'] },
-    'changed DeleteGroups GROUP:g', 'failed DeleteGroups GROUP:busy NON_EMPTY_GROUP'],
+  [
+    'OffsetDelete',
+    { groupId: 'g', topics: [{ name: 't', partitions: [{ partitionIndex: 0 }] }] },
+    'changed DeleteOffsets GROUP:g'
+  ],
+  [
+    'Groups/DeleteGroups',
+    { groups: ['g', 'busy'] },
+    'changed DeleteGroups GROUP:g',
+    'failed DeleteGroups GROUP:busy NON_EMPTY_GROUP'
+  ],
   ['DeleteGroups', { groupsNames: ['h'] }, 'changed DeleteGroups GROUP:h'],
-  ['LeaveGroup', { groupId: 'busy', members: [{ memberId: '', groupInstanceId: 'static' }] },
-    'changed RemoveMembers GROUP:busy']]
+  [
+    'LeaveGroup',
+    { groupId: 'busy', members: [{ memberId: '', groupInstanceId: 'static' }] },
+    'changed RemoveMembers GROUP:busy'
+  ]
+]
 
 const TRANSACTION_STEPS: readonly Step[] = [
   ['Transactions/AbortTransaction', { transactionalId: 'x' }, 'changed AbortTransaction TRANSACTIONAL_ID:x'],
-  ['InitProducerId', { transactionalId: 'y', transactionTimeoutMs: 10_000 },
-    'changed AbortTransaction TRANSACTIONAL_ID:y'],
+  [
+    'InitProducerId',
+    { transactionalId: 'y', transactionTimeoutMs: 10_000 },
+    'changed AbortTransaction TRANSACTIONAL_ID:y'
+  ],
   ['InitProducerId', { transactionalId: 'z', transactionTimeoutMs: 10_000 }],
-  ['Transactions/AbortHangingTransaction', { ...partition, producerId: 77_777 },
-    'failed AbortHangingTransaction TOPIC:t INVALID_TXN_STATE'],
-  ['WriteTxnMarkers', { markers: [{
-    producerId: 77_777, producerEpoch: 0, transactionResult: false, coordinatorEpoch: 0, transactionVersion: 0,
-    topics: [{ name: 't', partitionIndexes: [0] }] }] }, 'changed WriteTxnMarkers TOPIC:t']]
+  [
+    'Transactions/AbortHangingTransaction',
+    { ...partition, producerId: 77_777 },
+    'failed AbortHangingTransaction TOPIC:t INVALID_TXN_STATE'
+  ],
+  [
+    'WriteTxnMarkers',
+    {
+      markers: [
+        {
+          producerId: 77_777,
+          producerEpoch: 0,
+          transactionResult: false,
+          coordinatorEpoch: 0,
+          transactionVersion: 0,
+          topics: [{ name: 't', partitionIndexes: [0] }]
+        }
+      ]
+    },
+    'changed WriteTxnMarkers TOPIC:t'
+  ]
+]
 
 const CLUSTER_STEPS: readonly Step[] = [
   ['Admin/CreateAcls', { acls: [acl('a')], ...id }, 'changed CreateAcls TOPIC:a'],
   ['Admin/CreateAcls', { acls: [acl('a'), acl('b')], ...id }, 'changed CreateAcls TOPIC:b'],
-  ['CreateAcls', { creations: [
-    { resourceType: 2, resourceName: 'c', principal: 'User:bob', host: '*', operation: 3, permissionType: 3 }] },
-  'changed CreateAcls TOPIC:c'],
+  [
+    'CreateAcls',
+    {
+      creations: [
+        { resourceType: 2, resourceName: 'c', principal: 'User:bob', host: '*', operation: 3, permissionType: 3 }
+      ]
+    },
+    'changed CreateAcls TOPIC:c'
+  ],
   ['Admin/DeleteAcls', { filters: [acl('a'), acl('none')], ...id }, 'changed DeleteAcls TOPIC:a'],
-  ['DeleteAcls', { filters: [
-    { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1, principalFilter: 'User:bob' }] },
-  'changed DeleteAcls TOPIC:b', 'changed DeleteAcls TOPIC:c'],
-  ['AlterUserScramCredentials', {
-    deletions: [], upsertions: [{ name: 'bob', mechanism: 1, ...credential, saltedPassword: Buffer.alloc(32, 2) }] },
-  'changed AlterUsers USER:bob'],
-  ['Admin/AlterUsers', { users: [{ user: 'bob', set: [], remove: ['SCRAM-SHA-256'] }], ...id },
-    'changed AlterUsers USER:bob'],
+  [
+    'DeleteAcls',
+    {
+      filters: [
+        { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1, principalFilter: 'User:bob' }
+      ]
+    },
+    'changed DeleteAcls TOPIC:b',
+    'changed DeleteAcls TOPIC:c'
+  ],
+  [
+    'AlterUserScramCredentials',
+    {
+      deletions: [],
+      upsertions: [{ name: 'bob', mechanism: 1, ...credential, saltedPassword: Buffer.alloc(32, 2) }]
+    },
+    'changed AlterUsers USER:bob'
+  ],
+  [
+    'Admin/AlterUsers',
+    { users: [{ user: 'bob', set: [], remove: ['SCRAM-SHA-256'] }], ...id },
+    'changed AlterUsers USER:bob'
+  ],
   ['Admin/AlterQuotas', { quotas: [quota], validateOnly: false, ...id }, 'changed AlterQuotas QUOTA:user=bob'],
-  ['AlterClientQuotas', { validateOnly: false, entries: [{
-    entity: [{ entityType: 'user', entityName: 'bob' }],
-    ops: [{ key: 'producer_byte_rate', value: 0, remove: true }] }] },
-  'changed AlterQuotas QUOTA:user=bob'],
-  ['Admin/ElectLeaders', { partitions: [partition], unclean: false, ...id },
-    'failed ElectLeaders TOPIC:t ELECTION_NOT_NEEDED'],
-  ['ElectLeaders', { electionType: 0, topicPartitions: [{ topic: 't', partitions: [9] }], ...timeout },
-    'failed ElectLeaders TOPIC:t UNKNOWN_TOPIC_OR_PARTITION'],
-  ['Admin/MovePartitions', { partitions: [{ ...partition, replicas: [9] }], ...id },
-    'failed MovePartitions TOPIC:t INVALID_REPLICA_ASSIGNMENT'],
-  ['AlterPartitionReassignments', {
-    topics: [{ name: 't', partitions: [{ partitionIndex: 0, replicas: null }] }], ...timeout },
-  'failed MovePartitions TOPIC:t NO_REASSIGNMENT_IN_PROGRESS'],
+  [
+    'AlterClientQuotas',
+    {
+      validateOnly: false,
+      entries: [
+        {
+          entity: [{ entityType: 'user', entityName: 'bob' }],
+          ops: [{ key: 'producer_byte_rate', value: 0, remove: true }]
+        }
+      ]
+    },
+    'changed AlterQuotas QUOTA:user=bob'
+  ],
+  [
+    'Admin/ElectLeaders',
+    { partitions: [partition], unclean: false, ...id },
+    'failed ElectLeaders TOPIC:t ELECTION_NOT_NEEDED'
+  ],
+  [
+    'ElectLeaders',
+    { electionType: 0, topicPartitions: [{ topic: 't', partitions: [9] }], ...timeout },
+    'failed ElectLeaders TOPIC:t UNKNOWN_TOPIC_OR_PARTITION'
+  ],
+  [
+    'Admin/MovePartitions',
+    { partitions: [{ ...partition, replicas: [9] }], ...id },
+    'failed MovePartitions TOPIC:t INVALID_REPLICA_ASSIGNMENT'
+  ],
+  [
+    'AlterPartitionReassignments',
+    {
+      topics: [{ name: 't', partitions: [{ partitionIndex: 0, replicas: null }] }],
+      ...timeout
+    },
+    'failed MovePartitions TOPIC:t NO_REASSIGNMENT_IN_PROGRESS'
+  ],
   ['Admin/TransferLeadership', { to: 1 }],
   ['Admin/TransferLeadership', { to: 9 }, 'failed TransferLeadership CONTROLLER:9 INVALID_REQUEST'],
   ['Admin/DecommissionBroker', { id: 9, ...id }, 'failed DecommissionBroker BROKER:9 BROKER_ID_NOT_REGISTERED'],
   ['Admin/DrainBroker', { id: 1, ...id }, 'changed DrainBroker BROKER:1'],
   ['Admin/DrainBroker', { id: 1, ...id }],
-  ['Admin/ResumeBroker', { id: 1, ...id }, 'changed ResumeBroker BROKER:1']]
+  ['Admin/ResumeBroker', { id: 1, ...id }, 'changed ResumeBroker BROKER:1']
+]
 
 const STEPS = [...TOPIC_STEPS, ...GROUP_STEPS, ...TRANSACTION_STEPS, ...CLUSTER_STEPS]
 
@@ -132,30 +251,55 @@ describe('the audit log of a cluster', () => {
 
   before(async () => {
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', data: newDir(), secure: true, logLevel: 'info',
-      controllerConfig: SETTINGS, brokerConfig: { ...SETTINGS, 'group.consumer.session.timeout.ms': '600000' } })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      data: newDir(),
+      secure: true,
+      logLevel: 'info',
+      controllerConfig: SETTINGS,
+      brokerConfig: { ...SETTINGS, 'group.consumer.session.timeout.ms': '600000' }
+    })
     callers = new Callers(cluster)
     weir = await connect(readClientFile(cluster.clientFile!))
     await weir.admin.setUser('alice', PASSWORD)
     const all = { principal: 'User:alice', operation: 'ALL', resourceName: '*' }
     await weir.admin.addAcls([
       ...['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'].map((resourceType) => ({ ...all, resourceType })),
-      ...['ALTER', 'ALTER_CONFIGS'].map((operation) => (
-        { ...all, operation, resourceType: 'CLUSTER', resourceName: 'kafka-cluster' })),
-      { ...all, resourceType: 'TOPIC', resourceName: 'denied', permission: 'DENY' }] as NewAcl[])
+      ...['ALTER', 'ALTER_CONFIGS'].map((operation) => ({
+        ...all,
+        operation,
+        resourceType: 'CLUSTER',
+        resourceName: 'kafka-cluster'
+      })),
+      { ...all, resourceType: 'TOPIC', resourceName: 'denied', permission: 'DENY' }
+    ] as NewAcl[])
     await weir.admin.createTopic({ name: 't', partitions: 1, replicationFactor: 1 })
     for (const value of 'abcde') await weir.producer().send({ topic: 't', value })
     await weir.admin.resetGroup('busy', 'start', { partitions: [partition], execute: true })
     member = await callers.connectKafka('alice')
     await member.send(consumerGroupHeartbeat, 1, {
-      groupId: 'busy', memberId: 'm', instanceId: 'static', memberEpoch: 0, rebalanceTimeoutMs: 60_000,
-      topicPartitions: [], subscribedTopicNames: ['t'] })
+      groupId: 'busy',
+      memberId: 'm',
+      instanceId: 'static',
+      memberEpoch: 0,
+      rebalanceTimeoutMs: 60_000,
+      topicPartitions: [],
+      subscribedTopicNames: ['t']
+    })
     for (const transactionalId of ['x', 'y']) {
-      const producer = await send('Transactions/InitProducerId', { transactionalId, timeoutMs: 600_000 }) as object
+      const producer = (await send('Transactions/InitProducerId', { transactionalId, timeoutMs: 600_000 })) as object
       const records = [{ key: null, value: Buffer.from('v'), headers: [], timestamp: 0, offset: 0 }]
-      expect(codesIn(await send('Data/Produce', {
-        acks: -1, ...timeout, transaction: { transactionalId, ...producer },
-        partitions: [{ ...partition, baseSequence: 0, records: { records, compression: '' } }] }))).to.deep.equal([0])
+      expect(
+        codesIn(
+          await send('Data/Produce', {
+            acks: -1,
+            ...timeout,
+            transaction: { transactionalId, ...producer },
+            partitions: [{ ...partition, baseSequence: 0, records: { records, compression: '' } }]
+          })
+        )
+      ).to.deep.equal([0])
     }
   })
   after(async () => {
@@ -169,20 +313,24 @@ describe('the audit log of a cluster', () => {
     const read = () => [...cluster.controllers, ...cluster.brokers].map(({ logFile }) => readFileSync(logFile, 'utf8'))
     const before = read()
     await action()
-    const lines = read().flatMap((log, index) => log.slice(before[index]!.length).split('\n'))
-      .filter((line) => line.includes('"msg":"audit"')).map((line) => JSON.parse(line) as Record<string, string>)
+    const lines = read()
+      .flatMap((log, index) => log.slice(before[index]!.length).split('\n'))
+      .filter((line) => line.includes('"msg":"audit"'))
+      .map((line) => JSON.parse(line) as Record<string, string>)
     for (const line of lines) {
       expect(line).to.include({ user: 'User:alice', from: '127.0.0.1' })
       const node = METHODS.has(`Admin/${line['method']}`) ? 'controller' : 'broker'
       if ('method' in line) expect(line).to.have.property(node)
     }
-    return lines.map(({ audit, error, method, operation, resource }) => (
-      [audit, method ?? operation, resource, error ?? ''].join(' ').trim()))
+    return lines.map(({ audit, error, method, operation, resource }) =>
+      [audit, method ?? operation, resource, error ?? ''].join(' ').trim()
+    )
   }
 
   it('is checked here for every request that creates, alters or deletes', () => {
-    const changing = Object.values(ACTIONS).flatMap(({ operation, requests }: Action) => (
-      /^(CREATE|ALTER|DELETE)/.test(operation) ? requests : []))
+    const changing = Object.values(ACTIONS).flatMap(({ operation, requests }: Action) =>
+      /^(CREATE|ALTER|DELETE)/.test(operation) ? requests : []
+    )
     expect(STEPS.map(([request]) => request)).to.include.members(changing)
   })
 
@@ -203,8 +351,11 @@ describe('the audit log of a cluster', () => {
   it('has a repeated reset on one Kafka connection, after consumers have moved the group forward', async () => {
     const rewind = () => member.send(offsetCommit, 8, commit('rewound', 2))
     await rewind()
-    await send('Groups/CommitOffsets',
-      { group: 'rewound', memberId: '', partitions: [{ ...partition, offset: 5, metadata: '' }] })
+    await send('Groups/CommitOffsets', {
+      group: 'rewound',
+      memberId: '',
+      partitions: [{ ...partition, offset: 5, metadata: '' }]
+    })
     expect(await linesDuring(rewind)).to.deep.equal(['changed ResetOffsets GROUP:rewound'])
   })
 
@@ -223,7 +374,8 @@ describe('the audit log of a cluster', () => {
       await send('Admin/DescribeTopics', { names: names.map(() => 'denied') })
       await send('Admin/CreateAcls', { acls: names.map(acl), ...id })
     })
-    expect(lines.filter((line) => line.startsWith('changed')))
-      .to.deep.equal(names.map((name) => `changed CreateAcls TOPIC:${name}`))
+    expect(lines.filter((line) => line.startsWith('changed'))).to.deep.equal(
+      names.map((name) => `changed CreateAcls TOPIC:${name}`)
+    )
   })
 })

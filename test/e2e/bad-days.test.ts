@@ -43,8 +43,9 @@ describe('a cluster on a bad day', () => {
     await broker.stop()
     renameSync(join(broker.directory, 't-0'), join(newDir(), 't-0'))
     await broker.start()
-    await until(async () => (
-      (await weir.admin.describeTopic('t')).partitions[0]!.isr.length === 2 ? undefined : 'not in sync'))
+    await until(async () =>
+      (await weir.admin.describeTopic('t')).partitions[0]!.isr.length === 2 ? undefined : 'not in sync'
+    )
     await cluster.broker(2).stop()
     expect(await values()).to.equal('a')
   })

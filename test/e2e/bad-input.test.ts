@@ -19,9 +19,15 @@ const TIMEOUT_MS = 5_000
 const TOPIC = 'strict'
 
 function batch(values: readonly (string | Uint8Array)[], codec = 'none'): Uint8Array {
-  return buildBatch(values.map((value) => ({
-    key: null, value: typeof value === 'string' ? Buffer.from(value) : value, headers: [], timestamp: Date.now()
-  })), { codec: codecByName(codec)! })
+  return buildBatch(
+    values.map((value) => ({
+      key: null,
+      value: typeof value === 'string' ? Buffer.from(value) : value,
+      headers: [],
+      timestamp: Date.now()
+    })),
+    { codec: codecByName(codec)! }
+  )
 }
 
 /** Changes bytes behind the CRC and makes the CRC right again. */
@@ -75,23 +81,43 @@ describe('bad input at the gRPC door', () => {
 
   async function create(topic: Partial<NewTopic>): Promise<Status> {
     const peer = [...peers.values()][0]!
-    const response = await peer.call(methods.admin.createTopics, { requestId: '',
-      validateOnly: false,
-      topics: [{ name: '', partitions: 1, replicationFactor: 1, configs: [], assignment: [], ...topic }]
-    }, TIMEOUT_MS)
+    const response = await peer.call(
+      methods.admin.createTopics,
+      {
+        requestId: '',
+        validateOnly: false,
+        topics: [{ name: '', partitions: 1, replicationFactor: 1, configs: [], assignment: [], ...topic }]
+      },
+      TIMEOUT_MS
+    )
     return response.topics[0]!.status!
   }
 
   async function produce(to: Peer, partition: Partial<ProducePartition>, acks = -1): Promise<Status> {
-    const response = await to.call(methods.data.produce, {
-      acks, timeoutMs: 2_000, partitions: [{ topic: TOPIC, partition: 0, ...partition }] }, TIMEOUT_MS)
+    const response = await to.call(
+      methods.data.produce,
+      {
+        acks,
+        timeoutMs: 2_000,
+        partitions: [{ topic: TOPIC, partition: 0, ...partition }]
+      },
+      TIMEOUT_MS
+    )
     return response.partitions[0]!.status!
   }
 
   async function fetchAt(offset: number): Promise<Status> {
-    const response = await leader.call(methods.data.fetch, {
-      maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 1,
-      partitions: [{ topic: TOPIC, partition: 0, offset, maxBytes: 0 }] }, TIMEOUT_MS)
+    const response = await leader.call(
+      methods.data.fetch,
+      {
+        maxWaitMs: 0,
+        minBytes: 0,
+        maxBytes: 0,
+        form: 1,
+        partitions: [{ topic: TOPIC, partition: 0, offset, maxBytes: 0 }]
+      },
+      TIMEOUT_MS
+    )
     return response.partitions[0]!.status!
   }
 
@@ -113,8 +139,12 @@ describe('bad input at the gRPC door', () => {
 
   it('an unknown topic, and an unknown partition', async () => {
     says(await produce(leader, { topic: 'nope', batch: batch(['x']) }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'nope')
-    says(await produce(leader, { partition: 7, batch: batch(['x']) }),
-      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, '0 to 0', '7')
+    says(
+      await produce(leader, { partition: 7, batch: batch(['x']) }),
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      '0 to 0',
+      '7'
+    )
     says(await produce(leader, { partition: -1, batch: batch(['x']) }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, '-1')
   })
 
@@ -134,23 +164,48 @@ describe('bad input at the gRPC door', () => {
   it('offsets and times beyond 2^53 get the answer of those that no log has', async () => {
     for (const far of [2 ** 53, 2 ** 62]) {
       says(await fetchAt(far), ErrorCode.OFFSET_OUT_OF_RANGE)
-      const listed = await leader.call(methods.data.listOffsets, {
-        partitions: [{ topic: TOPIC, partition: 0, timestamp: far }] }, TIMEOUT_MS)
+      const listed = await leader.call(
+        methods.data.listOffsets,
+        {
+          partitions: [{ topic: TOPIC, partition: 0, timestamp: far }]
+        },
+        TIMEOUT_MS
+      )
       expect(listed.partitions[0]).to.deep.include({ offset: -1, timestamp: -1 })
       expect(listed.partitions[0]!.status!.code).to.equal(0)
-      const trimmed = await leader.call(methods.data.trimPartition, {
-        topic: TOPIC, partition: 0, beforeOffset: far }, TIMEOUT_MS)
+      const trimmed = await leader.call(
+        methods.data.trimPartition,
+        {
+          topic: TOPIC,
+          partition: 0,
+          beforeOffset: far
+        },
+        TIMEOUT_MS
+      )
       says(trimmed.status!, ErrorCode.OFFSET_OUT_OF_RANGE)
     }
   })
 
   it('a record with a time that no log can hold is refused alone', async () => {
     for (const timestamp of [-2, -(2 ** 62), 2 ** 53, 2 ** 62]) {
-      const records = (time: number) => ({ records: {
-        compression: '', records: [{ value: Buffer.from('x'), headers: [], timestamp: time, offset: 0 }] } })
-      const { partitions } = await leader.call(methods.data.produce, { acks: -1, timeoutMs: 2_000, partitions: [
-        { topic: TOPIC, partition: 0, ...records(timestamp) }, { topic: TOPIC, partition: 0, ...records(0) }]
-      }, TIMEOUT_MS)
+      const records = (time: number) => ({
+        records: {
+          compression: '',
+          records: [{ value: Buffer.from('x'), headers: [], timestamp: time, offset: 0 }]
+        }
+      })
+      const { partitions } = await leader.call(
+        methods.data.produce,
+        {
+          acks: -1,
+          timeoutMs: 2_000,
+          partitions: [
+            { topic: TOPIC, partition: 0, ...records(timestamp) },
+            { topic: TOPIC, partition: 0, ...records(0) }
+          ]
+        },
+        TIMEOUT_MS
+      )
       says(partitions[0]!.status!, ErrorCode.INVALID_TIMESTAMP, 'expected -1 to')
       expect(partitions[1]!.status!.code).to.equal(0)
     }
@@ -160,15 +215,28 @@ describe('bad input at the gRPC door', () => {
     const configs = [{ key: 'max.message.bytes', value: '1000' }]
     expect((await create({ name: 'small', replicationFactor: 3, configs })).code).to.equal(0)
     const to = peers.get(await cluster.leaderOf('small', 0))!
-    says(await produce(to, { topic: 'small', batch: batch(['x'.repeat(2_000)]) }),
-      ErrorCode.MESSAGE_TOO_LARGE, '1000', 'max.message.bytes')
+    says(
+      await produce(to, { topic: 'small', batch: batch(['x'.repeat(2_000)]) }),
+      ErrorCode.MESSAGE_TOO_LARGE,
+      '1000',
+      'max.message.bytes'
+    )
   })
 
   it('a request above max.request.bytes', async () => {
-    const call = leader.call(methods.data.produce, {
-      acks: 1, timeoutMs: 1_000, partitions: [{ topic: TOPIC, partition: 0, batch: new Uint8Array(3 * 2 ** 20) }]
-    }, TIMEOUT_MS)
-    const error = await call.then(() => undefined, (refused: unknown) => refused)
+    const call = leader.call(
+      methods.data.produce,
+      {
+        acks: 1,
+        timeoutMs: 1_000,
+        partitions: [{ topic: TOPIC, partition: 0, batch: new Uint8Array(3 * 2 ** 20) }]
+      },
+      TIMEOUT_MS
+    )
+    const error = await call.then(
+      () => undefined,
+      (refused: unknown) => refused
+    )
     expect(error instanceof WeirError || error instanceof NetworkError, String(error)).to.equal(true)
     expect((error as Error).message).to.match(/max\.request\.bytes|larger than max/)
   })
@@ -178,8 +246,11 @@ describe('bad input at the gRPC door', () => {
     const over = new Promise<NetworkError | undefined>((resolve) => {
       end.handle({ message: () => {}, close: resolve })
     })
-    end.send({ acks: 1, timeoutMs: 1_000, partitions: [
-      { topic: TOPIC, partition: 0, batch: new Uint8Array(3 * 2 ** 20) }] })
+    end.send({
+      acks: 1,
+      timeoutMs: 1_000,
+      partitions: [{ topic: TOPIC, partition: 0, batch: new Uint8Array(3 * 2 ** 20) }]
+    })
     const error = await over
     expect(error?.code, error?.message).to.equal('OVERSIZE')
     expect(error!.message).to.contain('max.request.bytes')
@@ -189,8 +260,19 @@ describe('bad input at the gRPC door', () => {
     const end = leader.open(methods.data.produceStream)
     let drained = () => {}
     let readsResponses = false
-    end.handle({ message: () => { if (!readsResponses) end.pause() }, drain: () => { drained() }, close: () => {} })
-    const drain = () => new Promise<void>((resolve) => { drained = resolve })
+    end.handle({
+      message: () => {
+        if (!readsResponses) end.pause()
+      },
+      drain: () => {
+        drained()
+      },
+      close: () => {}
+    })
+    const drain = () =>
+      new Promise<void>((resolve) => {
+        drained = resolve
+      })
     // A broker that answers so many other requests in the meantime has had the time to read this stream.
     const answersOthers = async (signal: AbortSignal) => {
       for (let call = 0; call < 500 && !signal.aborted; call++) {
@@ -220,15 +302,49 @@ describe('bad input at the gRPC door', () => {
     flipped[good.length - 1]! ^= 1
     says(await produce(leader, { batch: flipped }), ErrorCode.CORRUPT_MESSAGE)
     const lies: [string, Uint8Array, number][] = [
-      ['record count', resealed(good, (bytes) => { writeInt32(bytes, 3, 57) }), ErrorCode.INVALID_RECORD],
-      ['last offset delta', resealed(good, (bytes) => { writeInt32(bytes, 9, 23) }), ErrorCode.INVALID_RECORD],
-      ['count and delta', resealed(good, (bytes) => {
-        writeInt32(bytes, 1_000_000, 57)
-        writeInt32(bytes, 999_999, 23)
-      }), ErrorCode.INVALID_RECORD],
-      ['record length', resealed(good, (bytes) => { bytes[61] = 0x7e }), ErrorCode.INVALID_RECORD],
-      ['control bit', resealed(good, (bytes) => { bytes[22]! |= 0x20 }), ErrorCode.INVALID_RECORD],
-      ['base offset', resealed(good, (bytes) => { bytes[7] = 5 }), ErrorCode.INVALID_RECORD],
+      [
+        'record count',
+        resealed(good, (bytes) => {
+          writeInt32(bytes, 3, 57)
+        }),
+        ErrorCode.INVALID_RECORD
+      ],
+      [
+        'last offset delta',
+        resealed(good, (bytes) => {
+          writeInt32(bytes, 9, 23)
+        }),
+        ErrorCode.INVALID_RECORD
+      ],
+      [
+        'count and delta',
+        resealed(good, (bytes) => {
+          writeInt32(bytes, 1_000_000, 57)
+          writeInt32(bytes, 999_999, 23)
+        }),
+        ErrorCode.INVALID_RECORD
+      ],
+      [
+        'record length',
+        resealed(good, (bytes) => {
+          bytes[61] = 0x7e
+        }),
+        ErrorCode.INVALID_RECORD
+      ],
+      [
+        'control bit',
+        resealed(good, (bytes) => {
+          bytes[22]! |= 0x20
+        }),
+        ErrorCode.INVALID_RECORD
+      ],
+      [
+        'base offset',
+        resealed(good, (bytes) => {
+          bytes[7] = 5
+        }),
+        ErrorCode.INVALID_RECORD
+      ],
       ['cut short', good.subarray(0, good.length - 3), ErrorCode.INVALID_RECORD],
       ['two batches', Buffer.concat([good, good]), ErrorCode.INVALID_RECORD],
       ['empty', new Uint8Array(0), ErrorCode.INVALID_RECORD]
@@ -242,11 +358,16 @@ describe('bad input at the gRPC door', () => {
   for (const codec of ['gzip', 'snappy', 'lz4', 'zstd']) {
     it(`a decompression bomb (${codec})`, async () => {
       // Snappy shrinks zeros to a twentieth at best: its bomb is a block that claims a GiB and holds four bytes.
-      const bomb = codec === 'snappy' ? claiming(Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x04, 0x0c, 1, 2, 3, 4))
-        : batch([new Uint8Array(200 * 2 ** 20)], codec)
+      const bomb =
+        codec === 'snappy'
+          ? claiming(Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x04, 0x0c, 1, 2, 3, 4))
+          : batch([new Uint8Array(200 * 2 ** 20)], codec)
       const status = await produce(leader, { batch: bomb })
       expect(status.code, status.message).to.be.oneOf([
-        ErrorCode.INVALID_RECORD, ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.CORRUPT_MESSAGE])
+        ErrorCode.INVALID_RECORD,
+        ErrorCode.MESSAGE_TOO_LARGE,
+        ErrorCode.CORRUPT_MESSAGE
+      ])
     })
   }
 
@@ -282,18 +403,39 @@ describe('bad input at the gRPC door', () => {
     says(await config('retention.ms', 'soon'), ErrorCode.INVALID_CONFIG, 'soon')
     says(await config('min.insync.replicas', '0'), ErrorCode.INVALID_CONFIG, '0')
     says(await config('flush.mode', 'never'), ErrorCode.INVALID_CONFIG, 'never', 'sync')
-    says(await create({ name: 'conf', configs: [
-      { key: 'max.compaction.lag.ms', value: '2000' }, { key: 'min.compaction.lag.ms', value: '3000' }] }),
-    ErrorCode.INVALID_CONFIG, '3000', '2000')
+    says(
+      await create({
+        name: 'conf',
+        configs: [
+          { key: 'max.compaction.lag.ms', value: '2000' },
+          { key: 'min.compaction.lag.ms', value: '3000' }
+        ]
+      }),
+      ErrorCode.INVALID_CONFIG,
+      '3000',
+      '2000'
+    )
   })
 
   it('bad acks, bad waits, no partitions', async () => {
     says(await produce(leader, { batch: batch(['x']) }, 7), ErrorCode.INVALID_REQUIRED_ACKS, '7')
     const empty = await refusedCall(
-      leader.call(methods.data.produce, { acks: 1, timeoutMs: 0, partitions: [] }, TIMEOUT_MS))
+      leader.call(methods.data.produce, { acks: 1, timeoutMs: 0, partitions: [] }, TIMEOUT_MS)
+    )
     expect(empty.name).to.equal('INVALID_REQUEST')
-    const wait = await refusedCall(leader.call(methods.data.fetch, {
-      maxWaitMs: 999_999_999, minBytes: 0, maxBytes: 0, form: 1, partitions: [] }, TIMEOUT_MS))
+    const wait = await refusedCall(
+      leader.call(
+        methods.data.fetch,
+        {
+          maxWaitMs: 999_999_999,
+          minBytes: 0,
+          maxBytes: 0,
+          form: 1,
+          partitions: []
+        },
+        TIMEOUT_MS
+      )
+    )
     expect(wait.message).to.contain('fetch.max.wait.ms')
   })
 })

@@ -37,7 +37,9 @@ describe('bit rot', () => {
 
   function rot(id: number, topic: string, offset: number): void {
     const valueAt = (offset + 1) * batchBytes(bytesOf(id, topic)) - 2
-    diskOf(id).openNow(pathOf(id, topic)).writeNow([Buffer.from('?')], valueAt)
+    diskOf(id)
+      .openNow(pathOf(id, topic))
+      .writeNow([Buffer.from('?')], valueAt)
   }
 
   async function read(topic: string, from = 0): Promise<string> {
@@ -62,7 +64,13 @@ describe('bit rot', () => {
   it('in every replica at another place is not noticed by a reader', async () => {
     await filled('apart', [1, 2, 3])
     const sound = bytesOf(1, 'apart')
-    for (const [id, offset] of [[1, 1], [1, 2], [2, 1], [3, 2]] as const) rot(id, 'apart', offset)
+    for (const [id, offset] of [
+      [1, 1],
+      [1, 2],
+      [2, 1],
+      [3, 2]
+    ] as const)
+      rot(id, 'apart', offset)
     expect(await read('apart')).to.equal('abcde')
     expect(bytesOf(1, 'apart')).to.deep.equal(sound)
   })
@@ -78,7 +86,9 @@ describe('bit rot', () => {
   it('lets a good copy lead while the repair takes long', async () => {
     await filled('slow', [1, 2])
     // A file that is too short is repaired by a new segment, for which there is no space at first.
-    await diskOf(1).openNow(pathOf(1, 'slow')).truncate(5 * batchBytes(bytesOf(1, 'slow')) - 1)
+    await diskOf(1)
+      .openNow(pathOf(1, 'slow'))
+      .truncate(5 * batchBytes(bytesOf(1, 'slow')) - 1)
     await cluster.broker(1).stop()
     await diskOf(1).remove(`${cluster.broker(1).directory}/log-summaries`)
     for (let count = 0; count < 3; count++) diskOf(1).failNext('create', /slow-0.*cleaned$/, 'ENOSPC')
@@ -103,12 +113,19 @@ describe('bit rot', () => {
 
     const client = await KafkaClient.connect(cluster.broker(await cluster.leaderOf('all', 0)).kafkaAddress)
     const fetched = async (fetchOffset: number) => {
-      const { responses } = await client.send(fetch, 11, { maxWaitMs: 0, minBytes: 0, maxBytes: 1e6,
-        topics: [{ topic: 'all', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1e6 }] }] })
+      const { responses } = await client.send(fetch, 11, {
+        maxWaitMs: 0,
+        minBytes: 0,
+        maxBytes: 1e6,
+        topics: [{ topic: 'all', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1e6 }] }]
+      })
       const { errorCode, records } = responses[0]!.partitions[0]!
       return [errorName(errorCode), (records?.length ?? 0) / batchBytes(bytesOf(1, 'all'))]
     }
-    expect([await fetched(0), await fetched(2)]).to.deep.equal([['NONE', 2], ['CORRUPT_MESSAGE', 0]])
+    expect([await fetched(0), await fetched(2)]).to.deep.equal([
+      ['NONE', 2],
+      ['CORRUPT_MESSAGE', 0]
+    ])
     client.close()
 
     await weir.admin.trimPartition({ topic: 'all', partition: 0 }, 3)

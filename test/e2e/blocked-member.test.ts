@@ -7,12 +7,16 @@ import { connect } from '../../src/client/index.ts'
 
 const BLOCK_MS = 23_000
 
-function block(): void { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCK_MS) }
+function block(): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCK_MS)
+}
 
 describe('a member that blocks its event loop @slow', () => {
   let cluster: LocalCluster
 
-  before(async () => { cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' }) })
+  before(async () => {
+    cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' })
+  })
   after(() => cluster.close())
 
   it('keeps its partition when each record, but not their sum, takes less than sessionTimeoutMs', async () => {
@@ -22,7 +26,13 @@ describe('a member that blocks its event loop @slow', () => {
     await Promise.all(['slow', 'slow', 'fast'].map((value) => producer.send({ topic: 'jobs', value })))
     let revocations = 0
     const consumer = weir.consumer({
-      group: 'workers', topics: ['jobs'], sessionTimeoutMs: 40_000, onRevoked: () => { revocations++ } })
+      group: 'workers',
+      topics: ['jobs'],
+      sessionTimeoutMs: 40_000,
+      onRevoked: () => {
+        revocations++
+      }
+    })
     const offsets: number[] = []
     for await (const { offset } of consumer) {
       if (offsets.push(offset) === 3) break

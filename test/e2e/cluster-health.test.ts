@@ -29,15 +29,17 @@ describe('the command line during an outage', () => {
   }
   afterEach(() => cluster.close())
 
-  const weirAt = async (bootstrap: readonly string[], ...args: readonly string[]): Promise<Ran> => (
-    run(await allCommands(), [...args, '--bootstrap', bootstrap.join()], { io: { connect, sleep: pause } }))
+  const weirAt = async (bootstrap: readonly string[], ...args: readonly string[]): Promise<Ran> =>
+    run(await allCommands(), [...args, '--bootstrap', bootstrap.join()], { io: { connect, sleep: pause } })
   const weir = (...args: readonly string[]) => weirAt(cluster.bootstrap, ...args)
   const health = async () => (await weir('cluster', 'health', '--format', 'json')).json() as Report
-  const untilProblem = (code: string, text: string) => until(async () => {
-    const report = await health()
-    const isReported = !report.healthy && report.problems.some((one) => one.code === code && one.message.includes(text))
-    return isReported ? undefined : JSON.stringify(report)
-  })
+  const untilProblem = (code: string, text: string) =>
+    until(async () => {
+      const report = await health()
+      const isReported =
+        !report.healthy && report.problems.some((one) => one.code === code && one.message.includes(text))
+      return isReported ? undefined : JSON.stringify(report)
+    })
 
   it('reports one dead controller of three, and exits 4 only with --check', async () => {
     await start()
@@ -92,17 +94,22 @@ describe('the command line during an outage', () => {
     await start()
     const dead = [cluster.controller(1), cluster.controller(2), cluster.broker(3)]
     await Promise.all(dead.map((node) => node.kill()))
-    await Promise.all([cluster.broker(1), cluster.controller(3)].map(async ({ address }) => {
-      const [text, json, checked, quorum] = await Promise.all([
-        weirAt([address], 'cluster', 'health'), weirAt([address], 'cluster', 'health', '--format', 'json'),
-        weirAt([address], 'cluster', 'health', '--check'), weirAt([address], 'quorum', 'status', '--timeout', '2s')])
-      for (const node of dead) expect(text.out).to.contain(`${node.kind} ${node.id} (${node.address})`)
-      expect(text.out).not.to.contain('controller 3 (')
-      expect(text.err).to.contain('1 of 3 controllers').and.not.to.contain('weir cluster health')
-      expect([text.code, json.code, checked.code]).to.deep.equal([3, 3, 4])
-      expect(json.json()).to.nested.include({ 'healthy': false, 'error.code': 'REQUEST_TIMED_OUT' })
-      expect(quorum.err).not.to.contain('weir quorum status')
-    }))
+    await Promise.all(
+      [cluster.broker(1), cluster.controller(3)].map(async ({ address }) => {
+        const [text, json, checked, quorum] = await Promise.all([
+          weirAt([address], 'cluster', 'health'),
+          weirAt([address], 'cluster', 'health', '--format', 'json'),
+          weirAt([address], 'cluster', 'health', '--check'),
+          weirAt([address], 'quorum', 'status', '--timeout', '2s')
+        ])
+        for (const node of dead) expect(text.out).to.contain(`${node.kind} ${node.id} (${node.address})`)
+        expect(text.out).not.to.contain('controller 3 (')
+        expect(text.err).to.contain('1 of 3 controllers').and.not.to.contain('weir cluster health')
+        expect([text.code, json.code, checked.code]).to.deep.equal([3, 3, 4])
+        expect(json.json()).to.nested.include({ healthy: false, 'error.code': 'REQUEST_TIMED_OUT' })
+        expect(quorum.err).not.to.contain('weir quorum status')
+      })
+    )
   })
 
   it('reports nodes that are silently cut off, including the one that it asks first', async () => {
@@ -158,7 +165,9 @@ describe('the command line during an outage', () => {
     const producer = client.producer()
     await producer.send({ topic: 'hung', value: 'a' })
     let release = () => {}
-    hang = new Promise((resolve) => { release = resolve })
+    hang = new Promise((resolve) => {
+      release = resolve
+    })
     const sent = producer.send({ topic: 'hung', value: 'b' })
     try {
       await untilProblem('partitions-stalled', 'broker 1')
@@ -192,7 +201,9 @@ describe('the command line during an outage', () => {
     expect((await weir('partition', 'move', 't:1', '--to', '2', '--timeout', '30s')).code).to.equal(0)
     expect((await weir('topic', 'list')).out).to.match(/^t +2 +1-3 /m)
     expect((await weir('topic', 'list', '--format', 'json')).json()).to.nested.include({
-      'topics[0].replicationFactor': 1, 'topics[0].maxReplicationFactor': 3 })
+      'topics[0].replicationFactor': 1,
+      'topics[0].maxReplicationFactor': 3
+    })
     const { admin } = await cluster.connect()
     expect(await admin.createTopic({ name: 't', ifNotExists: true })).to.include({ replicationFactor: 1 })
   })
@@ -200,8 +211,15 @@ describe('the command line during an outage', () => {
   describe('without a group coordinator', () => {
     /** Broker 1 or 2 holds the only replica of the committed offsets, and the other one topic `t`. */
     async function startWithCoordinator() {
-      await start({ controllers: 1, brokers: 2, topics: [], brokerConfig: {
-        'offsets.topic.num.partitions': '1', 'offsets.topic.replication.factor': '1' } })
+      await start({
+        controllers: 1,
+        brokers: 2,
+        topics: [],
+        brokerConfig: {
+          'offsets.topic.num.partitions': '1',
+          'offsets.topic.replication.factor': '1'
+        }
+      })
       await weir('group', 'describe', 'g')
       const coordinator = cluster.broker(await cluster.leaderOf('__consumer_offsets', 0))
       const client = await cluster.connect()
@@ -233,9 +251,15 @@ describe('the command line during an outage', () => {
       const { coordinator, client } = await startWithCoordinator()
       let [out, err] = ['', '']
       const args = ['consume', 't', '--group', 'g', '--max', '2', '--timeout', '2s']
-      const running = run(await allCommands(), [...args, '--bootstrap', cluster.bootstrap.join()], { io: {
-        connect, note: (text) => { err += text },
-        out: (text) => Promise.resolve(void (out += Buffer.from(text).toString())) } })
+      const running = run(await allCommands(), [...args, '--bootstrap', cluster.bootstrap.join()], {
+        io: {
+          connect,
+          note: (text) => {
+            err += text
+          },
+          out: (text) => Promise.resolve(void (out += Buffer.from(text).toString()))
+        }
+      })
       await client.producer().send({ topic: 't', value: 'first' })
       await until(() => Promise.resolve(out.includes('first') ? undefined : out))
       await coordinator.kill()

@@ -4,7 +4,12 @@ import { expect } from 'chai'
 
 import type { Transaction } from '../../src/client/types.ts'
 import {
-  abortAfter, compact, EAGER_COMPACTION, FAST_CLEANER, readWithKafkajs, readWithSdk
+  abortAfter,
+  compact,
+  EAGER_COMPACTION,
+  FAST_CLEANER,
+  readWithKafkajs,
+  readWithSdk
 } from '../support/compacted-topics.ts'
 import { useCluster } from '../support/faults.ts'
 import { until } from '../support/ledger.ts'
@@ -27,12 +32,14 @@ describe('compaction and an absent replica', () => {
     await using committing = weir.producer({ transactionalId: `${topic}-commits` })
     const send = (to: Pick<Transaction, 'send'>, key: string, value: string | null) => to.send({ topic, key, value })
     await send(producer, 'deleted', 'old')
-    await abortAfter(aborting, (first) => committing.transaction(async (second) => {
-      await send(first, 'aborted', 'old')
-      await send(second, 'kept', 'old')
-      await expectSameReplicas(cluster, weir, topic)
-      await cluster.broker(ABSENT).stop()
-    }))
+    await abortAfter(aborting, (first) =>
+      committing.transaction(async (second) => {
+        await send(first, 'aborted', 'old')
+        await send(second, 'kept', 'old')
+        await expectSameReplicas(cluster, weir, topic)
+        await cluster.broker(ABSENT).stop()
+      })
+    )
     await send(producer, 'deleted', null)
     await send(producer, 'kept', 'new')
     // Later transactions, so that no producer's last marker is among those that were missed.
@@ -45,7 +52,7 @@ describe('compaction and an absent replica', () => {
     await weir.admin.movePartitions([{ topic, partition: 0, replicas }])
     await until(async () => {
       await weir.admin.electLeaders([{ topic, partition: 0 }])
-      return await cluster.leaderOf(topic, 0) === replicas[0] ? undefined : `broker ${replicas[0]} does not lead`
+      return (await cluster.leaderOf(topic, 0)) === replicas[0] ? undefined : `broker ${replicas[0]} does not lead`
     })
   }
 

@@ -6,7 +6,12 @@ import { fetch } from '../../src/kafka/messages/record-messages.ts'
 import { isControl } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import {
-  abortAfter, compact, EAGER_COMPACTION, FAST_CLEANER, readWithKafkajs, readWithSdk
+  abortAfter,
+  compact,
+  EAGER_COMPACTION,
+  FAST_CLEANER,
+  readWithKafkajs,
+  readWithSdk
 } from '../support/compacted-topics.ts'
 import { useCluster } from '../support/faults.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
@@ -80,23 +85,41 @@ describe('compaction and transactions', () => {
       await producer.transaction((transaction) => transaction.send({ topic, value: 'committed' }))
     }
     const client = await KafkaClient.connect(stage.cluster.broker(1).kafkaAddress)
-    const { responses } = await client.send(fetch, 5, { maxWaitMs: 0, minBytes: 0, isolationLevel: 1, topics: [
-      { topic, partitions: [{ partition: 0, fetchOffset: 1, partitionMaxBytes: 4096 }] }] })
-      .finally(() => { client.close() })
+    const { responses } = await client
+      .send(fetch, 5, {
+        maxWaitMs: 0,
+        minBytes: 0,
+        isolationLevel: 1,
+        topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 1, partitionMaxBytes: 4096 }] }]
+      })
+      .finally(() => {
+        client.close()
+      })
     const { abortedTransactions } = responses[0]!.partitions[0]!
-    expect(abortedTransactions!.map(({ firstOffset }) => firstOffset)).to.have.length(2).and.include(0)
+    expect(abortedTransactions!.map(({ firstOffset }) => firstOffset))
+      .to.have.length(2)
+      .and.include(0)
   })
 
   it('never reports a last stable offset before the log start offset', async () => {
     const topic = 'trimmed'
     await create(topic, {})
     const client = await KafkaClient.connect(stage.cluster.broker(1).kafkaAddress)
-    await stage.weir.producer({ transactionalId: topic }).transaction(async (transaction) => {
-      for (const value of 'abc') await transaction.send({ topic, value })
-      await stage.weir.admin.trimPartition({ topic, partition: 0 }, 2)
-      const { responses } = await client.send(fetch, 5, { maxWaitMs: 0, minBytes: 0, isolationLevel: 1, topics: [
-        { topic, partitions: [{ partition: 0, fetchOffset: 2, partitionMaxBytes: 1024 }] }] })
-      expect(responses[0]!.partitions[0]).to.include({ logStartOffset: 2, lastStableOffset: 2, highWatermark: 3 })
-    }).finally(() => { client.close() })
+    await stage.weir
+      .producer({ transactionalId: topic })
+      .transaction(async (transaction) => {
+        for (const value of 'abc') await transaction.send({ topic, value })
+        await stage.weir.admin.trimPartition({ topic, partition: 0 }, 2)
+        const { responses } = await client.send(fetch, 5, {
+          maxWaitMs: 0,
+          minBytes: 0,
+          isolationLevel: 1,
+          topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 2, partitionMaxBytes: 1024 }] }]
+        })
+        expect(responses[0]!.partitions[0]).to.include({ logStartOffset: 2, lastStableOffset: 2, highWatermark: 3 })
+      })
+      .finally(() => {
+        client.close()
+      })
   })
 })

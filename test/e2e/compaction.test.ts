@@ -15,8 +15,11 @@ import { allInSync } from '../support/replicas.ts'
 const KEYS = 20
 const ROUNDS = 60
 const CONFIGS = {
-  'cleanup.policy': 'compact', 'segment.bytes': '4096', 'max.message.bytes': '2048',
-  'min.cleanable.dirty.ratio': '0.1' }
+  'cleanup.policy': 'compact',
+  'segment.bytes': '4096',
+  'max.message.bytes': '2048',
+  'min.cleanable.dirty.ratio': '0.1'
+}
 
 describe('a compacted topic', () => {
   const stage = useCluster({ controllers: 1, brokerConfig: { 'log.cleaner.backoff.ms': '100' } })
@@ -25,7 +28,7 @@ describe('a compacted topic', () => {
     const found = new Map<string, string[]>()
     for await (const { key, value } of stage.weir.consumer({ topics: [topic], from: 'start', until: 'end' })) {
       const name = Buffer.from(key!).toString()
-      found.set(name, [...found.get(name) ?? [], Buffer.from(value!).toString()])
+      found.set(name, [...(found.get(name) ?? []), Buffer.from(value!).toString()])
     }
     return found
   }
@@ -34,8 +37,11 @@ describe('a compacted topic', () => {
     await stage.weir.admin.createTopic({ name: 'state', partitions: 1, replicationFactor: 3, configs: CONFIGS })
     const producer = stage.weir.producer()
     for (let round = 0; round < ROUNDS; round++) {
-      await Promise.all(Array.from({ length: KEYS }, (_unset, key) => (
-        producer.send({ topic: 'state', key: `k${key}`, value: `${round} ${'x'.repeat(40)}` }))))
+      await Promise.all(
+        Array.from({ length: KEYS }, (_unset, key) =>
+          producer.send({ topic: 'state', key: `k${key}`, value: `${round} ${'x'.repeat(40)}` })
+        )
+      )
       if (round === ROUNDS / 2) await stage.cluster.broker(await stage.cluster.leaderOf('state', 0)).kill()
     }
     for (const broker of stage.cluster.brokers) if (broker.state !== 'running') await broker.restart()
@@ -60,18 +66,28 @@ describe('a compacted topic', () => {
   it('refuses records without a key through both doors, and names them', async () => {
     const name = 'keyed'
     await stage.weir.admin.createTopic({ name, partitions: 1, replicationFactor: 1, configs: CONFIGS })
-    const error = await failureOf(stage.weir.producer().send({ topic: name, value: 'v' })) as WeirError
-    expect([error.name, error.message]).to.deep.equal(['INVALID_RECORD',
-      '1 of 1 records have no key, and the topic is compacted (cleanup.policy): nothing was written'])
+    const error = (await failureOf(stage.weir.producer().send({ topic: name, value: 'v' }))) as WeirError
+    expect([error.name, error.message]).to.deep.equal([
+      'INVALID_RECORD',
+      '1 of 1 records have no key, and the topic is compacted (cleanup.policy): nothing was written'
+    ])
 
     const leader = await stage.cluster.leaderOf(name, 0)
     const client = await KafkaClient.connect(stage.cluster.broker(leader).kafkaAddress)
     const value = Buffer.from('v')
     const record = (key: string | null) => ({
-      key: key === null ? null : Buffer.from(key), value, headers: [], timestamp: Date.now() })
-    const send = (...keys: readonly (string | null)[]) => client.send(produce, 9, {
-      transactionalId: null, acks: -1, timeoutMs: 5_000,
-      topicData: [{ name, partitionData: [{ index: 0, records: buildBatch(keys.map(record)) }] }] })
+      key: key === null ? null : Buffer.from(key),
+      value,
+      headers: [],
+      timestamp: Date.now()
+    })
+    const send = (...keys: readonly (string | null)[]) =>
+      client.send(produce, 9, {
+        transactionalId: null,
+        acks: -1,
+        timeoutMs: 5_000,
+        topicData: [{ name, partitionData: [{ index: 0, records: buildBatch(keys.map(record)) }] }]
+      })
     const refused = (await send('a', null, 'b', null)).responses[0]!.partitionResponses[0]!
     expect([refused.errorCode, refused.baseOffset]).to.deep.equal([ErrorCode.INVALID_RECORD, -1])
     expect(refused.recordErrors.map(({ batchIndex }) => batchIndex)).to.deep.equal([1, 3])

@@ -17,11 +17,17 @@ describe('a poll of highly compressed records', () => {
   })
 
   for (const [kind, options] of [
-    ['without a group', {}], ['in a group', { group: 'at-least-once' }],
-    ['with at-most-once delivery', { group: 'at-most-once', delivery: 'at-most-once' }]] as const) {
+    ['without a group', {}],
+    ['in a group', { group: 'at-least-once' }],
+    ['with at-most-once delivery', { group: 'at-most-once', delivery: 'at-most-once' }]
+  ] as const) {
     it(`ends at maxBufferedBytes, ${kind}`, async () => {
-      const consumer = stage.weir.consumer(
-        { topics: [topic], from: 'start', maxBufferedBytes: 4 * RECORD_BYTES, ...options })
+      const consumer = stage.weir.consumer({
+        topics: [topic],
+        from: 'start',
+        maxBufferedBytes: 4 * RECORD_BYTES,
+        ...options
+      })
       const offsets: number[] = []
       while (offsets.length < RECORDS) {
         const records = await consumer.poll(20_000)

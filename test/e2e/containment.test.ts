@@ -50,8 +50,11 @@ describe('an internal error', () => {
     const failFast = process.env[FAIL_FAST_VARIABLE]
     process.env[FAIL_FAST_VARIABLE] = '0'
     cluster = await startCluster({
-      controllers: 1, brokers: 1, topics: [{ name: 't' }],
-      brokerConfig: { 'offsets.topic.num.partitions': '2' } })
+      controllers: 1,
+      brokers: 1,
+      topics: [{ name: 't' }],
+      brokerConfig: { 'offsets.topic.num.partitions': '2' }
+    })
     process.env[FAIL_FAST_VARIABLE] = failFast
     weir = await cluster.connect()
     peer = grpcNetwork().dial(cluster.bootstrap[0]!)
@@ -80,7 +83,9 @@ describe('an internal error', () => {
     const topic = `bystander-${++bystanderTopics}`
     await weir.admin.createTopic({ name: topic, partitions: 1 })
     const producer = weir.producer({ transactionalId: topic })
-    await producer.transaction(async (transaction) => { await transaction.send({ topic, value: 'served' }) })
+    await producer.transaction(async (transaction) => {
+      await transaction.send({ topic, value: 'served' })
+    })
     await producer.close()
     const consumer = weir.consumer({ topics: [topic], group: topic, isolation: 'read_committed' })
     for await (const { value } of consumer) {
@@ -101,15 +106,28 @@ describe('an internal error', () => {
   function closed<Req>(method: Method<Req, unknown>, ...messages: readonly NoInfer<Req>[]): Promise<string> {
     const over = deferred<string>()
     const stream = peer.open(method)
-    stream.handle({ message: () => undefined, close: (error) => { over.resolve(String(error)) } })
+    stream.handle({
+      message: () => undefined,
+      close: (error) => {
+        over.resolve(String(error))
+      }
+    })
     for (const message of messages) stream.send(message)
     return over.promise
   }
 
   async function produce(topic: string): Promise<string> {
-    const { partitions } = await peer.call(methods.data.produce, { acks: -1, timeoutMs: TIMEOUT_MS, partitions: [
-      { topic, partition: 0, records: { compression: '', records: [{ value: Buffer.from('v'), headers: [] }] } }]
-    } as never, TIMEOUT_MS)
+    const { partitions } = await peer.call(
+      methods.data.produce,
+      {
+        acks: -1,
+        timeoutMs: TIMEOUT_MS,
+        partitions: [
+          { topic, partition: 0, records: { compression: '', records: [{ value: Buffer.from('v'), headers: [] }] } }
+        ]
+      } as never,
+      TIMEOUT_MS
+    )
     return partitions[0]!.status!.name
   }
 
@@ -144,8 +162,9 @@ describe('an internal error', () => {
     const isOurs = (metadata: Metadata) => metadata.get('authorization')[0] === 'injected'
     injectBug(IncomingCall.prototype, 'takeAuthorization', { when: isOurs })
     const marked = grpcNetwork({ tls: { dial: undefined, authorization: () => 'injected' } }).dial(peer.address)
-    expect(await failureOf(marked.call(methods.data.getMetadata, { topics: [] }, TIMEOUT_MS)))
-      .to.include({ name: 'UNKNOWN_SERVER_ERROR' })
+    expect(await failureOf(marked.call(methods.data.getMetadata, { topics: [] }, TIMEOUT_MS))).to.include({
+      name: 'UNKNOWN_SERVER_ERROR'
+    })
     marked.close()
     injectBug(DirectConnection.prototype, 'hold')
     expect(await closed(methods.data.produceStream)).to.be.a('string')
@@ -173,7 +192,7 @@ describe('an internal error', () => {
     expect(await produce('torn')).to.equal('NONE')
     injectBug(Segment.prototype, 'written')
     expect(await produce('torn')).to.equal('UNKNOWN_SERVER_ERROR')
-    await until(async () => (await produce('torn') === 'NONE' ? undefined : 'still offline'), 30_000)
+    await until(async () => ((await produce('torn')) === 'NONE' ? undefined : 'still offline'), 30_000)
     const offsets: number[] = []
     const consumer = weir.consumer({ topics: ['torn'], from: 'start', until: 'end' })
     for await (const { offset } of consumer) offsets.push(offset)
@@ -184,32 +203,47 @@ describe('an internal error', () => {
   it('in the timer of a fetch stream closes that stream', async () => {
     expect(await produce('t')).to.equal('NONE')
     injectBug(RecordDecoder.prototype, 'decode')
-    expect(await closed(methods.data.fetchStream, { open: { creditBytes: 65_536, form: 0 } } as never, {
-      subscribe: { subscription: 1, partition: { topic: 't', partition: 0, offset: 0, maxBytes: 0 } } }))
-      .to.include('an internal error occurred')
+    expect(
+      await closed(methods.data.fetchStream, { open: { creditBytes: 65_536, form: 0 } } as never, {
+        subscribe: { subscription: 1, partition: { topic: 't', partition: 0, offset: 0, maxBytes: 0 } }
+      })
+    ).to.include('an internal error occurred')
     await expectContained()
   })
 
   it('in the loop of a group stream closes that stream', async () => {
     injectBug(GroupHandover.prototype, 'next')
-    expect(await closed(methods.groups.join, { join: { group: 'looping', topics: ['t'] } } as never))
-      .to.include('an internal error occurred')
+    expect(await closed(methods.groups.join, { join: { group: 'looping', topics: ['t'] } } as never)).to.include(
+      'an internal error occurred'
+    )
     await expectContained()
   })
 
   it('in the timer of a group reloads the coordinator, and the waiting member is told to retry', async () => {
     injectBug(MemberSessions.prototype, 'renew')
     const joined = await kafka.send(joinGroup, 3, {
-      groupId: 'timed', sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 100, memberId: '', protocolType: 'test',
-      protocols: [{ name: 'p', metadata: new Uint8Array(0) }] })
+      groupId: 'timed',
+      sessionTimeoutMs: 10_000,
+      rebalanceTimeoutMs: 100,
+      memberId: '',
+      protocolType: 'test',
+      protocols: [{ name: 'p', metadata: new Uint8Array(0) }]
+    })
     expect(errorName(joined.errorCode)).to.equal('NOT_COORDINATOR')
     await expectContained()
   })
 
   it('in the replay of a coordinator is retried, and committed offsets survive', async () => {
     const place = { topic: 't', partition: 0 }
-    await peer.call(methods.groups.commitOffsets, {
-      group: 'replayed', memberId: '', partitions: [{ ...place, offset: 1, metadata: '' }] }, TIMEOUT_MS)
+    await peer.call(
+      methods.groups.commitOffsets,
+      {
+        group: 'replayed',
+        memberId: '',
+        partitions: [{ ...place, offset: 1, metadata: '' }]
+      },
+      TIMEOUT_MS
+    )
     injectBug(GroupShard.prototype, 'fetch')
     injectBug(GroupShard.prototype, 'replay', { times: 2 })
     const fetchOffsets = () => peer.call(methods.groups.fetchOffsets, { group: 'replayed', partitions: [] }, TIMEOUT_MS)
@@ -223,7 +257,9 @@ describe('an internal error', () => {
     injectBug(TransactionShard.prototype, 'replay', { when: ({ value }) => value?.status === 'CompleteCommit' })
     const producer = weir.producer({ transactionalId: 'decided' })
     for (const value of ['a', 'b']) {
-      await producer.transaction(async (transaction) => { await transaction.send({ topic: 'decided', value }) })
+      await producer.transaction(async (transaction) => {
+        await transaction.send({ topic: 'decided', value })
+      })
       await until(() => Promise.resolve(counted > 0 ? undefined : 'not injected yet'))
     }
     await producer.close()
@@ -249,11 +285,16 @@ describe('an internal error', () => {
     const producer = weir.producer({ transactionalId: 'marked' })
     const consumer = weir.consumer({ topics: ['marked'], group: 'marked', from: 'start', autoCommit: false })
     expect(await consumer.poll(TIMEOUT_MS)).to.have.length(1)
-    await producer.transaction((transaction) => { transaction.commitOffsets(consumer) })
+    await producer.transaction((transaction) => {
+      transaction.commitOffsets(consumer)
+    })
     await Promise.all([producer.close(), consumer.close()])
     await until(async () => {
       const { partitions } = await peer.call(
-        methods.groups.fetchOffsets, { group: 'marked', partitions: [] }, TIMEOUT_MS)
+        methods.groups.fetchOffsets,
+        { group: 'marked', partitions: [] },
+        TIMEOUT_MS
+      )
       return partitions[0]?.offset === 1 ? undefined : 'the offset is not committed'
     })
     await expectContained()

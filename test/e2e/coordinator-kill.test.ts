@@ -35,9 +35,13 @@ class Committer {
   #stopped = false
   #running: Promise<void> | undefined
 
-  constructor(brokers: readonly LocalNode[]) { this.#brokers = brokers }
+  constructor(brokers: readonly LocalNode[]) {
+    this.#brokers = brokers
+  }
 
-  start(): void { this.#running = this.#run() }
+  start(): void {
+    this.#running = this.#run()
+  }
 
   async stop(): Promise<void> {
     this.#stopped = true
@@ -49,7 +53,7 @@ class Committer {
     while (!this.#stopped) {
       try {
         this.#client ??= await this.#find()
-        if (this.#client !== undefined && await this.#commit(this.#client)) continue
+        if (this.#client !== undefined && (await this.#commit(this.#client))) continue
       } catch (error) {
         // The connection broke, or nobody listens there.
         if (!(error instanceof Error)) throw error
@@ -75,8 +79,16 @@ class Committer {
   async #commit(client: KafkaClient): Promise<boolean> {
     const offset = this.#next
     const { topics } = await client.send(offsetCommit, 8, {
-      groupId: GROUP, generationIdOrMemberEpoch: -1, memberId: '', topics: [{ name: TOPIC, partitions: [
-        { partitionIndex: 0, committedOffset: offset, committedLeaderEpoch: -1, committedMetadata: '' }] }] })
+      groupId: GROUP,
+      generationIdOrMemberEpoch: -1,
+      memberId: '',
+      topics: [
+        {
+          name: TOPIC,
+          partitions: [{ partitionIndex: 0, committedOffset: offset, committedLeaderEpoch: -1, committedMetadata: '' }]
+        }
+      ]
+    })
     if (topics[0]!.partitions[0]!.errorCode !== 0) return false
     this.#next++
     this.acknowledged = offset
@@ -100,8 +112,10 @@ describe('a killed coordinator', function () {
   const fetched = async (broker: LocalNode): Promise<number> => {
     const client = await KafkaClient.connect(broker.kafka)
     try {
-      const { groups } = await client.send(offsetFetch, 8, { groups: [
-        { groupId: GROUP, topics: [{ name: TOPIC, partitionIndexes: [0] }] }], requireStable: true })
+      const { groups } = await client.send(offsetFetch, 8, {
+        groups: [{ groupId: GROUP, topics: [{ name: TOPIC, partitionIndexes: [0] }] }],
+        requireStable: true
+      })
       expect(groups[0]).to.include({ groupId: GROUP, errorCode: 0 })
       return groups[0]!.topics[0]!.partitions[0]!.committedOffset
     } finally {
@@ -110,32 +124,37 @@ describe('a killed coordinator', function () {
   }
 
   /** Every replica of every partition is in sync. */
-  const recovered = (broker: LocalNode) => until(async () => {
-    const client = await KafkaClient.connect(broker.kafka)
-    const { topics } = await client.send(metadata, 9, { topics: null })
-    client.close()
-    const behind = topics.flatMap(({ partitions }) => partitions.filter(({ isrNodes }) => isrNodes.length < 3))
-    return behind.length === 0 ? undefined : `${behind.length} partitions lack replicas`
-  }, 30_000)
+  const recovered = (broker: LocalNode) =>
+    until(async () => {
+      const client = await KafkaClient.connect(broker.kafka)
+      const { topics } = await client.send(metadata, 9, { topics: null })
+      client.close()
+      const behind = topics.flatMap(({ partitions }) => partitions.filter(({ isrNodes }) => isrNodes.length < 3))
+      return behind.length === 0 ? undefined : `${behind.length} partitions lack replicas`
+    }, 30_000)
 
   it(`is replaced soon, and no committed offset goes back (${KILLS} kills)`, async () => {
     const admin = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
-    await admin.send(createTopics, 5, { timeoutMs: 10_000, topics: [
-      { name: TOPIC, numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }] })
+    await admin.send(createTopics, 5, {
+      timeoutMs: 10_000,
+      topics: [{ name: TOPIC, numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }]
+    })
     admin.close()
     const committer = new Committer(cluster.brokers)
     committer.start()
     const gaps: number[] = []
     for (let kill = 0; kill < KILLS; kill++) {
       const before = committer.acknowledged
-      await until(async () => committer.acknowledged > before + 20 ? undefined : 'nothing is committed', 30_000)
+      await until(async () => (committer.acknowledged > before + 20 ? undefined : 'nothing is committed'), 30_000)
       const victim = committer.coordinator
       await recovered(cluster.brokers[victim - 1]!)
       const last = committer.acknowledged
       committer.gapMs = 0
       cluster.brokers[victim - 1]!.kill('SIGKILL')
-      await until(async () => (
-        committer.acknowledged > last && committer.coordinator !== victim ? undefined : 'no commit'), GAP_MS_MAX)
+      await until(
+        async () => (committer.acknowledged > last && committer.coordinator !== victim ? undefined : 'no commit'),
+        GAP_MS_MAX
+      )
       gaps.push(committer.gapMs)
       const known = committer.acknowledged
       expect(await fetched(cluster.brokers[committer.coordinator - 1]!)).to.be.at.least(known)

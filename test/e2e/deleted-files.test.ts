@@ -36,7 +36,13 @@ describe('files deleted under running nodes', () => {
     node.expectEnd()
     damage()
     return Promise.race([
-      node.exited, new Promise((resolve) => { setTimeout(() => { resolve(undefined) }, NOTICED_MS).unref() })])
+      node.exited,
+      new Promise((resolve) => {
+        setTimeout(() => {
+          resolve(undefined)
+        }, NOTICED_MS).unref()
+      })
+    ])
   }
 
   async function count(): Promise<number> {
@@ -83,9 +89,13 @@ describe('files deleted under running nodes', () => {
     const before = readFileSync(controller.logFile, 'utf8').length
     await controller.start()
     await controller.ready()
-    await until(() => Promise.resolve(
-      readFileSync(controller.logFile, 'utf8').slice(before).includes('this controller may vote')
-        ? undefined : 'it has no vote'))
+    await until(() =>
+      Promise.resolve(
+        readFileSync(controller.logFile, 'utf8').slice(before).includes('this controller may vote')
+          ? undefined
+          : 'it has no vote'
+      )
+    )
   })
 
   it('a directory that was moved away and put back as a copy is not the one that is written to', async () => {
@@ -106,11 +116,21 @@ describe('weir up and deleted directories', () => {
   it('starts a node again whose directory is gone, with its configuration', async () => {
     const notes: string[] = []
     const cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', restart: true, onNote: (text) => { notes.push(text) } })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      restart: true,
+      onNote: (text) => {
+        notes.push(text)
+      }
+    })
     try {
       rmSync(cluster.brokers[0]!.dir, { recursive: true })
-      await until(() => Promise.resolve(
-        notes.some((note) => note.startsWith('broker 1 is ready again')) ? undefined : notes.join()), 20_000)
+      await until(
+        () =>
+          Promise.resolve(notes.some((note) => note.startsWith('broker 1 is ready again')) ? undefined : notes.join()),
+        20_000
+      )
       expect(notes[0]).to.contain('exit code 70')
     } finally {
       await cluster.close()

@@ -22,8 +22,13 @@ describe('a replica whose log fails', () => {
   })
   after(() => cluster.close())
 
-  const create = (name: string, replicas: readonly number[]) => weir.admin.createTopic({
-    name, partitions: 1, replicationFactor: replicas.length, assignment: [replicas] })
+  const create = (name: string, replicas: readonly number[]) =>
+    weir.admin.createTopic({
+      name,
+      partitions: 1,
+      replicationFactor: replicas.length,
+      assignment: [replicas]
+    })
 
   async function fill(topic: string): Promise<void> {
     const producer = weir.producer({ deliveryTimeoutMs: 20_000 })
@@ -39,12 +44,17 @@ describe('a replica whose log fails', () => {
     return found
   }
 
-  async function partition(topic: string) { return (await weir.admin.describeTopic(topic)).partitions[0]! }
+  async function partition(topic: string) {
+    return (await weir.admin.describeTopic(topic)).partitions[0]!
+  }
 
   const all = Array.from({ length: RECORDS }, (_unset, number) => String(number))
 
   for (const [code, op, file] of [
-    ['EIO', 'sync', 'log'], ['ENOSPC', 'write', 'log'], ['EMFILE', 'create', 'timeindex']] as const) {
+    ['EIO', 'sync', 'log'],
+    ['ENOSPC', 'write', 'log'],
+    ['EMFILE', 'create', 'timeindex']
+  ] as const) {
     it(`${code} at the ${op} of a ${file}: the only replica comes back, the others did not notice`, async () => {
       const neighbours = ['alone-too', 'wide', 'wide-too']
       const before = await Promise.all(neighbours.map(partition))
@@ -65,8 +75,8 @@ describe('a replica whose log fails', () => {
     await create('sick', [1])
     for (const op of ['sync', 'open', 'open'] as const) disk.failNext(op, /sick-0\/.*log$/, 'EIO')
     const written = fill('sick')
-    await until(async () => await failed() === 1 ? undefined : 'no replica counts as failed')
-    await until(async () => await failed() === 0 ? undefined : 'a replica still counts as failed')
+    await until(async () => ((await failed()) === 1 ? undefined : 'no replica counts as failed'))
+    await until(async () => ((await failed()) === 0 ? undefined : 'a replica still counts as failed'))
     await written
     expect(await values('sick')).to.deep.equal(all)
   })
@@ -78,7 +88,10 @@ describe('a replica whose log fails', () => {
     await fill('wide')
     const after = await partition('wide')
     expect(after.leader).to.not.equal(1)
-    while ((await partition('wide')).isr.length < 3) await new Promise((resolve) => { setTimeout(resolve, 20) })
+    while ((await partition('wide')).isr.length < 3)
+      await new Promise((resolve) => {
+        setTimeout(resolve, 20)
+      })
     expect(await values('wide')).to.deep.equal(all)
     expect(await partition('wide-too')).to.deep.equal(neighbour)
   })
@@ -107,8 +120,8 @@ describe('a replica whose log fails', () => {
     await fill(topic)
     const { directory, disk } = cluster.broker(1)
     await disk.remove(`${directory}/${topic}-0`)
-    await until(async () => (await partition(topic)).leader === -1 ? undefined : 'it has a leader')
-    await until(async () => await disk.exists(`${directory}/${topic}-0`) ? undefined : 'it is not there again')
+    await until(async () => ((await partition(topic)).leader === -1 ? undefined : 'it has a leader'))
+    await until(async () => ((await disk.exists(`${directory}/${topic}-0`)) ? undefined : 'it is not there again'))
     await weir.admin.electLeaders([{ topic, partition: 0 }], { unclean: true })
     await fill(topic)
     expect(await values(topic)).to.deep.equal(all)

@@ -23,7 +23,11 @@ describe('data that is not of this cluster', () => {
   beforeEach(async () => {
     directory = newDir()
     cluster = await startCluster({
-      directory, controllers: 1, brokers: 2, topics: [{ name: 'orders', partitions: 1, replicationFactor: 2 }] })
+      directory,
+      controllers: 1,
+      brokers: 2,
+      topics: [{ name: 'orders', partitions: 1, replicationFactor: 2 }]
+    })
     weir = await cluster.connect()
     await weir.producer().send({ topic: 'orders', value: 'kept' })
   })
@@ -130,13 +134,19 @@ describe('data that is not of this cluster', () => {
   })
 
   describe('in a directory of another program or role', () => {
-    const identity = () => '#\n#Sat Dec 26 12:58:35 UTC 2026\nnode.id=1\ndirectory.id=xgOTchdQQbiCiytmkN_bQA\n'
-      + `version=1\ncluster.id=${storedClusterId(directory)}\n`
+    const identity = () =>
+      '#\n#Sat Dec 26 12:58:35 UTC 2026\nnode.id=1\ndirectory.id=xgOTchdQQbiCiytmkN_bQA\n' +
+      `version=1\ncluster.id=${storedClusterId(directory)}\n`
     const layouts = {
       'a Kafka node': () => ({
-        'meta.properties': identity(), '__cluster_metadata-0/quorum-state': '{}', 'orders-0/partition.metadata': '' }),
+        'meta.properties': identity(),
+        '__cluster_metadata-0/quorum-state': '{}',
+        'orders-0/partition.metadata': ''
+      }),
       'a Kafka broker that keeps its metadata elsewhere': () => ({
-        'meta.properties': identity(), 'orders-0/partition.metadata': '' }),
+        'meta.properties': identity(),
+        'orders-0/partition.metadata': ''
+      }),
       'a Kafka node without meta.properties': () => ({ '__cluster_metadata-0/quorum-state': '{}' })
     }
     for (const [what, files] of Object.entries(layouts)) {

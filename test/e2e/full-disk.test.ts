@@ -17,8 +17,10 @@ describe('a full volume', () => {
 
   before(async () => {
     cluster = await startCluster({
-      controllers: 1, brokers: 3,
-      brokerConfig: { 'log.min.free.bytes': String(2 * MIB), 'replica.lag.time.max.ms': '1000' } })
+      controllers: 1,
+      brokers: 3,
+      brokerConfig: { 'log.min.free.bytes': String(2 * MIB), 'replica.lag.time.max.ms': '1000' }
+    })
     weir = await cluster.connect()
   })
   after(() => cluster.close())
@@ -27,9 +29,13 @@ describe('a full volume', () => {
 
   /** What is there already, and `bytes` beside it. */
   async function leave(id: number, bytes: number): Promise<void> {
-    const used = disk(id).view().reduce((sum, { size }) => sum + size, 0)
+    const used = disk(id)
+      .view()
+      .reduce((sum, { size }) => sum + size, 0)
     disk(id).setCapacity(used + bytes)
-    await new Promise((resolve) => { setTimeout(resolve, 1_100) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, 1_100)
+    })
   }
 
   async function send(topic: string, records: number, deliveryTimeoutMs: number): Promise<unknown> {
@@ -50,18 +56,28 @@ describe('a full volume', () => {
     return values.length
   }
 
-  for (const [free, what] of [[MIB, 'below the limit'], [0, 'full to the last byte']] as const) {
+  for (const [free, what] of [
+    [MIB, 'below the limit'],
+    [0, 'full to the last byte']
+  ] as const) {
     it(`${what}: records are refused with the cause; reads, trims, topics go on; writes resume`, async () => {
       const topic = `alone-${free}`
-      const create = (name: string) => weir.admin.createTopic({
-        name, partitions: 1, replicationFactor: 1, assignment: [[1]] })
+      const create = (name: string) =>
+        weir.admin.createTopic({
+          name,
+          partitions: 1,
+          replicationFactor: 1,
+          assignment: [[1]]
+        })
       await create(topic)
       await create(`old-${free}`)
       expect(await send(topic, 100, 10_000)).to.equal(undefined)
       await leave(1, free)
       const refused = await send(topic, 1, 500)
       expect(refused).to.be.instanceOf(WeirError)
-      expect((refused as Error).message).to.include('log.min.free.bytes=2097152').and.include('bytes free')
+      expect((refused as Error).message)
+        .to.include('log.min.free.bytes=2097152')
+        .and.include('bytes free')
       expect((await weir.admin.describeCluster()).brokers.map(({ full }) => full)).to.deep.equal([true, false, false])
       expect(await count(topic)).to.equal(100)
       const before = (await weir.admin.describeTopic(topic)).partitions
@@ -99,7 +115,10 @@ describe('a full volume', () => {
     const partition = async () => (await weir.admin.describeTopic(topic)).partitions[0]!
     expect((await partition()).leader).to.not.equal(3)
     disk(3).setCapacity(Infinity)
-    while ((await partition()).isr.length < 3) await new Promise((resolve) => { setTimeout(resolve, 50) })
+    while ((await partition()).isr.length < 3)
+      await new Promise((resolve) => {
+        setTimeout(resolve, 50)
+      })
     expect(await count(topic)).to.equal(2_000)
   })
 
@@ -109,8 +128,8 @@ describe('a full volume', () => {
       await broker.restart()
     }
     await cluster.ready()
-    const create = (name: string, partitions: number) => (
-      weir.admin.createTopic({ name, partitions, replicationFactor: 3 }).then(() => '', String))
+    const create = (name: string, partitions: number) =>
+      weir.admin.createTopic({ name, partitions, replicationFactor: 3 }).then(() => '', String)
     expect(await create('many', 600)).to.equal('')
     expect(await send('many', 1, 5_000)).to.equal(undefined)
   })

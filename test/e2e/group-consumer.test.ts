@@ -30,16 +30,19 @@ describe('members of a group', () => {
 
   const produce = async (from: number, to: number) => {
     const producer = weir.producer()
-    await Promise.all(Array.from({ length: to - from }, (_, index) => (
-      producer.send({ topic, partition: (from + index) % PARTITIONS, value: String(from + index) }))))
+    await Promise.all(
+      Array.from({ length: to - from }, (_, index) =>
+        producer.send({ topic, partition: (from + index) % PARTITIONS, value: String(from + index) })
+      )
+    )
     await producer.close()
   }
 
-  const member = (options: Partial<GroupConsumerOptions> = {}): GroupConsumer => (
-    weir.consumer({ topics: [topic], group: `of-${topic}`, commitIntervalMs: 100, ...options }))
+  const member = (options: Partial<GroupConsumerOptions> = {}): GroupConsumer =>
+    weir.consumer({ topics: [topic], group: `of-${topic}`, commitIntervalMs: 100, ...options })
 
-  const numbers = (records: readonly ConsumedRecord[]) => (
-    records.map(({ value }) => Number(Buffer.from(value!).toString())).sort((a, b) => a - b))
+  const numbers = (records: readonly ConsumedRecord[]) =>
+    records.map(({ value }) => Number(Buffer.from(value!).toString())).sort((a, b) => a - b)
   const span = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index)
 
   async function until(what: string, holds: () => boolean): Promise<void> {
@@ -52,7 +55,9 @@ describe('members of a group', () => {
   /** Reads until it is closed. */
   function reading(consumer: GroupConsumer): { readonly records: ConsumedRecord[]; readonly ended: Promise<void> } {
     const records: ConsumedRecord[] = []
-    const ended = (async () => { for await (const record of consumer) records.push(record) })()
+    const ended = (async () => {
+      for await (const record of consumer) records.push(record)
+    })()
     return { records, ended }
   }
 
@@ -116,7 +121,11 @@ describe('members of a group', () => {
   it('keep their partitions when the coordinator is killed, and lose no committed offset', async () => {
     await produce(0, 60)
     const revoked: number[] = []
-    const consumer = member({ onRevoked: (partitions) => { revoked.push(partitions.length) } })
+    const consumer = member({
+      onRevoked: (partitions) => {
+        revoked.push(partitions.length)
+      }
+    })
     const { ended, records } = reading(consumer)
     await until('all is read', () => records.length === 60)
     await consumer.commit()

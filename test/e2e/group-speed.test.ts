@@ -28,8 +28,11 @@ describe('speed of consumer groups', () => {
     weir = await connect({ bootstrap: cluster.brokers.map(({ grpc }) => grpc) })
     await weir.admin.createTopic({ name: TOPIC, partitions: PARTITIONS, replicationFactor: 3 })
     const producer = weir.producer()
-    await Promise.all(Array.from({ length: PARTITIONS }, (_, partition) => (
-      producer.send({ topic: TOPIC, partition, value: String(partition) }))))
+    await Promise.all(
+      Array.from({ length: PARTITIONS }, (_, partition) =>
+        producer.send({ topic: TOPIC, partition, value: String(partition) })
+      )
+    )
   })
 
   after(async () => {
@@ -50,7 +53,11 @@ describe('speed of consumer groups', () => {
 
   it('from kill -9 of a member to its partitions being read by another', async () => {
     const consumer = weir.consumer({ topics: [TOPIC], group: 'pair' })
-    const reading = (async () => { for await (const _ of consumer) { /* only who reads matters */ } })()
+    const reading = (async () => {
+      for await (const _ of consumer) {
+        /* only who reads matters */
+      }
+    })()
     await until(() => consumer.assignment.length === PARTITIONS)
     const other = member('pair')
     const ended = once(other, 'close')
@@ -75,7 +82,20 @@ describe('speed of consumer groups', () => {
   }
 
   function member(group: string): ChildProcess {
-    return spawn(process.execPath, [builtPath('src/cli/main.ts'), 'consume', TOPIC, '--group', group,
-      '--bootstrap', cluster.brokers[0]!.grpc, '--timeout', '30s'], { stdio: 'ignore', timeout: 2 * WAIT_MS })
+    return spawn(
+      process.execPath,
+      [
+        builtPath('src/cli/main.ts'),
+        'consume',
+        TOPIC,
+        '--group',
+        group,
+        '--bootstrap',
+        cluster.brokers[0]!.grpc,
+        '--timeout',
+        '30s'
+      ],
+      { stdio: 'ignore', timeout: 2 * WAIT_MS }
+    )
   }
 })

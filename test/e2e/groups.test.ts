@@ -22,8 +22,11 @@ describe('groups, for administrators', () => {
     weir = await cluster.connect()
     await weir.admin.createTopic({ name: TOPIC, partitions: PARTITIONS, replicationFactor: 3 })
     const producer = weir.producer()
-    await Promise.all(Array.from({ length: 30 }, (_, index) => (
-      producer.send({ topic: TOPIC, partition: index % PARTITIONS, value: String(index) }))))
+    await Promise.all(
+      Array.from({ length: 30 }, (_, index) =>
+        producer.send({ topic: TOPIC, partition: index % PARTITIONS, value: String(index) })
+      )
+    )
   })
 
   after(() => cluster.close())
@@ -32,17 +35,26 @@ describe('groups, for administrators', () => {
   async function commit(group: string, offsets: readonly number[], broker = 0): Promise<void> {
     const peer = grpcNetwork().dial(cluster.bootstrap[broker]!)
     try {
-      const { partitions } = await peer.call(methods.groups.commitOffsets, {
-        group, memberId: '', partitions: offsets.map((offset, partition) => (
-          { topic: TOPIC, partition, offset, metadata: '' })) }, CALL_MS)
+      const { partitions } = await peer.call(
+        methods.groups.commitOffsets,
+        {
+          group,
+          memberId: '',
+          partitions: offsets.map((offset, partition) => ({ topic: TOPIC, partition, offset, metadata: '' }))
+        },
+        CALL_MS
+      )
       expect(partitions.map(({ status }) => status?.name)).to.deep.equal(offsets.map(() => 'NONE'))
     } finally {
       peer.close()
     }
   }
 
-  const refused = (promise: Promise<unknown>): Promise<string> => (
-    promise.then(() => 'nothing', (error: unknown) => (error as WeirError).name))
+  const refused = (promise: Promise<unknown>): Promise<string> =>
+    promise.then(
+      () => 'nothing',
+      (error: unknown) => (error as WeirError).name
+    )
 
   it('stores offsets by way of any broker, and lists the groups of all', async () => {
     const groups = Array.from({ length: 9 }, (_, index) => `group-${index}`)
@@ -67,7 +79,10 @@ describe('groups, for administrators', () => {
     await commit('moved', [4, 10])
     const planned = await weir.admin.resetGroup('moved', { shift: -6 })
     const moves = planned.partitions.map(({ newOffset, oldOffset }) => [oldOffset, newOffset])
-    expect(moves).to.deep.equal([[4, 0], [10, 4]])
+    expect(moves).to.deep.equal([
+      [4, 0],
+      [10, 4]
+    ])
     const offsets = async () => (await weir.admin.describeGroup('moved')).partitions.map(({ offset }) => offset)
     expect(await offsets()).to.deep.equal([4, 10])
     await weir.admin.resetGroup('moved', { shift: -6 }, { execute: true })
@@ -75,16 +90,25 @@ describe('groups, for administrators', () => {
     await weir.admin.resetGroup('moved', 'end', { execute: true, partitions: [{ topic: TOPIC }] })
     expect(await offsets()).to.deep.equal([10, 10, 10])
     await weir.admin.resetGroup(
-      'moved', { timestamp: 0 }, { execute: true, partitions: [{ topic: TOPIC, partition: 1 }] })
+      'moved',
+      { timestamp: 0 },
+      { execute: true, partitions: [{ topic: TOPIC, partition: 1 }] }
+    )
     expect(await offsets()).to.deep.equal([10, 0, 10])
   })
 
   it('lets `weir consume --group` go on with the first record that was not printed', async () => {
     const printed: string[] = []
-    for (const more of [['--max', '7'], ['--max', '1'], ['--until', 'end']]) {
-      const { code, err, out } = await run([addConsume],
+    for (const more of [
+      ['--max', '7'],
+      ['--max', '1'],
+      ['--until', 'end']
+    ]) {
+      const { code, err, out } = await run(
+        [addConsume],
         ['consume', TOPIC, '--group', 'printed', '--print', '%v', '--timeout', '30s', ...more],
-        { io: { connect: () => cluster.connect() } })
+        { io: { connect: () => cluster.connect() } }
+      )
       expect(code, err).to.equal(0)
       printed.push(...out.trimEnd().split('\n'))
     }

@@ -7,7 +7,10 @@ import { Ledger, until } from '../support/ledger.ts'
 
 /** Handles and timers of this process, but for what every test run has. */
 function resources(): string[] {
-  return process.getActiveResourcesInfo().filter((name) => name !== 'Immediate').sort()
+  return process
+    .getActiveResourcesInfo()
+    .filter((name) => name !== 'Immediate')
+    .sort()
 }
 
 describe('a closed cluster', () => {
@@ -47,6 +50,8 @@ describe('a closed cluster', () => {
       server.once('error', reject)
       server.listen(Number(address.split(':')[1]), '127.0.0.1', resolve)
     })
-    await new Promise((resolve) => { server.close(resolve) })
+    await new Promise((resolve) => {
+      server.close(resolve)
+    })
   })
 })

@@ -27,8 +27,15 @@ describe('a hanging transaction', () => {
     await cluster.close()
   })
 
-  const abortErrors = (producerId: number) => Promise.all(PARTITIONS.map((partition) => (
-    weir.admin.abortHangingTransaction(partition, producerId).then(() => '', (error: WeirError) => error.message))))
+  const abortErrors = (producerId: number) =>
+    Promise.all(
+      PARTITIONS.map((partition) =>
+        weir.admin.abortHangingTransaction(partition, producerId).then(
+          () => '',
+          (error: WeirError) => error.message
+        )
+      )
+    )
 
   /** A marker with a high coordinator epoch makes the partitions ignore the producer's real coordinator. */
   async function fenceCoordinator(producerId: number, producerEpoch: number): Promise<void> {
@@ -36,20 +43,32 @@ describe('a hanging transaction', () => {
     const pem = readFileSync(cert!)
     for (const address of cluster.kafkaBootstrap) {
       const client = await KafkaClient.connect(address, { ca: readFileSync(ca!), cert: pem, key: pem })
-      await client.send(writeTxnMarkers, 1, { markers: [{ producerId, producerEpoch, transactionResult: false,
-        coordinatorEpoch: 2 ** 30, topics: [{ name: 't', partitionIndexes: [0, 1] }] }] })
+      await client.send(writeTxnMarkers, 1, {
+        markers: [
+          {
+            producerId,
+            producerEpoch,
+            transactionResult: false,
+            coordinatorEpoch: 2 ** 30,
+            topics: [{ name: 't', partitionIndexes: [0, 1] }]
+          }
+        ]
+      })
       client.close()
     }
   }
 
   it('can be aborted, unlike one that its coordinator knows', async () => {
     const producer = weir.producer({ transactionalId: 'id' })
-    const write = (value: string, meanwhile = () => Promise.resolve()) => producer.transaction(async (transaction) => {
-      await Promise.all(PARTITIONS.map((partition) => transaction.send({ ...partition, value })))
-      await meanwhile()
-    })
-    const untilComplete = () => until(async () => (
-      (await weir.admin.describeTransaction('id')).state === 'CompleteCommit' ? undefined : 'not complete'))
+    const write = (value: string, meanwhile = () => Promise.resolve()) =>
+      producer.transaction(async (transaction) => {
+        await Promise.all(PARTITIONS.map((partition) => transaction.send({ ...partition, value })))
+        await meanwhile()
+      })
+    const untilComplete = () =>
+      until(async () =>
+        (await weir.admin.describeTransaction('id')).state === 'CompleteCommit' ? undefined : 'not complete'
+      )
     await write('committed', async () => {
       const { producerId } = await weir.admin.describeTransaction('id')
       for (const error of await abortErrors(producerId)) expect(error).to.contain('is known to its coordinator')
@@ -65,7 +84,11 @@ describe('a hanging transaction', () => {
     expect(await abortErrors(producerId)).to.deep.equal(['', ''])
     const values: string[] = []
     for await (const { value } of weir.consumer({
-      topics: ['t'], from: 'start', until: 'end', isolation: 'read_committed' })) {
+      topics: ['t'],
+      from: 'start',
+      until: 'end',
+      isolation: 'read_committed'
+    })) {
       values.push(Buffer.from(value!).toString())
     }
     expect(values.toSorted()).to.deep.equal(['committed', 'committed', 'later', 'later'])

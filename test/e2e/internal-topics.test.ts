@@ -28,7 +28,7 @@ describe('__consumer_offsets', () => {
     const others = [2, 3].map((id) => stage.cluster.broker(id))
     for (const broker of others) {
       await broker.kill()
-      await until(async () => (await admin.decommissionBroker(broker.id)).forgotten ? undefined : 'is there')
+      await until(async () => ((await admin.decommissionBroker(broker.id)).forgotten ? undefined : 'is there'))
     }
     client = await KafkaClient.connect(stage.cluster.kafkaBootstrap[0]!)
     const { coordinators } = await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: ['g'] })
@@ -43,8 +43,14 @@ describe('__consumer_offsets', () => {
 
   it('is compacted in small segments, which a new coordinator reads soon, and is marked as internal', async () => {
     const topic = await described()
-    expect(topic).to.deep.include({ internal: true, configs: {
-      'cleanup.policy': 'compact', 'compression.type': 'producer', 'segment.bytes': '2097152' } })
+    expect(topic).to.deep.include({
+      internal: true,
+      configs: {
+        'cleanup.policy': 'compact',
+        'compression.type': 'producer',
+        'segment.bytes': '2097152'
+      }
+    })
     expect((await stage.weir.admin.listTopics()).find(({ name }) => name === OFFSETS)?.internal).to.equal(true)
     const { topics } = await client.send(metadata, 9, { topics: [{ name: OFFSETS }] })
     expect(topics[0]).to.include({ errorCode: 0, isInternal: true })
@@ -55,11 +61,16 @@ describe('__consumer_offsets', () => {
     const { topics } = await client.send(metadata, 9, { topics: [{ name: OFFSETS }] })
     const index = topics[0]!.partitions.find(({ leaderId }) => leaderId === 1)!.partitionIndex
     const produced = await client.send(produce, 9, {
-      transactionalId: null, acks: -1, timeoutMs: 5_000,
-      topicData: [{ name: OFFSETS, partitionData: [{ index, records }] }] })
+      transactionalId: null,
+      acks: -1,
+      timeoutMs: 5_000,
+      topicData: [{ name: OFFSETS, partitionData: [{ index, records }] }]
+    })
     expect(produced.responses[0]!.partitionResponses[0]!.errorCode).to.equal(ErrorCode.INVALID_TOPIC_EXCEPTION)
     const trimmed = await client.send(deleteRecords, 1, {
-      timeoutMs: 5_000, topics: [{ name: OFFSETS, partitions: [{ partitionIndex: index, offset: 0 }] }] })
+      timeoutMs: 5_000,
+      topics: [{ name: OFFSETS, partitions: [{ partitionIndex: index, offset: 0 }] }]
+    })
     expect(trimmed.topics[0]!.partitions[0]!.errorCode).to.equal(ErrorCode.INVALID_TOPIC_EXCEPTION)
     const deleted = await client.send(deleteTopics, 4, { topicNames: [OFFSETS], timeoutMs: 5_000 })
     expect(deleted.responses[0]!.errorCode).to.equal(ErrorCode.INVALID_TOPIC_EXCEPTION)
@@ -70,8 +81,10 @@ describe('__consumer_offsets', () => {
     const { admin } = stage.weir
     for (const change of [
       () => stage.weir.producer().send({ topic: OFFSETS, partition: 0, value: 'x' }),
-      () => admin.trimPartition({ topic: OFFSETS, partition: 0 }, 'end'), () => admin.deleteTopic(OFFSETS)]) {
-      expect((await failureOf(change()) as WeirError).name).to.equal('INVALID_TOPIC_EXCEPTION')
+      () => admin.trimPartition({ topic: OFFSETS, partition: 0 }, 'end'),
+      () => admin.deleteTopic(OFFSETS)
+    ]) {
+      expect(((await failureOf(change())) as WeirError).name).to.equal('INVALID_TOPIC_EXCEPTION')
     }
     for await (const record of stage.weir.consumer({ topics: [OFFSETS], from: 'start', until: 'end' })) {
       expect.fail(`nobody has written ${record.offset}`)

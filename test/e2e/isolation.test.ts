@@ -50,8 +50,9 @@ describe('isolation under load', () => {
     await Promise.all([alone, safe].map((producer) => producer.send(before)))
     for (const follower of followers) follower.isolate()
     let confirmed = false
-    const divergent = await Promise.all(['a', 'b', 'c'].map((value) => (
-      alone.send({ topic, partition: 0, key: 'alone', value }))))
+    const divergent = await Promise.all(
+      ['a', 'b', 'c'].map((value) => alone.send({ topic, partition: 0, key: 'alone', value }))
+    )
     const waiting = safe.send({ topic, partition: 0, key: 'safe', value: 'once' }).then((delivery) => {
       confirmed = true
       return delivery

@@ -25,7 +25,7 @@ const MB = 1_000_000
 const PATIENT = { controllers: 1, brokers: 2, controllerConfig: { 'broker.session.timeout.ms': '10000' } }
 
 /** Text that hardly compresses. */
-const valueOf = (bytes: number) => Buffer.from(randomBytes(bytes * 3 / 4).toString('base64'))
+const valueOf = (bytes: number) => Buffer.from(randomBytes((bytes * 3) / 4).toString('base64'))
 const digest = (value: Uint8Array | null | undefined) => createHash('md5').update(value!).digest('hex')
 
 async function create({ weir }: Stage, name: string, configs: Readonly<Record<string, string>> = {}): Promise<void> {
@@ -43,7 +43,9 @@ async function digests({ weir }: Stage, topic: string): Promise<string[]> {
 
 describe('a record of 9 MB', () => {
   const stage = useCluster({
-    ...PATIENT, brokerConfig: { 'log.cleaner.backoff.ms': '100', 'log.tail.cache.bytes': '0' } })
+    ...PATIENT,
+    brokerConfig: { 'log.cleaner.backoff.ms': '100', 'log.tail.cache.bytes': '0' }
+  })
   const value = valueOf(9 * MB)
 
   it('passes the SDK and replication, is repaired, and moves to another replica', async () => {
@@ -67,23 +69,47 @@ describe('a record of 9 MB', () => {
     const client = await KafkaClient.connect(stage.cluster.broker(1).kafkaAddress)
     const records = buildBatch([{ key: null, value, headers: [], timestamp: Date.now() }])
     const produced = await client.send(produce, 7, {
-      acks: -1, timeoutMs: TIMEOUT_MS, topicData: [{ name: 'kafka', partitionData: [{ index: 0, records }] }] })
+      acks: -1,
+      timeoutMs: TIMEOUT_MS,
+      topicData: [{ name: 'kafka', partitionData: [{ index: 0, records }] }]
+    })
     expect(produced.responses[0]!.partitionResponses[0]!.errorCode).to.equal(0)
-    const { responses } = await client.send(fetch, 11, { maxWaitMs: 0, minBytes: 0, maxBytes: MB,
-      topics: [{ topic: 'kafka', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: MB }] }] })
+    const { responses } = await client.send(fetch, 11, {
+      maxWaitMs: 0,
+      minBytes: 0,
+      maxBytes: MB,
+      topics: [{ topic: 'kafka', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: MB }] }]
+    })
     client.close()
-    expect([...recordsIn(responses[0]!.partitions[0]!.records!)].map((record) => digest(record.value)))
-      .to.deep.equal([digest(value)])
+    expect([...recordsIn(responses[0]!.partitions[0]!.records!)].map((record) => digest(record.value))).to.deep.equal([
+      digest(value)
+    ])
   })
 
   it('passes gRPC as a structured record', async () => {
     await create(stage, 'grpc')
     const peer = grpcNetwork().dial(stage.cluster.broker(1).address)
     const records = { compression: '', records: [{ value, headers: [], timestamp: 0, offset: 0 }] }
-    await peer.call(methods.data.produce, {
-      acks: -1, timeoutMs: TIMEOUT_MS, partitions: [{ topic: 'grpc', partition: 0, records }] }, TIMEOUT_MS)
-    const { partitions } = await peer.call(methods.data.fetch, { maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0,
-      partitions: [{ topic: 'grpc', partition: 0, offset: 0, maxBytes: 0 }] }, TIMEOUT_MS)
+    await peer.call(
+      methods.data.produce,
+      {
+        acks: -1,
+        timeoutMs: TIMEOUT_MS,
+        partitions: [{ topic: 'grpc', partition: 0, records }]
+      },
+      TIMEOUT_MS
+    )
+    const { partitions } = await peer.call(
+      methods.data.fetch,
+      {
+        maxWaitMs: 0,
+        minBytes: 0,
+        maxBytes: 0,
+        form: 0,
+        partitions: [{ topic: 'grpc', partition: 0, offset: 0, maxBytes: 0 }]
+      },
+      TIMEOUT_MS
+    )
     peer.close()
     expect(partitions[0]!.records.map((record) => digest(record.value))).to.deep.equal([digest(value)])
   })
@@ -93,15 +119,19 @@ describe('a record of 9 MB', () => {
     const io = { connect: () => stage.cluster.connect() }
     const produced = await run([addProduce], ['produce', 'cli'], { io, input: `${value.toString()}\n` })
     expect(produced.code, produced.err).to.equal(0)
-    const consumed = await run([addConsume],
-      ['consume', 'cli', '--from', 'start', '--until', 'end', '--print', '%v'], { io })
+    const consumed = await run([addConsume], ['consume', 'cli', '--from', 'start', '--until', 'end', '--print', '%v'], {
+      io
+    })
     expect(digest(Buffer.from(consumed.out.trimEnd()))).to.equal(digest(value))
   })
 
   it('passes recompression and compaction', async () => {
     await create(stage, 'compacted', {
-      'cleanup.policy': 'compact', 'max.compaction.lag.ms': '200', 'compression.type': 'zstd',
-      'compression.zstd.level': '6' })
+      'cleanup.policy': 'compact',
+      'max.compaction.lag.ms': '200',
+      'compression.type': 'zstd',
+      'compression.zstd.level': '6'
+    })
     const newer = valueOf(9 * MB)
     const producer = stage.weir.producer()
     for (const one of [value, newer]) await producer.send({ topic: 'compacted', key: 'k', value: one })
@@ -116,8 +146,10 @@ describe('a record of 9 MB', () => {
     await create(stage, 'unlimited', { 'max.message.bytes': '2147483647' })
     const producer = stage.weir.producer()
     for (const [topic, bytes, setting] of [
-      ['default', 9 * MB, 'max.message.bytes'], ['unlimited', 20 * MB, 'max.request.bytes']] as const) {
-      const error = await failureOf(producer.send({ topic, value: valueOf(bytes) })) as WeirError
+      ['default', 9 * MB, 'max.message.bytes'],
+      ['unlimited', 20 * MB, 'max.request.bytes']
+    ] as const) {
+      const error = (await failureOf(producer.send({ topic, value: valueOf(bytes) }))) as WeirError
       expect(error.name).to.equal('MESSAGE_TOO_LARGE')
       expect(error.message).to.contain(setting)
       await producer.send({ topic, value: 'small' })
@@ -132,8 +164,10 @@ describe('a record of 9 MB', () => {
     stage.cluster.broker(2).isolate()
     const [, error] = await Promise.all([
       producer.send({ topic: 'followed', value }),
-      failureOf(producer.send({ topic: 'followed', value: valueOf(20 * MB) }))
-        .finally(() => { stage.cluster.broker(2).heal() })])
+      failureOf(producer.send({ topic: 'followed', value: valueOf(20 * MB) })).finally(() => {
+        stage.cluster.broker(2).heal()
+      })
+    ])
     expect((error as WeirError).name).to.equal('MESSAGE_TOO_LARGE')
     expect(await digests(stage, 'followed')).to.deep.equal([digest(Buffer.from('small')), digest(value)])
   })

@@ -23,10 +23,19 @@ describe('listeners inside and outside', () => {
     ports = (await freePorts({ controllers: 0, brokers: 3 })).brokers.map(({ kafka }) => kafka)
     const [inside, outside, plain] = ports
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', data: newDir(), secure: true, logLevel: 'error', brokerConfig: {
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      data: newDir(),
+      secure: true,
+      logLevel: 'error',
+      brokerConfig: {
         'kafka.listen': `INSIDE://127.0.0.1:${inside},OUTSIDE://127.0.0.1:${outside},OLD://127.0.0.1:${plain}`,
-        'kafka.advertised': 'OUTSIDE://kafka.example:443', 'kafka.security': 'OUTSIDE:SASL_SSL,OLD:PLAINTEXT',
-        'sasl.enabled.mechanisms': 'PLAIN' } })
+        'kafka.advertised': 'OUTSIDE://kafka.example:443',
+        'kafka.security': 'OUTSIDE:SASL_SSL,OLD:PLAINTEXT',
+        'sasl.enabled.mechanisms': 'PLAIN'
+      }
+    })
     admin = await connect(readClientFile(cluster.clientFile!))
     await admin.admin.setUser('alice', PASSWORD)
   })
@@ -58,7 +67,10 @@ describe('listeners inside and outside', () => {
     const ca = readFileSync(tls!.ca!)
     const refused = async (port: number) => {
       const client = await KafkaClient.connect(`127.0.0.1:${port}`, { ca })
-      return client.send(metadata, 9, { topics: [] }).then(() => false, () => true)
+      return client.send(metadata, 9, { topics: [] }).then(
+        () => false,
+        () => true
+      )
     }
     expect(await Promise.all(ports.slice(0, 2).map(refused))).to.deep.equal([true, true])
   })

@@ -23,14 +23,17 @@ describe('figures of logs', () => {
       expect(path).to.equal(broker.directory)
       expect(usableBytes).to.be.within(1, totalBytes)
       const held = replicas.filter((replica) => [topic, other.topic].includes(replica.topic))
-      expect(held.map((replica) => `${replica.topic}-${replica.partition}`).sort())
-        .to.deep.equal([`${topic}-0`, `${topic}-1`, ...broker.id === 1 ? [`${other.topic}-0`] : []].sort())
+      expect(held.map((replica) => `${replica.topic}-${replica.partition}`).sort()).to.deep.equal(
+        [`${topic}-0`, `${topic}-1`, ...(broker.id === 1 ? [`${other.topic}-0`] : [])].sort()
+      )
       for (const { partition, sizeBytes, offsetLag } of held.filter((replica) => replica.topic === topic)) {
-        expect(sizeBytes).to.equal((await logOf(broker, topic, partition)).length).and.to.be.above(0)
+        expect(sizeBytes)
+          .to.equal((await logOf(broker, topic, partition)).length)
+          .and.to.be.above(0)
         expect(offsetLag).to.equal(0)
       }
     }
-    const error = await failureOf(stage.weir.admin.describeLogDir(9)) as WeirError
+    const error = (await failureOf(stage.weir.admin.describeLogDir(9))) as WeirError
     expect(error.name).to.equal('BROKER_ID_NOT_REGISTERED')
   })
 
@@ -41,12 +44,12 @@ describe('figures of logs', () => {
     const before = new Set((await stage.weir.admin.describeProducers(place)).map(({ producerId }) => producerId))
     const producer = stage.weir.producer({ idempotent: true })
     for (let count = 1; count <= 3; count++) await producer.send({ ...place, value: 'x', timestamp: 1_000 + count })
-    const own = async () => (
-      (await stage.weir.admin.describeProducers(place)).filter(({ producerId }) => !before.has(producerId)))
+    const own = async () =>
+      (await stage.weir.admin.describeProducers(place)).filter(({ producerId }) => !before.has(producerId))
     const [found, ...more] = await own()
     expect(more).to.deep.equal([])
     expect(found).to.deep.include({ producerEpoch: 0, lastSequence: 2, lastTimestamp: 1_003 })
     await stage.cluster.broker(await stage.cluster.leaderOf(topic, 0)).kill()
-    await until(async () => (await own())[0]?.lastSequence === 2 ? undefined : 'the new leader does not know it')
+    await until(async () => ((await own())[0]?.lastSequence === 2 ? undefined : 'the new leader does not know it'))
   })
 })

@@ -22,7 +22,12 @@ const KIB = 1024
 const MIB = 1024 * KIB
 const SASL_BYTES_MAX = 512 * KIB
 const GRPC = {
-  invalidArgument: '3', permissionDenied: '7', resourceExhausted: '8', aborted: '10', unauthenticated: '16' }
+  invalidArgument: '3',
+  permissionDenied: '7',
+  resourceExhausted: '8',
+  aborted: '10',
+  unauthenticated: '16'
+}
 const HEALTH = '/grpc.health.v1.Health'
 const REFLECTION = '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo'
 const AUTHORIZATION = `Basic ${Buffer.from('a:p').toString('base64')}`
@@ -41,18 +46,25 @@ describe('limits before authentication', () => {
     await weir.admin.setUser('a', 'p')
     await weir.admin.createTopic({ name: 't', partitions: 1, replicationFactor: 1 })
   })
-  afterEach(() => { for (const cleanUp of cleanUps.splice(0)) cleanUp() })
+  afterEach(() => {
+    for (const cleanUp of cleanUps.splice(0)) cleanUp()
+  })
   after(() => cluster.close())
 
   describe('on the Kafka port', () => {
     async function handshake(version: number): Promise<KafkaClient> {
       const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!, { ca })
-      cleanUps.push(() => { client.close() })
+      cleanUps.push(() => {
+        client.close()
+      })
       await client.send(saslHandshake, version, { mechanism: 'PLAIN' })
       return client
     }
-    const authenticate = (client: KafkaClient, authBytes: Buffer) => client.send(saslAuthenticate, 1, { authBytes })
-      .then(({ errorCode }) => errorCode, () => 'closed')
+    const authenticate = (client: KafkaClient, authBytes: Buffer) =>
+      client.send(saslAuthenticate, 1, { authBytes }).then(
+        ({ errorCode }) => errorCode,
+        () => 'closed'
+      )
 
     it('reads a SASL message of up to 512 KiB, and closes the connection at a larger one', async () => {
       expect(await authenticate(await handshake(1), Buffer.alloc(SASL_BYTES_MAX - 100))).to.equal(58)
@@ -71,7 +83,8 @@ describe('limits before authentication', () => {
       const topics = Array.from({ length: 3_000 }, (_, index) => ({ name: String(index).padEnd(240, 'x') }))
       const [code, response] = await Promise.all([
         authenticate(client, Buffer.from('\0a\0p')),
-        client.send(metadata, 4, { topics, allowAutoTopicCreation: false })])
+        client.send(metadata, 4, { topics, allowAutoTopicCreation: false })
+      ])
       expect([code, response.topics.length]).to.deep.equal([0, 3_000])
       await client.send(saslHandshake, 1, { mechanism: 'PLAIN' })
       expect(await authenticate(client, Buffer.alloc(SASL_BYTES_MAX))).to.equal('closed')
@@ -80,18 +93,34 @@ describe('limits before authentication', () => {
 
   describe('on the gRPC port', () => {
     function dial(address = cluster.bootstrap[0]!): ClientHttp2Session {
-      const session = connectHttp2(`https://${address}`, { ca }).on('error', () => { /* 'close' follows */ })
-      cleanUps.push(() => { session.destroy() })
+      const session = connectHttp2(`https://${address}`, { ca }).on('error', () => {
+        /* 'close' follows */
+      })
+      cleanUps.push(() => {
+        session.destroy()
+      })
       return session
     }
 
     /** Sends `bytes` without ending the request. Resolves with the status. */
     function call(session: ClientHttp2Session, path: string, bytes: Buffer, authorization?: string) {
       const request = session.request({
-        ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers', authorization })
-      request.on('error', () => { /* the test has its result by then */ }).resume().write(bytes)
+        ':method': 'POST',
+        ':path': path,
+        'content-type': 'application/grpc',
+        te: 'trailers',
+        authorization
+      })
+      request
+        .on('error', () => {
+          /* the test has its result by then */
+        })
+        .resume()
+        .write(bytes)
       const status = new Promise<unknown>((resolve) => {
-        const take = (headers: IncomingHttpHeaders) => { if ('grpc-status' in headers) resolve(headers['grpc-status']) }
+        const take = (headers: IncomingHttpHeaders) => {
+          if ('grpc-status' in headers) resolve(headers['grpc-status'])
+        }
         request.on('response', take).on('trailers', take)
       })
       return { request, status }
@@ -111,8 +140,9 @@ describe('limits before authentication', () => {
 
     it('rejects a caller without waiting for its request', async function () {
       this.timeout(8_000)
-      expect(await call(dial(), methods.data.produce.path, frameHead(0, 15 * MIB)).status)
-        .to.equal(GRPC.unauthenticated)
+      expect(await call(dial(), methods.data.produce.path, frameHead(0, 15 * MIB)).status).to.equal(
+        GRPC.unauthenticated
+      )
     })
 
     it('accepts only small messages for the health and reflection services', async function () {
@@ -144,11 +174,11 @@ describe('limits before authentication', () => {
         request.end()
         return status
       }
-      await until(async () => (await complete() === '0' ? undefined : 'the user is unknown'))
+      await until(async () => ((await complete()) === '0' ? undefined : 'the user is unknown'))
       const slow = send(frameHead(0, 0))
       await complete()
       await weir.admin.removeUser('b')
-      await until(async () => (await complete() === GRPC.unauthenticated ? undefined : 'the user is still known'))
+      await until(async () => ((await complete()) === GRPC.unauthenticated ? undefined : 'the user is still known'))
       slow.request.end()
       expect(await slow.status).to.equal(GRPC.unauthenticated)
     })
@@ -163,10 +193,19 @@ describe('limits before authentication', () => {
       const streaming = dial()
       call(streaming, methods.data.produceStream.path, Buffer.alloc(0), AUTHORIZATION)
       expect(await getMetadata()).to.equal('0')
-      const direct = connectTls({ ...parseAddress(cluster.bootstrap[0]!)!, ca }).on('error', () => { /* reset */ })
-      cleanUps.push(() => { direct.destroy() })
+      const direct = connectTls({ ...parseAddress(cluster.bootstrap[0]!)!, ca }).on('error', () => {
+        /* reset */
+      })
+      cleanUps.push(() => {
+        direct.destroy()
+      })
       direct.resume().write(frameHead(frameKind.open, 100))
-      const closed = [dial(), direct].map((one) => new Promise((resolve) => { one.once('close', resolve) }))
+      const closed = [dial(), direct].map(
+        (one) =>
+          new Promise((resolve) => {
+            one.once('close', resolve)
+          })
+      )
       await withTimeout(systemTimers(), Promise.all(closed), 25_000, () => new Error('a connection is still open'))
       expect(await getMetadata()).to.equal('0')
       expect(streaming.destroyed).to.equal(false)

@@ -32,7 +32,10 @@ describe('min.insync.replicas=2', () => {
     await isrIs(topic, 1)
     const [before] = await stage.weir.admin.offsets(topic, 'end')
     const impatient = new Ledger(stage.weir, {
-      topic, partitions: 1, producer: { deliveryTimeoutMs: 400, retryBackoffMs: 50 } }).start()
+      topic,
+      partitions: 1,
+      producer: { deliveryTimeoutMs: 400, retryBackoffMs: 50 }
+    }).start()
     await pause(300)
     await impatient.stop()
     expect(impatient.ackedCount).to.equal(0)
@@ -61,7 +64,9 @@ describe('min.insync.replicas=2', () => {
     await producer.send({ topic, partition: 0, key: 'p0k0', value: 'warm' })
     for (const follower of followers) follower.isolate()
     let answered = false
-    const sent = producer.send({ topic, partition: 0, key: 'late', value: 'x' }).finally(() => { answered = true })
+    const sent = producer.send({ topic, partition: 0, key: 'late', value: 'x' }).finally(() => {
+      answered = true
+    })
     await until(async () => {
       const { topics } = await peer.call(methods.data.getMetadata, { topics: [topic] }, 1_000)
       return topics[0]!.partitions[0]!.isr.length === 1 ? undefined : 'the ISR has not shrunk'

@@ -9,7 +9,9 @@ import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 /** Waits until the partition is on these brokers, and on no other disk. */
 async function arrived(stage: Stage, topic: string, replicas: readonly number[]): Promise<void> {
   await until(async () => {
-    const { partitions: [partition] } = await stage.weir.admin.describeTopic(topic)
+    const {
+      partitions: [partition]
+    } = await stage.weir.admin.describeTopic(topic)
     return partition!.replicas.join() === replicas.join() ? undefined : `it is on ${partition!.replicas.join()}`
   })
   await until(async () => {
@@ -82,7 +84,7 @@ describe('moving partitions', () => {
     })
     await allInSync(stage.weir, topic)
     await stage.cluster.broker(2).stop()
-    await until(async () => (await admin.decommissionBroker(2)).forgotten ? undefined : 'it counts as running')
+    await until(async () => ((await admin.decommissionBroker(2)).forgotten ? undefined : 'it counts as running'))
     expect((await admin.describeCluster()).brokers.map(({ id }) => id)).to.deep.equal([1, 3, 4])
     await stage.cluster.broker(2).start()
     await ledger.progress(20)

@@ -22,11 +22,16 @@ import { scratch } from '../support/scratch.ts'
 const STRANGER = 'stranger'
 /** Errors that say "not you". */
 const REFUSALS: ReadonlySet<unknown> = new Set([
-  ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.GROUP_AUTHORIZATION_FAILED, ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, ErrorCode.SASL_AUTHENTICATION_FAILED])
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+  ErrorCode.SASL_AUTHENTICATION_FAILED
+])
 
-const rows = (Object.entries(ACTIONS) as [ActionName, Action][]).flatMap(([name, action]) => (
-  action.requests.map((request) => ({ name, request, ...action }))))
+const rows = (Object.entries(ACTIONS) as [ActionName, Action][]).flatMap(([name, action]) =>
+  action.requests.map((request) => ({ name, request, ...action }))
+)
 
 describe('permissions', () => {
   const newDir = scratch('permissions')
@@ -37,8 +42,15 @@ describe('permissions', () => {
 
   before(async () => {
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', data: newDir(), secure: true, logLevel: 'error',
-      brokerConfig: SETTINGS, controllerConfig: SETTINGS })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      data: newDir(),
+      secure: true,
+      logLevel: 'error',
+      brokerConfig: SETTINGS,
+      controllerConfig: SETTINGS
+    })
     const file = readClientFile(cluster.clientFile!)
     ca = file.tls!.ca!
     callers = new Callers(cluster)
@@ -48,8 +60,12 @@ describe('permissions', () => {
     await useTransactionalId('covert', readFileSync(file.tls!.cert!))
     // Somebody for each action, who may do that and nothing else.
     await Promise.all([STRANGER, ...Object.keys(ACTIONS)].map((name) => admin.admin.setUser(name, PASSWORD)))
-    await admin.admin.addAcls(Object.entries(ACTIONS).flatMap(([name, action]: [string, Action]) => [
-      ruleFor(name, action), ...(action.also ?? []).map((more) => ruleFor(name, ACTIONS[more]))]))
+    await admin.admin.addAcls(
+      Object.entries(ACTIONS).flatMap(([name, action]: [string, Action]) => [
+        ruleFor(name, action),
+        ...(action.also ?? []).map((more) => ruleFor(name, ACTIONS[more]))
+      ])
+    )
   })
   after(async () => {
     await admin.close()
@@ -59,7 +75,10 @@ describe('permissions', () => {
   /** Makes it known, so that lists can show it. */
   async function useTransactionalId(id: string, certificate: Buffer): Promise<void> {
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!, {
-      ca: readFileSync(ca), cert: certificate, key: certificate })
+      ca: readFileSync(ca),
+      cert: certificate,
+      key: certificate
+    })
     await client.send(findCoordinator, 4, { keyType: 1, coordinatorKeys: [id] })
     await until(async () => {
       const { errorCode } = await client.send(initProducerId, 4, { transactionalId: id, transactionTimeoutMs: 10_000 })
@@ -70,10 +89,17 @@ describe('permissions', () => {
 
   function ruleFor(user: string, { operation, resource }: Action): NewAcl {
     const names: Readonly<Record<string, string>> = {
-      TOPIC: 'secret', GROUP: 'hidden', TRANSACTIONAL_ID: 'covert' }
+      TOPIC: 'secret',
+      GROUP: 'hidden',
+      TRANSACTIONAL_ID: 'covert'
+    }
     return {
-      principal: `User:${user}`, operation, resourceType: resource, resourceName: names[resource] ?? 'kafka-cluster',
-      patternType: resource in names ? 'PREFIXED' : 'LITERAL' }
+      principal: `User:${user}`,
+      operation,
+      resourceType: resource,
+      resourceName: names[resource] ?? 'kafka-cluster',
+      patternType: resource in names ? 'PREFIXED' : 'LITERAL'
+    }
   }
 
   it('are written down for each Kafka API and each gRPC method, once for each kind of resource', () => {
@@ -81,8 +107,9 @@ describe('permissions', () => {
     const kafka = APIS.map(({ name }) => name)
     expect(kafka.filter((name) => !listed.includes(name) && !FREE_REQUESTS.includes(name))).to.deep.equal([])
     expect([...METHODS.keys()].filter((name) => !listed.includes(name))).to.deep.equal([])
-    expect([...listed, ...FREE_REQUESTS].filter((name) => !kafka.includes(name) && !METHODS.has(name)))
-      .to.deep.equal([])
+    expect([...listed, ...FREE_REQUESTS].filter((name) => !kafka.includes(name) && !METHODS.has(name))).to.deep.equal(
+      []
+    )
     for (const name of METHODS.keys()) expect(actionsOf(`/weir.v1.${name}`), name).to.have.length.within(1, 2)
   })
 
@@ -94,7 +121,10 @@ describe('permissions', () => {
       expect(sample, 'there is an example').to.not.equal(undefined)
       const ask = async (user?: string) => outcomeOf(await callers.send(user, request, sample!), sample!)
       expect({ anonymous: await ask(), stranger: await ask(STRANGER), allowed: await ask(name) }).to.deep.equal({
-        anonymous: 'refused', stranger: 'refused', allowed: isForNodes ? 'refused' : 'served' })
+        anonymous: 'refused',
+        stranger: 'refused',
+        allowed: isForNodes ? 'refused' : 'served'
+      })
     })
   }
 })
@@ -102,7 +132,8 @@ describe('permissions', () => {
 function outcomeOf(answer: unknown, { isList }: Sample): string {
   if (answer instanceof WeirError) return REFUSALS.has(answer.code) ? 'refused' : 'served'
   if (answer instanceof Error) {
-    return /connection is closed|may not|wants a certificate|certificate of the caller/.test(answer.message) ? 'refused'
+    return /connection is closed|may not|wants a certificate|certificate of the caller/.test(answer.message)
+      ? 'refused'
       : answer.message
   }
   if (isList === true) return /secret|hidden|covert/.test(JSON.stringify(answer)) ? 'served' : 'refused'

@@ -11,8 +11,10 @@ describe('power loss', () => {
 
   it('of every broker: everything acknowledged is there', async () => {
     const configs = { 'segment.bytes': '20000', 'max.message.bytes': '16000' }
-    const { topic, ledger } = await stage.begin({ partitions: 3, configs },
-      { perSecond: 3_000, producer: { batchBytes: 8_000 } })
+    const { topic, ledger } = await stage.begin(
+      { partitions: 3, configs },
+      { perSecond: 3_000, producer: { batchBytes: 8_000 } }
+    )
     for (let round = 0; round < 2; round++) {
       await ledger.progress(100)
       await Promise.all(stage.cluster.brokers.map((broker) => broker.powerLoss()))

@@ -16,16 +16,30 @@ import { builtPath } from '../support/paths.ts'
 
 describe('a cluster of processes @slow', () => {
   let cluster: LocalCluster
-  before(async () => { cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free' }) })
+  before(async () => {
+    cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free' })
+  })
   after(() => cluster.close())
 
   it('stays writable during the rolling restart of docs/operations.md', async () => {
     const script = codeBlocks(read('docs/operations.md'), 'sh').find((block) => block.includes('systemctl restart'))!
-    const steps = script.trim().split('\n').map((line) => line.replace(/#.*/, '').replace(/&&\s*$/, '').trim())
+    const steps = script
+      .trim()
+      .split('\n')
+      .map((line) =>
+        line
+          .replace(/#.*/, '')
+          .replace(/&&\s*$/, '')
+          .trim()
+      )
     expect(steps.join('\n')).to.match(/--check\nsystemctl restart .*\n.*--wait/)
     const weir = await connect({ bootstrap: cluster.bootstrap })
     await weir.admin.createTopic({
-      name: 't', partitions: 3, replicationFactor: 3, configs: { 'min.insync.replicas': '2' } })
+      name: 't',
+      partitions: 3,
+      replicationFactor: 3,
+      configs: { 'min.insync.replicas': '2' }
+    })
     const ledger = new Ledger(weir, { topic: 't', partitions: 3 }).start()
     try {
       await ledger.progress()
@@ -70,8 +84,7 @@ describe('a cluster of processes @slow', () => {
 
 /** Rejects unless the exit code is 0. */
 function runWeir(args: readonly string[], bootstrap: readonly string[]): Promise<unknown> {
-  return promisify(execFile)(
-    process.execPath, [builtPath('src/cli/main.js'), ...args, '--bootstrap', bootstrap.join()])
+  return promisify(execFile)(process.execPath, [builtPath('src/cli/main.js'), ...args, '--bootstrap', bootstrap.join()])
 }
 
 /** As systemd does, this does not wait until the new process is ready. */
@@ -107,10 +120,14 @@ function grpcStatus({ grpc }: LocalNode, name: string): Promise<string> {
 
 function untilProbes(node: LocalNode, expected: Readonly<Record<string, unknown>>): Promise<void> {
   const check = async () => {
-    const { detail } = await (await fetch(`http://${node.http}/status`)).json() as { detail: { state?: string } }
+    const { detail } = (await (await fetch(`http://${node.http}/status`)).json()) as { detail: { state?: string } }
     const probes = {
-      live: await httpStatus(node, '/live'), ready: await httpStatus(node, '/health'), state: detail.state,
-      grpcLive: await grpcStatus(node, 'liveness'), grpcReady: await grpcStatus(node, '') }
+      live: await httpStatus(node, '/live'),
+      ready: await httpStatus(node, '/health'),
+      state: detail.state,
+      grpcLive: await grpcStatus(node, 'liveness'),
+      grpcReady: await grpcStatus(node, '')
+    }
     expect(probes, `${node.name}: ${JSON.stringify(probes)}`).to.include(expected)
   }
   return until(() => check().then(() => undefined, String))

@@ -26,9 +26,16 @@ describe('weir quorum recover', () => {
 
   function recover(args: readonly string[], dir = cluster.controller(3).directory, world = {}) {
     const file = join(newDir(), 'controller.json')
-    writeFileSync(file, JSON.stringify({
-      'node.id': 3, 'cluster.id': storedClusterId(directory), 'data.dir': dir, 'listen': cluster.controller(3).address,
-      'controllers': cluster.controllers.map(({ id, address }) => `${id}@${address}`).join() }))
+    writeFileSync(
+      file,
+      JSON.stringify({
+        'node.id': 3,
+        'cluster.id': storedClusterId(directory),
+        'data.dir': dir,
+        listen: cluster.controller(3).address,
+        controllers: cluster.controllers.map(({ id, address }) => `${id}@${address}`).join()
+      })
+    )
     return run([addQuorum], ['quorum', 'recover', '--config', file, ...args], world)
   }
 
@@ -38,18 +45,25 @@ describe('weir quorum recover', () => {
     await Promise.all([0, 1, 2].map((partition) => producer.send({ topic: 'kept', partition, value })))
   }
 
-  const died = (nodes: Cluster['brokers'], why: string) => until(async () => (
-    nodes.find(({ detail }) => !detail.includes(why))?.detail))
-  const caughtUp = () => until(async () => {
-    const { commitIndex, voters } = await weir.admin.describeQuorum()
-    return voters.every(({ matchIndex }) => matchIndex >= commitIndex) ? undefined : JSON.stringify(voters)
-  })
+  const died = (nodes: Cluster['brokers'], why: string) =>
+    until(async () => nodes.find(({ detail }) => !detail.includes(why))?.detail)
+  const caughtUp = () =>
+    until(async () => {
+      const { commitIndex, voters } = await weir.admin.describeQuorum()
+      return voters.every(({ matchIndex }) => matchIndex >= commitIndex) ? undefined : JSON.stringify(voters)
+    })
   const partitions = async () => (await weir.admin.describeTopic('kept')).partitions
 
   it('refuses the directory of a running controller, and one without data', async () => {
-    expect(await recover(['--yes'])).to.include({ code: 1 }).and.have.property('err').contain('is in use')
+    expect(await recover(['--yes']))
+      .to.include({ code: 1 })
+      .and.have.property('err')
+      .contain('is in use')
     const none = join(directory, 'none')
-    expect(await recover(['--yes'], none)).to.include({ code: 1 }).and.have.property('err').contain('no metadata')
+    expect(await recover(['--yes'], none))
+      .to.include({ code: 1 })
+      .and.have.property('err')
+      .contain('no metadata')
     expect(existsSync(none)).to.equal(false)
   })
 

@@ -20,7 +20,10 @@ describe('quotas of a cluster', () => {
 
   before(async () => {
     cluster = await startCluster({
-      controllers: 1, brokers: 1, topics: [{ name: TOPIC, partitions: 1, replicationFactor: 1 }] })
+      controllers: 1,
+      brokers: 1,
+      topics: [{ name: TOPIC, partitions: 1, replicationFactor: 1 }]
+    })
     weir = await connect({ bootstrap: cluster.bootstrap })
     client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
   })
@@ -31,17 +34,34 @@ describe('quotas of a cluster', () => {
   })
 
   const records = () => buildBatch([{ key: null, value: VALUE, headers: [], timestamp: Date.now() }], {})
-  const produceOnce = async () => (await client.send(produce, 9, {
-    transactionalId: null, acks: -1, timeoutMs: 5_000,
-    topicData: [{ name: TOPIC, partitionData: [{ index: 0, records: records() }] }] })).throttleTimeMs
-  const fetchOnce = async () => (await client.send(fetch, 12, {
-    maxWaitMs: 0, minBytes: 0, maxBytes: 1e6, sessionEpoch: -1, forgottenTopicsData: [], rackId: '',
-    topics: [{ topic: TOPIC, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1e6 }] }]
-  })).throttleTimeMs
+  const produceOnce = async () =>
+    (
+      await client.send(produce, 9, {
+        transactionalId: null,
+        acks: -1,
+        timeoutMs: 5_000,
+        topicData: [{ name: TOPIC, partitionData: [{ index: 0, records: records() }] }]
+      })
+    ).throttleTimeMs
+  const fetchOnce = async () =>
+    (
+      await client.send(fetch, 12, {
+        maxWaitMs: 0,
+        minBytes: 0,
+        maxBytes: 1e6,
+        sessionEpoch: -1,
+        forgottenTopicsData: [],
+        rackId: '',
+        topics: [{ topic: TOPIC, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1e6 }] }]
+      })
+    ).throttleTimeMs
 
   /** Brokers learn of it a moment after the controller. */
   async function until(throttled: boolean, ask: () => Promise<number>): Promise<void> {
-    while (await ask() > 0 !== throttled) await new Promise((resolve) => { setTimeout(resolve, 5) })
+    while ((await ask()) > 0 !== throttled)
+      await new Promise((resolve) => {
+        setTimeout(resolve, 5)
+      })
   }
 
   it('delay Kafka clients that write or read more than their client id may', async () => {
@@ -91,7 +111,9 @@ describe('quotas of a cluster', () => {
     await weir.admin.setQuota({ clientId: 'test' }, { controller_mutation_rate: 0.01 })
     for (const name of ['first', 'second']) {
       const { topics } = await client.send(createTopics, 7, {
-        topics: [{ name, numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }], timeoutMs: 5_000 })
+        topics: [{ name, numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }],
+        timeoutMs: 5_000
+      })
       expect(topics[0]!.errorCode).to.equal(ErrorCode.NONE)
     }
     await weir.admin.setQuota({ clientId: 'test' }, { controller_mutation_rate: null })
@@ -101,8 +123,10 @@ describe('quotas of a cluster', () => {
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { controller_mutation_rate: 5 })
     const create = async (name: string) => {
       const { throttleTimeMs, topics } = await client.send(createTopics, 7, {
-        topics: [{ name, numPartitions: 10, replicationFactor: 1, assignments: [], configs: [] }], timeoutMs: 5_000,
-        validateOnly: false })
+        topics: [{ name, numPartitions: 10, replicationFactor: 1, assignments: [], configs: [] }],
+        timeoutMs: 5_000,
+        validateOnly: false
+      })
       return [topics[0]!.errorCode, throttleTimeMs > 0]
     }
     expect(await create('many')).to.deep.equal([0, false])
@@ -113,7 +137,10 @@ describe('quotas of a cluster', () => {
 describe('quotas of a new cluster', () => {
   it('never throttle replication', async () => {
     await using cluster = await startCluster({
-      controllers: 1, brokers: 2, topics: [{ name: TOPIC, partitions: 1, replicationFactor: 2 }] })
+      controllers: 1,
+      brokers: 2,
+      topics: [{ name: TOPIC, partitions: 1, replicationFactor: 2 }]
+    })
     const weir = await cluster.connect()
     await weir.admin.setQuota({ user: null }, { consumer_byte_rate: 1 })
     // Creating a topic waits until the brokers have all metadata, the quota included.
@@ -126,14 +153,19 @@ describe('quotas of a new cluster', () => {
   for (const change of ['deleted', 'added']) {
     it(`count each partition that is ${change}`, async () => {
       await using cluster = await startCluster({
-        controllers: 1, brokers: 1, topics: [{ name: TOPIC, partitions: 100, replicationFactor: 1 }] })
+        controllers: 1,
+        brokers: 1,
+        topics: [{ name: TOPIC, partitions: 100, replicationFactor: 1 }]
+      })
       const { admin } = await cluster.connect()
       await admin.setQuota({ user: null }, { controller_mutation_rate: 1.5 })
       await (change === 'deleted' ? admin.deleteTopic(TOPIC) : admin.addPartitions(TOPIC, 200))
       const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
       const { topics } = await client.send(createTopics, 7, {
         topics: [{ name: 'next', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
-        timeoutMs: 5_000, validateOnly: false })
+        timeoutMs: 5_000,
+        validateOnly: false
+      })
       client.close()
       expect(topics[0]!.errorCode).to.equal(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     })

@@ -15,7 +15,9 @@ describe('reading and weaker acknowledgements', () => {
   const stage = useCluster()
   const network = grpcNetwork()
   const peers: Peer[] = []
-  after(() => { for (const peer of peers) peer.close() })
+  after(() => {
+    for (const peer of peers) peer.close()
+  })
 
   it('a consumer follows through failovers: no gap, nothing twice', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
@@ -38,8 +40,13 @@ describe('reading and weaker acknowledgements', () => {
     }
     await ledger.stop()
     const ends = (await stage.weir.admin.offsets(topic, 'end')).map(({ offset }) => offset)
-    await until(() => Promise.resolve(next.every((offset, partition) => offset >= ends[partition]!) ? undefined
-      : `read up to ${next.join(', ')} of ${ends.join(', ')}`))
+    await until(() =>
+      Promise.resolve(
+        next.every((offset, partition) => offset >= ends[partition]!)
+          ? undefined
+          : `read up to ${next.join(', ')} of ${ends.join(', ')}`
+      )
+    )
     await consumer.close()
     await reading
     expect(wrong).to.deep.equal([])
@@ -100,11 +107,23 @@ describe('reading and weaker acknowledgements', () => {
     const producer = stage.weir.producer({ lingerMs: 50 })
     await Promise.all(['a', 'b', 'c', 'd', 'e'].map((value) => producer.send({ topic, partition: 0, value })))
     const leader = await leaderPeer(topic)
-    const { partitions: [answer] } = await leader.call(methods.data.fetch, {
-      maxWaitMs: 0, minBytes: 1, maxBytes: 0, form: 0,
-      partitions: [{ topic, partition: 0, offset: 3, maxBytes: 0 }] }, 2_000)
-    expect(answer!.records.map(({ offset, value }) => `${offset}=${Buffer.from(value!).toString()}`))
-      .to.deep.equal(['3=d', '4=e'])
+    const {
+      partitions: [answer]
+    } = await leader.call(
+      methods.data.fetch,
+      {
+        maxWaitMs: 0,
+        minBytes: 1,
+        maxBytes: 0,
+        form: 0,
+        partitions: [{ topic, partition: 0, offset: 3, maxBytes: 0 }]
+      },
+      2_000
+    )
+    expect(answer!.records.map(({ offset, value }) => `${offset}=${Buffer.from(value!).toString()}`)).to.deep.equal([
+      '3=d',
+      '4=e'
+    ])
     const consumer = stage.weir.consumer({ partitions: [{ topic, partition: 0, from: 2 }], until: 'end' })
     const offsets: number[] = []
     for await (const { offset } of consumer) offsets.push(offset)
@@ -118,11 +137,23 @@ describe('reading and weaker acknowledgements', () => {
     const leader = await leaderPeer(topic)
     for (const form of [0, 1] as const) {
       // A wait that nobody would sit out.
-      const { partitions: [answer] } = await leader.call(methods.data.fetch, {
-        maxWaitMs: 60_000, minBytes: 1024 * 1024, maxBytes: 0, form,
-        partitions: [{ topic, partition: 0, offset: 0, maxBytes: 0 }] }, 10_000)
-      const offsets = form === 0 ? answer!.records.map(({ offset }) => offset)
-        : [...recordsIn(answer!.batches)].map(({ offset }) => offset)
+      const {
+        partitions: [answer]
+      } = await leader.call(
+        methods.data.fetch,
+        {
+          maxWaitMs: 60_000,
+          minBytes: 1024 * 1024,
+          maxBytes: 0,
+          form,
+          partitions: [{ topic, partition: 0, offset: 0, maxBytes: 0 }]
+        },
+        10_000
+      )
+      const offsets =
+        form === 0
+          ? answer!.records.map(({ offset }) => offset)
+          : [...recordsIn(answer!.batches)].map(({ offset }) => offset)
       expect([answer!.nextOffset, offsets]).to.deep.equal([20, Array.from({ length: 20 }, (_, offset) => offset)])
     }
   })
@@ -132,22 +163,43 @@ describe('reading and weaker acknowledgements', () => {
     const leader = await leaderPeer(topic)
     let answered = false
     // The call fails before the wait would end.
-    const poll = leader.call(methods.data.fetch, {
-      maxWaitMs: 30_000, minBytes: 1, maxBytes: 0, form: 0,
-      partitions: [{ topic, partition: 0, offset: 0, maxBytes: 0 }] }, 25_000).finally(() => { answered = true })
+    const poll = leader
+      .call(
+        methods.data.fetch,
+        {
+          maxWaitMs: 30_000,
+          minBytes: 1,
+          maxBytes: 0,
+          form: 0,
+          partitions: [{ topic, partition: 0, offset: 0, maxBytes: 0 }]
+        },
+        25_000
+      )
+      .finally(() => {
+        answered = true
+      })
     await pause(50)
     expect(answered).to.equal(false)
     await stage.weir.producer().send({ topic, partition: 0, value: 'wake up' })
-    expect((await poll).partitions[0]!.records.map(({ value }) => Buffer.from(value!).toString()))
-      .to.deep.equal(['wake up'])
+    expect((await poll).partitions[0]!.records.map(({ value }) => Buffer.from(value!).toString())).to.deep.equal([
+      'wake up'
+    ])
   })
 
   it('a long poll at a leader that is deposed is told who leads', async () => {
     const topic = await quiet('deposed')
     const leader = await stage.cluster.leaderOf(topic, 0)
-    const poll = (await leaderPeer(topic)).call(methods.data.fetch, {
-      maxWaitMs: 20_000, minBytes: 1, maxBytes: 0, form: 0,
-      partitions: [{ topic, partition: 0, offset: 0, maxBytes: 0 }] }, 25_000)
+    const poll = (await leaderPeer(topic)).call(
+      methods.data.fetch,
+      {
+        maxWaitMs: 20_000,
+        minBytes: 1,
+        maxBytes: 0,
+        form: 0,
+        partitions: [{ topic, partition: 0, offset: 0, maxBytes: 0 }]
+      },
+      25_000
+    )
     await pause(20)
     await stage.weir.admin.drainBroker(leader)
     const { status } = (await poll).partitions[0]!

@@ -31,19 +31,34 @@ describe('re-authentication', () => {
   before(async () => {
     provider = await identityProvider()
     const settings = {
-      'sasl.enabled.mechanisms': 'SCRAM-SHA-256,OAUTHBEARER', 'sasl.oauthbearer.expected.issuer': ISSUER,
+      'sasl.enabled.mechanisms': 'SCRAM-SHA-256,OAUTHBEARER',
+      'sasl.oauthbearer.expected.issuer': ISSUER,
       'sasl.oauthbearer.expected.audience': AUDIENCE,
-      'sasl.oauthbearer.jwks.endpoint.url': provider.publish(join(newDir(), 'keys.json')) }
+      'sasl.oauthbearer.jwks.endpoint.url': provider.publish(join(newDir(), 'keys.json'))
+    }
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', data: newDir(), secure: true, logLevel: 'error',
-      controllerConfig: settings, brokerConfig: { ...settings, 'group.connection.loss.grace.ms': '1' } })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      data: newDir(),
+      secure: true,
+      logLevel: 'error',
+      controllerConfig: settings,
+      brokerConfig: { ...settings, 'group.connection.loss.grace.ms': '1' }
+    })
     const file = readClientFile(cluster.clientFile!)
     ca = file.tls!.ca!
     weir = await connect(file)
     await weir.admin.createTopic({ name: TOPIC, partitions: 1, replicationFactor: 1 })
     await weir.admin.setUser('alice', PASSWORD)
-    await weir.admin.addAcls(['TOPIC', 'GROUP'].map((resourceType) => (
-      { principal: 'User:alice', operation: 'READ', resourceType, resourceName: '*' })))
+    await weir.admin.addAcls(
+      ['TOPIC', 'GROUP'].map((resourceType) => ({
+        principal: 'User:alice',
+        operation: 'READ',
+        resourceType,
+        resourceName: '*'
+      }))
+    )
   })
   after(async () => {
     await weir.close()
@@ -56,13 +71,19 @@ describe('re-authentication', () => {
     return (await client.send(saslAuthenticate, 1, { authBytes })).errorCode
   }
 
-  const outcomeOfRequest = (client: KafkaClient) => (
-    client.send(metadata, 1, { topics: [] }).then(() => 'served', () => 'closed'))
+  const outcomeOfRequest = (client: KafkaClient) =>
+    client.send(metadata, 1, { topics: [] }).then(
+      () => 'served',
+      () => 'closed'
+    )
 
   it('is possible on a connection whose session expired while it was idle, and is required there', async () => {
     const pem = readFileSync(readClientFile(cluster.clientFile!).tls!.cert!)
-    const clients = await Promise.all([{}, {}, { cert: pem, key: pem }].map((tls) => (
-      KafkaClient.connect(cluster.kafkaBootstrap[0]!, { ca: readFileSync(ca), ...tls }))))
+    const clients = await Promise.all(
+      [{}, {}, { cert: pem, key: pem }].map((tls) =>
+        KafkaClient.connect(cluster.kafkaBootstrap[0]!, { ca: readFileSync(ca), ...tls })
+      )
+    )
     for (const client of clients) expect(await authenticate(client, '2s')).to.equal(0)
     await sleep(EXPIRED_MS)
     expect(await Promise.race([authenticate(clients[0]!, '1h'), clients[0]!.closed.then(() => 'closed')])).to.equal(0)
@@ -85,8 +106,11 @@ describe('re-authentication', () => {
 
   it('keeps a kafkajs member in its group when its password is set to the same value', async () => {
     const consumer = new Kafka({
-      brokers: cluster.kafkaBootstrap, logLevel: logLevel.NOTHING, ssl: { ca: readFileSync(ca) },
-      sasl: { mechanism: 'scram-sha-256', username: 'alice', password: PASSWORD } }).consumer({ groupId: 'kafkajs' })
+      brokers: cluster.kafkaBootstrap,
+      logLevel: logLevel.NOTHING,
+      ssl: { ca: readFileSync(ca) },
+      sasl: { mechanism: 'scram-sha-256', username: 'alice', password: PASSWORD }
+    }).consumer({ groupId: 'kafkajs' })
     const received: string[] = []
     await consumer.subscribe({ topics: [TOPIC], fromBeginning: true })
     await consumer.run({ eachMessage: ({ message }) => Promise.resolve(void received.push(String(message.value))) })

@@ -22,18 +22,21 @@ import { scratch } from '../support/scratch.ts'
 const SESSION_MS = 600_000
 const TOPICS = ['secret', PLANTED.topic]
 const contents = (topicId: string) => ({ ...kafkaContents(topicId), ...grpcContents(topicId) })
-const allow = (user: string, operation: string, resourceType: string, name: string, patternType = 'PREFIXED') => (
-  { principal: `User:${user}`, operation, resourceType, resourceName: name, patternType }) as NewAcl
+const allow = (user: string, operation: string, resourceType: string, name: string, patternType = 'PREFIXED') =>
+  ({ principal: `User:${user}`, operation, resourceType, resourceName: name, patternType }) as NewAcl
 
 const ACLS = [
   ...['tenant', 'operator'].flatMap((user) => [
     ...['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER'].map((operation) => allow(user, operation, 'TOPIC', 'secret')),
     allow(user, 'CREATE', 'TOPIC', 'classified.'),
-    allow(user, 'ALL', 'GROUP', 'hidden'), allow(user, 'ALL', 'TRANSACTIONAL_ID', 'covert')]),
+    allow(user, 'ALL', 'GROUP', 'hidden'),
+    allow(user, 'ALL', 'TRANSACTIONAL_ID', 'covert')
+  ]),
   allow('operator', 'ALTER', 'CLUSTER', 'kafka-cluster', 'LITERAL'),
   allow(PLANTED.user, 'READ', 'TOPIC', PLANTED.topic),
   ...['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'].map((type) => allow('root', 'ALL', type, '*', 'LITERAL')),
-  allow('root', 'ALL', 'CLUSTER', 'kafka-cluster', 'LITERAL')]
+  allow('root', 'ALL', 'CLUSTER', 'kafka-cluster', 'LITERAL')
+]
 
 describe('response contents', () => {
   const newDir = scratch('response-contents')
@@ -46,21 +49,42 @@ describe('response contents', () => {
 
   before(async () => {
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', data: newDir(), secure: true, logLevel: 'error',
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      data: newDir(),
+      secure: true,
+      logLevel: 'error',
       controllerConfig: SETTINGS,
-      brokerConfig: { ...SETTINGS, 'group.consumer.session.timeout.ms': String(SESSION_MS) } })
+      brokerConfig: { ...SETTINGS, 'group.consumer.session.timeout.ms': String(SESSION_MS) }
+    })
     callers = new Callers(cluster)
     weir = await connect(readClientFile(cluster.clientFile!))
     await Promise.all(['tenant', 'operator', 'root', PLANTED.user].map((name) => weir.admin.setUser(name, PASSWORD)))
     await weir.admin.addAcls(ACLS)
     await weir.admin.createTopic({
-      name: 'secret', partitions: 1, replicationFactor: 1, configs: { 'retention.ms': PLANTED.setting } })
-    await send('root', 'Admin/CreateTopics', { requestId: 'planted', validateOnly: false, topics: [
-      { name: PLANTED.topic, partitions: 2, replicationFactor: 1, configs: [], assignment: [] }] })
+      name: 'secret',
+      partitions: 1,
+      replicationFactor: 1,
+      configs: { 'retention.ms': PLANTED.setting }
+    })
+    await send('root', 'Admin/CreateTopics', {
+      requestId: 'planted',
+      validateOnly: false,
+      topics: [{ name: PLANTED.topic, partitions: 2, replicationFactor: 1, configs: [], assignment: [] }]
+    })
     topicId = (await weir.admin.describeTopic(PLANTED.topic)).topicId
-    await send('root', 'Admin/AlterQuotas', { requestId: '', validateOnly: false, quotas: [{
-      entity: [{ type: 'user', name: PLANTED.user }], unset: [],
-      set: [{ key: 'producer_byte_rate', value: Number(PLANTED.setting) }] }] })
+    await send('root', 'Admin/AlterQuotas', {
+      requestId: '',
+      validateOnly: false,
+      quotas: [
+        {
+          entity: [{ type: 'user', name: PLANTED.user }],
+          unset: [],
+          set: [{ key: 'producer_byte_rate', value: Number(PLANTED.setting) }]
+        }
+      ]
+    })
     root = await callers.connectKafka('root')
     await plantGroups()
     await plantTransactions()
@@ -77,31 +101,53 @@ describe('response contents', () => {
       await weir.admin.resetGroup(group, 'start', { partitions, execute: true })
     }
     await root.send(consumerGroupHeartbeat, 1, {
-      groupId: MIXED.consumer, memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: SESSION_MS, topicPartitions: [],
-      subscribedTopicNames: TOPICS })
+      groupId: MIXED.consumer,
+      memberId: 'm',
+      memberEpoch: 0,
+      rebalanceTimeoutMs: SESSION_MS,
+      topicPartitions: [],
+      subscribedTopicNames: TOPICS
+    })
     const { generationId, memberId } = await root.send(joinGroup, 3, {
-      groupId: MIXED.classic, memberId: '', sessionTimeoutMs: SESSION_MS, rebalanceTimeoutMs: SESSION_MS,
-      protocolType: 'consumer', protocols: [{ name: 'range', metadata: Buffer.alloc(10) }] })
+      groupId: MIXED.classic,
+      memberId: '',
+      sessionTimeoutMs: SESSION_MS,
+      rebalanceTimeoutMs: SESSION_MS,
+      protocolType: 'consumer',
+      protocols: [{ name: 'range', metadata: Buffer.alloc(10) }]
+    })
     const assignment = writeConsumerAssignment(
-      { assignedPartitions: TOPICS.map((topic) => ({ topic, partitions: [0] })), userData: null }, 0)
+      { assignedPartitions: TOPICS.map((topic) => ({ topic, partitions: [0] })), userData: null },
+      0
+    )
     await root.send(syncGroup, 3, {
-      groupId: MIXED.classic, generationId, memberId, assignments: [{ memberId, assignment }] })
+      groupId: MIXED.classic,
+      generationId,
+      memberId,
+      assignments: [{ memberId, assignment }]
+    })
   }
 
   async function plantTransactions(): Promise<void> {
     for (const transactionalId of [PLANTED.transaction, MIXED.transaction]) {
-      const { producerEpoch, producerId } = await send('root', 'Transactions/InitProducerId', {
-        transactionalId, timeoutMs: SESSION_MS }) as { producerId: number; producerEpoch: number }
+      const { producerEpoch, producerId } = (await send('root', 'Transactions/InitProducerId', {
+        transactionalId,
+        timeoutMs: SESSION_MS
+      })) as { producerId: number; producerEpoch: number }
       await root.send(addPartitionsToTxn, 3, {
-        v3AndBelowTransactionalId: transactionalId, v3AndBelowProducerId: producerId,
-        v3AndBelowProducerEpoch: producerEpoch, v3AndBelowTopics: TOPICS.map((name) => ({ name, partitions: [0] })) })
+        v3AndBelowTransactionalId: transactionalId,
+        v3AndBelowProducerId: producerId,
+        v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: TOPICS.map((name) => ({ name, partitions: [0] }))
+      })
     }
   }
 
   function samplesOf(request: string): readonly Sample[] {
-    const usual = Object.entries({ ...KAFKA_REQUESTS, ...GRPC_REQUESTS })
-      .flatMap(([key, sample]) => (key.split(' ').at(-1) === request ? [sample] : []))
-    return [...usual, ...contents(topicId)[request]!.probes ?? []]
+    const usual = Object.entries({ ...KAFKA_REQUESTS, ...GRPC_REQUESTS }).flatMap(([key, sample]) =>
+      key.split(' ').at(-1) === request ? [sample] : []
+    )
+    return [...usual, ...(contents(topicId)[request]!.probes ?? [])]
   }
 
   /** The planted values that are in a response and were not in its request. */
@@ -129,12 +175,16 @@ describe('response contents', () => {
 
     it(`${request} does not reveal whether a forbidden resource exists`, async () => {
       const names = [
-        [/^secret.*/, PLANTED.topic], [/^hidden.*/, PLANTED.group], [/^covert.*/, PLANTED.transaction]] as const
+        [/^secret.*/, PLANTED.topic],
+        [/^hidden.*/, PLANTED.group],
+        [/^covert.*/, PLANTED.transaction]
+      ] as const
       for (const [pattern, existing] of names) {
         for (const sample of samplesOf(request).filter((one) => textOf(replaced(one, pattern, '')) !== textOf(one))) {
-          const responseFor = async (name: string) => (
+          const responseFor = async (name: string) =>
             textOf(await callers.send('tenant', request, replaced(sample, pattern, name)))
-              .replaceAll(name, 'NAME').replaceAll(/(memberId|metadataOffset):[\w-]+/g, ''))
+              .replaceAll(name, 'NAME')
+              .replaceAll(/(memberId|metadataOffset):[\w-]+/g, '')
           expect(await responseFor(existing)).to.equal(await responseFor('classified-missing'))
         }
       }
@@ -142,23 +192,39 @@ describe('response contents', () => {
   }
 
   it('ConsumerGroupDescribe rejects a group that is assigned a forbidden topic, as Kafka does', async () => {
-    expect(codesIn(await send('tenant', 'ConsumerGroupDescribe', { groupIds: [MIXED.consumer] })))
-      .to.deep.equal([ErrorCode.TOPIC_AUTHORIZATION_FAILED])
+    expect(codesIn(await send('tenant', 'ConsumerGroupDescribe', { groupIds: [MIXED.consumer] }))).to.deep.equal([
+      ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    ])
   })
 
   it('ConsumerGroupHeartbeat checks the group before the topics, as Kafka does', async () => {
-    const join = async (groupId: string) => codesIn(await send('tenant', 'ConsumerGroupHeartbeat', {
-      groupId, memberId: 'n', memberEpoch: 0, rebalanceTimeoutMs: 1_000, topicPartitions: [],
-      subscribedTopicNames: [PLANTED.topic] }))
+    const join = async (groupId: string) =>
+      codesIn(
+        await send('tenant', 'ConsumerGroupHeartbeat', {
+          groupId,
+          memberId: 'n',
+          memberEpoch: 0,
+          rebalanceTimeoutMs: 1_000,
+          topicPartitions: [],
+          subscribedTopicNames: [PLANTED.topic]
+        })
+      )
     expect(await join(PLANTED.group)).to.deep.equal([ErrorCode.GROUP_AUTHORIZATION_FAILED])
     expect(await join('hidden')).to.deep.equal([ErrorCode.TOPIC_AUTHORIZATION_FAILED])
   })
 
   it('CreateTopics returns the settings only with DESCRIBE_CONFIGS, as Kafka does', async () => {
-    const create = async (user: string) => (await callers.send(user, 'CreateTopics', KAFKA_REQUESTS['CreateTopics']!) as
-      { topics: { configs: unknown[] }[] }).topics[0]!
+    const create = async (user: string) =>
+      (
+        (await callers.send(user, 'CreateTopics', KAFKA_REQUESTS['CreateTopics']!)) as {
+          topics: { configs: unknown[] }[]
+        }
+      ).topics[0]!
     expect(await create('tenant')).to.deep.include({
-      errorCode: 0, topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, configs: [] })
+      errorCode: 0,
+      topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+      configs: []
+    })
     expect((await create('root')).configs).to.have.length.above(10)
   })
 
@@ -166,20 +232,36 @@ describe('response contents', () => {
     const peer = callers.dialGrpc('tenant')
     const stream = peer.open(methods.groups.join)
     const responses: JoinResponse[] = []
-    stream.handle({ message: (response) => { responses.push(response) }, close: () => { /* checked below */ } })
+    stream.handle({
+      message: (response) => {
+        responses.push(response)
+      },
+      close: () => {
+        /* checked below */
+      }
+    })
     const join = {
-      group: 'hidden-later', topics: [], topicRegex: '.*', memberId: 'm', partitions: [], instanceId: '', rack: '',
-      rebalanceTimeoutMs: 0, clientId: '' }
-    const topicsIn = (field: 'assigned' | 'revoked') => (
-      [...new Set(responses.flatMap((response) => response[field].map(({ topic }) => topic)))].join())
-    const reaches = (field: 'assigned' | 'revoked', expected: string) => until(() => (
-      Promise.resolve(topicsIn(field) === expected ? undefined : `${field}: ${topicsIn(field)}`)))
+      group: 'hidden-later',
+      topics: [],
+      topicRegex: '.*',
+      memberId: 'm',
+      partitions: [],
+      instanceId: '',
+      rack: '',
+      rebalanceTimeoutMs: 0,
+      clientId: ''
+    }
+    const topicsIn = (field: 'assigned' | 'revoked') =>
+      [...new Set(responses.flatMap((response) => response[field].map(({ topic }) => topic)))].join()
+    const reaches = (field: 'assigned' | 'revoked', expected: string) =>
+      until(() => Promise.resolve(topicsIn(field) === expected ? undefined : `${field}: ${topicsIn(field)}`))
     const grant = allow('tenant', 'READ', 'TOPIC', PLANTED.topic)
     try {
       stream.send({ join })
       await reaches('assigned', 'secret')
-      expect(codesIn(await send(PLANTED.user, 'Groups/Join', { join })))
-        .to.deep.equal([ErrorCode.GROUP_AUTHORIZATION_FAILED])
+      expect(codesIn(await send(PLANTED.user, 'Groups/Join', { join }))).to.deep.equal([
+        ErrorCode.GROUP_AUTHORIZATION_FAILED
+      ])
       await weir.admin.addAcls([grant])
       await reaches('assigned', TOPICS.join())
       await weir.admin.removeAcls(grant)
@@ -195,7 +277,7 @@ function textOf(value: unknown): string {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1')
   if (typeof value !== 'object' || value === null) return String(value)
   const fields = Object.entries(value).map(([name, inner]) => `${name}:${textOf(inner)}`)
-  return `{${[...value instanceof Error ? [value.message] : [], ...fields].join()}}`
+  return `{${[...(value instanceof Error ? [value.message] : []), ...fields].join()}}`
 }
 
 function replaced<T>(value: T, pattern: RegExp, text: string): T {

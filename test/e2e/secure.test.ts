@@ -34,7 +34,12 @@ describe('a secure cluster', () => {
   let cluster: LocalCluster
   before(async () => {
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 2, port: 'free', secure: true, logLevel: 'debug' })
+      controllers: 1,
+      brokers: 2,
+      port: 'free',
+      secure: true,
+      logLevel: 'debug'
+    })
   })
   after(() => cluster.close())
 
@@ -45,7 +50,10 @@ describe('a secure cluster', () => {
     await weir.producer().send({ topic: TOPIC, value: 'from Weir' })
     const [ca, cert] = [readFileSync(file.tls!.ca!), readFileSync(file.tls!.cert!)]
     const kafka = new Kafka({
-      brokers: cluster.kafkaBootstrap, logLevel: logLevel.NOTHING, ssl: { ca, cert, key: cert } })
+      brokers: cluster.kafkaBootstrap,
+      logLevel: logLevel.NOTHING,
+      ssl: { ca, cert, key: cert }
+    })
     const producer = kafka.producer()
     await producer.connect()
     await producer.send({ topic: TOPIC, messages: [{ value: 'from Kafka' }] })
@@ -61,10 +69,18 @@ describe('a secure cluster', () => {
     await expectRefused(connect(known), 'SASL_AUTHENTICATION_FAILED')
     await expectRefused(connect({ ...known, user: 'admin', password: 'admin' }), 'SASL_AUTHENTICATION_FAILED')
     const kafka = new Kafka({
-      brokers: cluster.kafkaBootstrap, logLevel: logLevel.NOTHING, retry: { retries: 0 },
-      ssl: { ca: readFileSync(ca!) } })
+      brokers: cluster.kafkaBootstrap,
+      logLevel: logLevel.NOTHING,
+      retry: { retries: 0 },
+      ssl: { ca: readFileSync(ca!) }
+    })
     const admin = kafka.admin()
-    expect(await admin.listTopics().then(() => undefined, (error: Error) => error.name)).to.match(/^Kafka/)
+    expect(
+      await admin.listTopics().then(
+        () => undefined,
+        (error: Error) => error.name
+      )
+    ).to.match(/^Kafka/)
     await admin.disconnect()
   })
 
@@ -79,8 +95,12 @@ describe('a secure cluster', () => {
       await connect(as).then((user) => user.close(), noop)
       for (const mechanism of ['plain', 'scram-sha-512'] as const) {
         const kafka = new Kafka({
-          brokers: cluster.kafkaBootstrap, logLevel: logLevel.NOTHING, retry: { retries: 0 },
-          ssl: { ca: readFileSync(ca) }, sasl: { mechanism, username: 'alice', password } as SASLOptions })
+          brokers: cluster.kafkaBootstrap,
+          logLevel: logLevel.NOTHING,
+          retry: { retries: 0 },
+          ssl: { ca: readFileSync(ca) },
+          sasl: { mechanism, username: 'alice', password } as SASLOptions
+        })
         const admin = kafka.admin()
         await admin.listTopics().catch(noop)
         await admin.disconnect()
@@ -106,7 +126,8 @@ describe('a secure cluster', () => {
       await weir.admin.createTopic({ name: `own-${index}`, partitions: 1, replicationFactor: 1 })
       await weir.admin.setUser(user, `${user}: password`)
       await weir.admin.addAcls([
-        { principal: `User:${user}`, operation: 'READ', resourceType: 'TOPIC', resourceName: `own-${index}` }])
+        { principal: `User:${user}`, operation: 'READ', resourceType: 'TOPIC', resourceName: `own-${index}` }
+      ])
     }
     await weir.close()
     for (const [index, user] of users.entries()) {
@@ -115,11 +136,18 @@ describe('a secure cluster', () => {
       const certified = readClientFile(await secureClient(dirname(ca), user.replaceAll('"', '\\"'), cluster, 1))
       for (const options of [certified, { bootstrap: cluster.bootstrap, tls: { ca }, user, password }]) {
         await using own = await connect(options)
-        expect((await own.admin.listTopics()).map(({ name }) => name), user).to.deep.equal([`own-${index}`])
+        expect(
+          (await own.admin.listTopics()).map(({ name }) => name),
+          user
+        ).to.deep.equal([`own-${index}`])
       }
       const admin = new Kafka({
-        brokers: cluster.kafkaBootstrap, logLevel: logLevel.NOTHING, retry: { retries: 0 },
-        ssl: { ca: readFileSync(ca) }, sasl: { mechanism: 'scram-sha-256', username: user, password } }).admin()
+        brokers: cluster.kafkaBootstrap,
+        logLevel: logLevel.NOTHING,
+        retry: { retries: 0 },
+        ssl: { ca: readFileSync(ca) },
+        sasl: { mechanism: 'scram-sha-256', username: user, password }
+      }).admin()
       const listed = await admin.listTopics().catch(String)
       await admin.disconnect()
       expect(listed, user).to.deep.equal([`own-${index}`])
@@ -147,8 +175,10 @@ describe('a secure cluster', () => {
     const { ca, cert } = readClientFile(cluster.clientFile!).tls!
     const certificates = new Certificates({ ca: ca!, cert: cert!, key: cert!, crl: '' })
     const peer = grpcNetwork({ tls: { dial: certificates } }).dial(cluster.bootstrap[0]!)
-    await expectRefused(peer.call(methods.replica.knownEpoch, { topicId: '', partition: 0 }, 2_000),
-      'CLUSTER_AUTHORIZATION_FAILED')
+    await expectRefused(
+      peer.call(methods.replica.knownEpoch, { topicId: '', partition: 0 }, 2_000),
+      'CLUSTER_AUTHORIZATION_FAILED'
+    )
     peer.close()
   })
 
@@ -164,18 +194,29 @@ describe('a secure cluster', () => {
     }
     await broker.start()
     for (const own of [cert, '']) {
-      const peer = grpcNetwork({ tls: { dial: new Certificates({ ca, cert: own, key: own, crl: '' }),
-        authorization: () => `Basic ${btoa('alice:second-Secret')}` } }).dial(broker.grpc)
+      const peer = grpcNetwork({
+        tls: {
+          dial: new Certificates({ ca, cert: own, key: own, crl: '' }),
+          authorization: () => `Basic ${btoa('alice:second-Secret')}`
+        }
+      }).dial(broker.grpc)
       const call = () => peer.call(methods.transactions.initProducerId, { transactionalId: '', timeoutMs: 0 }, 2_000)
       await until(
-        () => call().then(String, (error) => (error instanceof NetworkError ? error.message : undefined)), 30_000)
-      await expectRefused(call(), 'LEADER_NOT_AVAILABLE').finally(() => { peer.close() })
+        () => call().then(String, (error) => (error instanceof NetworkError ? error.message : undefined)),
+        30_000
+      )
+      await expectRefused(call(), 'LEADER_NOT_AVAILABLE').finally(() => {
+        peer.close()
+      })
     }
     cluster.killAll()
   })
 
   async function expectRefused(call: Promise<unknown>, name = 'REQUEST_TIMED_OUT'): Promise<void> {
-    const error: unknown = await call.then(() => undefined, (reason: unknown) => reason)
+    const error: unknown = await call.then(
+      () => undefined,
+      (reason: unknown) => reason
+    )
     expect(error).to.have.property('name', name)
   }
 })
@@ -187,11 +228,20 @@ describe('a plain cluster', () => {
     // Each node reads them when it starts.
     const settings: Record<string, string> = { 'cluster.id': 'c1' }
     const cluster = await startCluster({
-      controllers: 1, brokers: 2, brokerConfig: settings, controllerConfig: settings,
-      topics: [{ name: TOPIC, partitions: 1, replicationFactor: 2 }] })
+      controllers: 1,
+      brokers: 2,
+      brokerConfig: settings,
+      controllerConfig: settings,
+      topics: [{ name: TOPIC, partitions: 1, replicationFactor: 2 }]
+    })
     const nodes = [...cluster.controllers, ...cluster.brokers]
     const dir = newDir()
-    const secured = await secureNodes(dir, 'c1', nodes.map(({ id, kind }) => ({ kind, id, hosts: ['127.0.0.1'] })), 1)
+    const secured = await secureNodes(
+      dir,
+      'c1',
+      nodes.map(({ id, kind }) => ({ kind, id, hosts: ['127.0.0.1'] })),
+      1
+    )
     const file = readClientFile(await secureClient(dir, 'admin', cluster, 1))
     const plain = await connect({ bootstrap: cluster.bootstrap })
 
@@ -212,7 +262,9 @@ describe('a plain cluster', () => {
         Object.assign(settings, own, { 'tls.mode': mode }, mode === 'required' ? { 'super.users': superUsers } : {})
         await node.start()
         while (!cluster.brokers.every(({ isActive }) => isActive)) {
-          await new Promise((resolve) => { setTimeout(resolve, 5) })
+          await new Promise((resolve) => {
+            setTimeout(resolve, 5)
+          })
         }
       }
       done.abort()
@@ -220,11 +272,11 @@ describe('a plain cluster', () => {
       return acknowledged
     }
 
-    const acknowledged = [...await roll(plain, 'accepted'), ...await roll(plain, 'used')]
+    const acknowledged = [...(await roll(plain, 'accepted')), ...(await roll(plain, 'used'))]
     await plain.close()
     // Every client has changed before plain connections are refused.
     const secure = await connect(file)
-    acknowledged.push(...await roll(secure, 'required'))
+    acknowledged.push(...(await roll(secure, 'required')))
     expect(await valuesOf(secure)).to.deep.equal(acknowledged)
     for (const { address } of nodes) {
       const peer = grpcNetwork().dial(address)

@@ -29,16 +29,29 @@ describe('changes of security under load', () => {
 
   before(async () => {
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 2, port: 'free', data: newDir(), secure: true, logLevel: 'error',
-      brokerConfig: SETTINGS, controllerConfig: SETTINGS })
+      controllers: 1,
+      brokers: 2,
+      port: 'free',
+      data: newDir(),
+      secure: true,
+      logLevel: 'error',
+      brokerConfig: SETTINGS,
+      controllerConfig: SETTINGS
+    })
     const file = readClientFile(cluster.clientFile!)
     admin = await connect(file)
     tls = { ca: file.tls!.ca! }
     await admin.admin.createTopic({ name: 't', partitions: 2, replicationFactor: 2 })
     for (const user of ['bystander', 'leaver', 'reader']) {
       await admin.admin.setUser(user, PASSWORD)
-      await admin.admin.addAcls(['READ', 'WRITE'].map((operation) => (
-        { principal: `User:${user}`, operation, resourceType: 'TOPIC', resourceName: 't' })))
+      await admin.admin.addAcls(
+        ['READ', 'WRITE'].map((operation) => ({
+          principal: `User:${user}`,
+          operation,
+          resourceType: 'TOPIC',
+          resourceName: 't'
+        }))
+      )
     }
   })
   after(async () => {
@@ -59,13 +72,15 @@ describe('changes of security under load', () => {
   /** Calls each of `acts` again and again until it fails, with the error `name`; how long that took, ms. */
   async function untilRefused(name: string, acts: readonly Act[]): Promise<number> {
     const startMs = performance.now()
-    await Promise.all(acts.map(async (act) => {
-      try {
-        for (;;) await act()
-      } catch (error) {
-        expect(error).to.have.property('name', name)
-      }
-    }))
+    await Promise.all(
+      acts.map(async (act) => {
+        try {
+          for (;;) await act()
+        } catch (error) {
+          expect(error).to.have.property('name', name)
+        }
+      })
+    )
     return performance.now() - startMs
   }
 
@@ -85,12 +100,17 @@ describe('changes of security under load', () => {
     const addresses = [...nodes.flatMap(({ grpc, http }) => [grpc, http]), ...cluster.kafkaBootstrap]
     const former = await Promise.all(addresses.map(serialNumberAt))
     const { clusterId } = await admin.admin.describeCluster()
-    await secureNodes(join(cluster.data, 'secure'), clusterId, nodes.map(({ id, kind }) => (
-      { kind, id, hosts: ['127.0.0.1', 'localhost'] })), 30)
+    await secureNodes(
+      join(cluster.data, 'secure'),
+      clusterId,
+      nodes.map(({ id, kind }) => ({ kind, id, hosts: ['127.0.0.1', 'localhost'] })),
+      30
+    )
     const startMs = performance.now()
     for (const address of addresses) {
-      await until(async () => (
-        former.includes(await serialNumberAt(address)) ? `${address} has the old one` : undefined))
+      await until(async () =>
+        former.includes(await serialNumberAt(address)) ? `${address} has the old one` : undefined
+      )
     }
     return performance.now() - startMs
   }
@@ -99,8 +119,12 @@ describe('changes of security under load', () => {
     const bystander = await asUser('bystander')
     const producer = bystander.producer({ lingerMs: 0 })
     const kafka = new Kafka({
-      brokers: cluster.kafkaBootstrap, logLevel: logLevel.NOTHING, ssl: { ca: readFileSync(tls.ca) },
-      retry: { retries: 0 }, sasl: { mechanism: 'scram-sha-256', username: 'bystander', password: PASSWORD } })
+      brokers: cluster.kafkaBootstrap,
+      logLevel: logLevel.NOTHING,
+      ssl: { ca: readFileSync(tls.ca) },
+      retry: { retries: 0 },
+      sasl: { mechanism: 'scram-sha-256', username: 'bystander', password: PASSWORD }
+    })
     const kafkaProducer = kafka.producer()
     await kafkaProducer.connect()
     const over = new AbortController()
@@ -113,13 +137,16 @@ describe('changes of security under load', () => {
     }
     const others = Promise.all([
       load(() => producer.send({ topic: 't', value: 'v' })),
-      load(() => kafkaProducer.send({ topic: 't', messages: [{ value: 'v' }] }))])
+      load(() => kafkaProducer.send({ topic: 't', messages: [{ value: 'v' }] }))
+    ])
 
     const [leaver, reader] = await Promise.all([asUser('leaver'), asUser('reader')])
     const [ofLeaver, ofReader] = [await busy(leaver), await busy(reader)]
     await admin.admin.removeUser('leaver')
     const removedMs = await untilRefused('SASL_AUTHENTICATION_FAILED', [
-      ...ofLeaver, () => leaver.producer().send({ topic: 't', value: 'v' })])
+      ...ofLeaver,
+      () => leaver.producer().send({ topic: 't', value: 'v' })
+    ])
     await admin.admin.removeAcls({ principal: 'User:reader' })
     const forbiddenMs = await untilRefused('TOPIC_AUTHORIZATION_FAILED', ofReader)
     const renewedMs = await renew()
@@ -127,9 +154,11 @@ describe('changes of security under load', () => {
     await late.producer().send({ topic: 't', value: 'v' })
     over.abort()
     await others
-    console.log(`    a removed user is out after ${Math.round(removedMs)} ms, an ACL is gone after `
-      + `${Math.round(forbiddenMs)} ms, new certificates are in use after ${Math.round(renewedMs)} ms; `
-      + `${served} requests of others served, 0 failed`)
+    console.log(
+      `    a removed user is out after ${Math.round(removedMs)} ms, an ACL is gone after ` +
+        `${Math.round(forbiddenMs)} ms, new certificates are in use after ${Math.round(renewedMs)} ms; ` +
+        `${served} requests of others served, 0 failed`
+    )
     expect(Math.max(removedMs, forbiddenMs, renewedMs)).to.be.lessThan(LIMIT_MS)
     await Promise.all([kafkaProducer.disconnect(), ...[bystander, leaver, reader, late].map((weir) => weir.close())])
   })

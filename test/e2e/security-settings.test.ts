@@ -19,10 +19,12 @@ const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' }
 
 /** The names of the topics that a client sees, or the name of its error. */
 function topicsOf(options: ConnectOptions): Promise<string> {
-  return connect(options).then(async (client) => {
-    await using weir = client
-    return (await weir.admin.listTopics()).map(({ name }) => name).join()
-  }).catch((error: Error) => error.name)
+  return connect(options)
+    .then(async (client) => {
+      await using weir = client
+      return (await weir.admin.listTopics()).map(({ name }) => name).join()
+    })
+    .catch((error: Error) => error.name)
 }
 
 describe('security settings', () => {
@@ -38,8 +40,14 @@ describe('security settings', () => {
     alice = readClientFile(await secureClient(dir, 'alice', secure.cluster, 1))
     await using weir = await secure.asAdmin()
     for (const name of ['alice', 'bob', 'free']) await weir.admin.createTopic({ name })
-    await weir.admin.addAcls(['alice', 'bob'].map((name) => (
-      { principal: `User:${name}`, operation: 'READ', resourceType: 'TOPIC', resourceName: name })))
+    await weir.admin.addAcls(
+      ['alice', 'bob'].map((name) => ({
+        principal: `User:${name}`,
+        operation: 'READ',
+        resourceType: 'TOPIC',
+        resourceName: name
+      }))
+    )
   })
   after(() => secure.cluster.close())
 
@@ -54,11 +62,18 @@ describe('security settings', () => {
     const [ca, cert] = [readFileSync(secure.ca), readFileSync(secure.adminCert)]
     for (const mode of ['accepted', 'used', 'required']) {
       await secure.restart({ 'tls.mode': mode, 'super.users': '' })
-      const served = await Promise.all([undefined, { ca, cert, key: cert }].map(async (tls) => {
-        const client = await KafkaClient.connect(secure.cluster.kafkaBootstrap[0]!, tls)
-        const answer = client.send(apiVersions, 0, {}).then(() => true, () => false)
-        return Promise.race([answer, client.closed.then(() => false)]).finally(() => { client.close() })
-      }))
+      const served = await Promise.all(
+        [undefined, { ca, cert, key: cert }].map(async (tls) => {
+          const client = await KafkaClient.connect(secure.cluster.kafkaBootstrap[0]!, tls)
+          const answer = client.send(apiVersions, 0, {}).then(
+            () => true,
+            () => false
+          )
+          return Promise.race([answer, client.closed.then(() => false)]).finally(() => {
+            client.close()
+          })
+        })
+      )
       expect(served, mode).to.deep.equal([mode !== 'required', true])
     }
   })
@@ -80,7 +95,10 @@ describe('security settings', () => {
     writeFileSync(cas, [dir, other].map((of) => readFileSync(join(of, 'ca.pem'), 'utf8')).join('\n'))
     await secure.restart(LOGIN)
     expect(await topicsOf(bob), 'unknown CA').to.equal('SASL_AUTHENTICATION_FAILED')
-    for (const [listed, seen] of [[[dir], 'SASL_AUTHENTICATION_FAILED'], [[dir, other], 'bob']] as const) {
+    for (const [listed, seen] of [
+      [[dir], 'SASL_AUTHENTICATION_FAILED'],
+      [[dir, other], 'bob']
+    ] as const) {
       writeFileSync(crl, (await Promise.all(listed.map((of) => revocationList(of)))).join(''))
       await secure.restart({ ...LOGIN, 'tls.ca.file': cas, 'tls.crl.file': crl })
       expect(await topicsOf(bob), `${listed.length} lists`).to.equal(seen)

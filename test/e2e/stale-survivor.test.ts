@@ -32,8 +32,11 @@ describe('a quorum recovered from a controller that missed changes', () => {
 
   before(async () => {
     const directory = newDir()
-    cluster = await startCluster({ directory, brokers: 2,
-      topics: ['moved', 'deleted'].map((name) => ({ name, partitions: 1, replicationFactor: 1 })) })
+    cluster = await startCluster({
+      directory,
+      brokers: 2,
+      topics: ['moved', 'deleted'].map((name) => ({ name, partitions: 1, replicationFactor: 1 }))
+    })
     weir = await cluster.connect()
     const { admin } = weir
     for (const topic of ['moved', 'deleted']) await weir.producer().send({ topic, value: 'record' })
@@ -50,17 +53,27 @@ describe('a quorum recovered from a controller that missed changes', () => {
     await admin.movePartitions([{ topic: 'moved', partition: 0, replicas: [movedTo] }])
     await admin.deleteTopic('deleted')
     await admin.setQuota({ user: 'alice' }, { producer_byte_rate: null })
-    await until(async () => cluster.brokers.flatMap(({ directory: data, id }) => readdirSync(data)
-      .filter((name) => name === 'deleted-0' || (name === 'moved-0' && id === movedFrom)))[0])
+    await until(
+      async () =>
+        cluster.brokers.flatMap(({ directory: data, id }) =>
+          readdirSync(data).filter((name) => name === 'deleted-0' || (name === 'moved-0' && id === movedFrom))
+        )[0]
+    )
     await Promise.all(cluster.brokers.map((node) => node.stop()))
     await stop(cluster.controllers.slice(0, 2))
     for (const node of cluster.controllers.slice(0, 2)) renameSync(node.directory, `${node.directory}-old`)
 
     const file = join(newDir(), 'controller.json')
-    writeFileSync(file, JSON.stringify({
-      'node.id': 3, 'cluster.id': storedClusterId(directory), 'data.dir': survivor.directory,
-      'listen': survivor.address, 'controllers': cluster.controllers.map(({ id, address }) => `${id}@${address}`).join()
-    }))
+    writeFileSync(
+      file,
+      JSON.stringify({
+        'node.id': 3,
+        'cluster.id': storedClusterId(directory),
+        'data.dir': survivor.directory,
+        listen: survivor.address,
+        controllers: cluster.controllers.map(({ id, address }) => `${id}@${address}`).join()
+      })
+    )
     expect(await run([addQuorum], ['quorum', 'recover', '--config', file, '--yes'])).to.include({ code: 0 })
     await start([...cluster.controllers, ...cluster.brokers])
     await cluster.ready()
@@ -88,8 +101,9 @@ describe('a quorum recovered from a controller that missed changes', () => {
       renameSync(`${node.directory}-old`, node.directory)
     }
     await start([...cluster.controllers.slice(0, 2), cluster.broker(1)])
-    await until(async () => (
-      /later-0\.\w+-stray/.test(readdirSync(cluster.broker(1).directory).join()) ? undefined : 'not set aside'))
+    await until(async () =>
+      /later-0\.\w+-stray/.test(readdirSync(cluster.broker(1).directory).join()) ? undefined : 'not set aside'
+    )
     weir = await cluster.connect()
     expect(await topics()).to.deep.equal(['moved'])
   })

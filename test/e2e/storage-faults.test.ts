@@ -3,7 +3,14 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import {
-  copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync
 } from 'node:fs'
 import { join } from 'node:path'
 
@@ -21,21 +28,35 @@ const RECORDS = 400
 const TOPIC = 'kept'
 
 /** Starts a node with `config` as a process; resolves with its exit code and what it wrote to stderr. */
-function run(kind: 'broker' | 'controller', dir: string, config: Readonly<Record<string, unknown>>):
-  Promise<{ readonly code: number | null; readonly said: string }> {
+function run(
+  kind: 'broker' | 'controller',
+  dir: string,
+  config: Readonly<Record<string, unknown>>
+): Promise<{ readonly code: number | null; readonly said: string }> {
   const file = join(dir, `${kind}.json`)
   writeFileSync(file, JSON.stringify(config))
   const child = spawn(process.execPath, [builtPath(`${kind}/main.ts`), '--config', file], {
-    stdio: ['ignore', 'ignore', 'pipe'], timeout: PROCESS_TIMEOUT_MS })
+    stdio: ['ignore', 'ignore', 'pipe'],
+    timeout: PROCESS_TIMEOUT_MS
+  })
   let said = ''
-  child.stderr.on('data', (chunk: Buffer) => { said += chunk.toString() })
-  return new Promise((resolve) => { child.on('close', (code) => { resolve({ code, said }) }) })
+  child.stderr.on('data', (chunk: Buffer) => {
+    said += chunk.toString()
+  })
+  return new Promise((resolve) => {
+    child.on('close', (code) => {
+      resolve({ code, said })
+    })
+  })
 }
 
 async function fill(weir: Weir, topic: string): Promise<void> {
   const producer = weir.producer({ batchBytes: 4_096 })
-  await Promise.all(Array.from({ length: RECORDS }, (_unset, index) => (
-    producer.send({ topic, partition: index % 2, value: `${index} ${'.'.repeat(200)}` }))))
+  await Promise.all(
+    Array.from({ length: RECORDS }, (_unset, index) =>
+      producer.send({ topic, partition: index % 2, value: `${index} ${'.'.repeat(200)}` })
+    )
+  )
   await producer.close()
 }
 
@@ -53,7 +74,7 @@ describe('storage faults', function () {
   describe('a directory that is not ours', () => {
     let dir: string
     let cluster: Cluster
-    const common = { 'controllers': '1@127.0.0.1:1', 'listen': '127.0.0.1:0' }
+    const common = { controllers: '1@127.0.0.1:1', listen: '127.0.0.1:0' }
 
     before(async () => {
       dir = newDir()
@@ -61,15 +82,21 @@ describe('storage faults', function () {
     })
     after(() => cluster.close())
 
-    const idOf = (kind: string): string => /^cluster[.]id=(.*)$/m
-      .exec(readFileSync(join(dir, `${kind}-1`, 'meta.properties'), 'utf8'))![1]!
+    const idOf = (kind: string): string =>
+      /^cluster[.]id=(.*)$/m.exec(readFileSync(join(dir, `${kind}-1`, 'meta.properties'), 'utf8'))![1]!
 
     for (const kind of ['broker', 'controller'] as const) {
       it(`in use (${kind})`, async () => {
         const { code, said } = await run(kind, newDir(), {
-          ...common, 'node.id': 1, 'cluster.id': idOf(kind), 'data.dir': join(dir, `${kind}-1`) })
+          ...common,
+          'node.id': 1,
+          'cluster.id': idOf(kind),
+          'data.dir': join(dir, `${kind}-1`)
+        })
         expect(code, said).to.equal(1)
-        expect(said).to.include(join(dir, `${kind}-1`)).and.match(/in use|another process/)
+        expect(said)
+          .to.include(join(dir, `${kind}-1`))
+          .and.match(/in use|another process/)
       })
     }
 
@@ -92,11 +119,18 @@ describe('storage faults', function () {
 
     it('faulty configuration: one line for each fault, exit code 2', async () => {
       const { code, said } = await run('broker', newDir(), {
-        ...common, 'cluster.id': 'no spaces please', 'nod.id': 1, 'fetch.max.bytes': 'many' })
+        ...common,
+        'cluster.id': 'no spaces please',
+        'nod.id': 1,
+        'fetch.max.bytes': 'many'
+      })
       expect(code).to.equal(2)
       const lines = said.trim().split('\n')
       for (const word of ['cluster.id', 'nod.id', 'fetch.max.bytes', 'node.id', 'data.dir']) {
-        expect(lines.some((line) => line.includes(word)), `${word} in\n${said}`).to.equal(true)
+        expect(
+          lines.some((line) => line.includes(word)),
+          `${word} in\n${said}`
+        ).to.equal(true)
       }
     })
   })
@@ -111,8 +145,11 @@ describe('storage faults', function () {
       cluster = await startCluster({ directory: dir })
       weir = await cluster.connect()
       await weir.admin.createTopic({
-        name: TOPIC, partitions: 2, replicationFactor: 3,
-        configs: { 'min.insync.replicas': '2', 'segment.bytes': '16384', 'max.message.bytes': '8192' } })
+        name: TOPIC,
+        partitions: 2,
+        replicationFactor: 3,
+        configs: { 'min.insync.replicas': '2', 'segment.bytes': '16384', 'max.message.bytes': '8192' }
+      })
       await fill(weir, TOPIC)
     })
     after(() => cluster.close())
@@ -130,16 +167,26 @@ describe('storage faults', function () {
       await expectSameReplicas(cluster, weir, TOPIC)
     }
 
-    const garbage = (path: string) => { writeFileSync(path, Buffer.alloc(statSync(path).size + 37, 0xa5)) }
-    const halve = (path: string) => { truncateSync(path, Math.floor(statSync(path).size / 2)) }
+    const garbage = (path: string) => {
+      writeFileSync(path, Buffer.alloc(statSync(path).size + 37, 0xa5))
+    }
+    const halve = (path: string) => {
+      truncateSync(path, Math.floor(statSync(path).size / 2))
+    }
 
     it('producer snapshots full of garbage', () => damaged(/\.snapshot$/, garbage))
     it('segments cut in half', () => damaged(/\.log$/, halve))
     it('segments full of garbage', () => damaged(/\.log$/, garbage))
     it('indexes full of garbage', () => damaged(/index$/, garbage))
-    it('indexes gone', () => damaged(/index$/, (path) => { rmSync(path) }))
+    it('indexes gone', () =>
+      damaged(/index$/, (path) => {
+        rmSync(path)
+      }))
     it('checkpoints full of garbage', () => damaged(/-checkpoint$/, garbage))
-    it('partition.metadata gone', () => damaged(/partition\.metadata$/, (path) => { rmSync(path) }))
+    it('partition.metadata gone', () =>
+      damaged(/partition\.metadata$/, (path) => {
+        rmSync(path)
+      }))
 
     it('the metadata log of a controller: it refuses and says how to go on; the others serve', async () => {
       const controller = cluster.controller(1)
@@ -147,7 +194,10 @@ describe('storage faults', function () {
       const meta = join(dir, 'controller-1', 'meta')
       const files = readdirSync(meta).filter((file) => /\.(log|ldb)$|MANIFEST/.test(file))
       for (const name of files) garbage(join(meta, name))
-      const refused = await controller.start().then(() => undefined, (error: unknown) => error)
+      const refused = await controller.start().then(
+        () => undefined,
+        (error: unknown) => error
+      )
       expect(refused).to.be.an('error')
       expect((refused as Error).message).to.include('controller-1')
       expect(refused instanceof WeirError ? refused.hint : undefined, String(refused)).to.be.a('string')
@@ -161,7 +211,9 @@ describe('storage faults', function () {
 
   describe('a full disk', () => {
     const mounted: string[] = []
-    after(() => { for (const path of mounted) spawnSync('umount', ['-l', path]) })
+    after(() => {
+      for (const path of mounted) spawnSync('umount', ['-l', path])
+    })
 
     it('others lead on, nothing acknowledged is lost, and the full one goes on after a trim', async function () {
       const dir = newDir()
@@ -176,14 +228,19 @@ describe('storage faults', function () {
         await weir.admin.createTopic({ name: 'alone', partitions: 1, replicationFactor: 1, assignment: [[1]] })
         const value = 'x'.repeat(10_000)
         const producer = weir.producer({ deliveryTimeoutMs: 20_000 })
-        const sent = await Promise.allSettled(Array.from({ length: 600 }, (_unset, index) => (
-          producer.send({ topic: TOPIC, partition: index % 2, value: `${index} ${value}` }))))
+        const sent = await Promise.allSettled(
+          Array.from({ length: 600 }, (_unset, index) =>
+            producer.send({ topic: TOPIC, partition: index % 2, value: `${index} ${value}` })
+          )
+        )
         expect(sent.filter(({ status }) => status === 'rejected')).to.have.length(0)
         expect(await count(weir, TOPIC)).to.equal(600)
         await producer.close()
         const alone = weir.producer({ deliveryTimeoutMs: 1_000 })
-        const refused = await alone.send({ topic: 'alone', partition: 0, value })
-          .then(() => undefined, (error: unknown) => error)
+        const refused = await alone.send({ topic: 'alone', partition: 0, value }).then(
+          () => undefined,
+          (error: unknown) => error
+        )
         expect(refused).to.be.instanceOf(WeirError)
         await alone.close()
         for (const partition of [0, 1]) await weir.admin.trimPartition({ topic: TOPIC, partition }, 'end')

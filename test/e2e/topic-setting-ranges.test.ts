@@ -11,7 +11,14 @@ import { until } from '../support/ledger.ts'
 import { allInSync } from '../support/replicas.ts'
 
 /** One batch in each row. A record is its key and a version; `-` stands for a tombstone. */
-const BATCHES = [['a0', 'b0'], ['a1', 'c1', 'd-'], ['a2', 'b2'], ['a3', 'b3'], ['a4', 'b4'], ['a5', 'b5']]
+const BATCHES = [
+  ['a0', 'b0'],
+  ['a1', 'c1', 'd-'],
+  ['a2', 'b2'],
+  ['a3', 'b3'],
+  ['a4', 'b4'],
+  ['a5', 'b5']
+]
 const FIRST_TIMESTAMP = Date.now() - 10_000
 const WAIT_MS = 60_000
 const LONG_MAX = '9223372036854775807'
@@ -35,21 +42,38 @@ const REJECTS_RECORDS: Readonly<Record<string, string>> = {
 const DELETES_ALL = new Set(['retention.bytes=0', 'retention.ms=0'])
 const PREVENTS_COMPACTION = new Set(['min.cleanable.dirty.ratio=1', `min.compaction.lag.ms=${LONG_MAX}`])
 
-interface Case { readonly topic: string; readonly setting: string; readonly configs: Readonly<Record<string, string>> }
+interface Case {
+  readonly topic: string
+  readonly setting: string
+  readonly configs: Readonly<Record<string, string>>
+}
 
-const CASES: readonly Case[] = Object.entries(RANGE_ENDS).flatMap(([key, values]) => values.flatMap((value, index) => (
-  (key === 'cleanup.policy' ? ['delete'] : ['delete', 'compact']).map((policy) => ({
-    topic: `${key}-${index}-${policy}`, setting: `${key}=${value}`,
-    configs: { ...ROLLING, ...PREREQUISITES[key], 'cleanup.policy': policy, [key]: value } })))))
+const CASES: readonly Case[] = Object.entries(RANGE_ENDS).flatMap(([key, values]) =>
+  values.flatMap((value, index) =>
+    (key === 'cleanup.policy' ? ['delete'] : ['delete', 'compact']).map((policy) => ({
+      topic: `${key}-${index}-${policy}`,
+      setting: `${key}=${value}`,
+      configs: { ...ROLLING, ...PREREQUISITES[key], 'cleanup.policy': policy, [key]: value }
+    }))
+  )
+)
 
 /** Resolves with the name of the error that rejects the records, if any. */
 async function write(weir: Weir, { topic }: Case): Promise<string | undefined> {
   const producer = weir.producer({ compression: 'snappy' })
   try {
     for (const [index, records] of BATCHES.entries()) {
-      await Promise.all(records.map(([key, version]) => producer.send({
-        topic, key: key!, value: version === '-' ? null : version!, timestamp: FIRST_TIMESTAMP + 10 * index,
-        headers: [{ key: 'noise', value: crypto.getRandomValues(new Uint8Array(250)) }] })))
+      await Promise.all(
+        records.map(([key, version]) =>
+          producer.send({
+            topic,
+            key: key!,
+            value: version === '-' ? null : version!,
+            timestamp: FIRST_TIMESTAMP + 10 * index,
+            headers: [{ key: 'noise', value: crypto.getRandomValues(new Uint8Array(250)) }]
+          })
+        )
+      )
     }
     return undefined
   } catch (error) {
@@ -74,16 +98,25 @@ async function mismatch(weir: Weir, { configs, setting, topic }: Case): Promise<
   const isCompacted = policy.includes('compact') && !PREVENTS_COMPACTION.has(setting)
   // The newest segment or two are not compacted. An expired tombstone stays until the next compaction.
   const compacted = new RegExp(`^c1,${setting === 'delete.retention.ms=0' ? '(d-,)?' : 'd-,'}([ab][234],)*a5,b5$`)
-  const isExpected = isEmpty ? values.length === 0
-    : isCompacted ? compacted.test(values.join()) : values.join() === BATCHES.flat().join()
+  const isExpected = isEmpty
+    ? values.length === 0
+    : isCompacted
+      ? compacted.test(values.join())
+      : values.join() === BATCHES.flat().join()
   return isExpected ? undefined : `${setting} with cleanup.policy=${policy}: ${values.join()}`
 }
 
 describe('topic settings at the ends of their ranges @slow', () => {
   const stage = useCluster({
-    controllers: 1, brokers: 2, controllerConfig: { 'broker.session.timeout.ms': '10000' },
+    controllers: 1,
+    brokers: 2,
+    controllerConfig: { 'broker.session.timeout.ms': '10000' },
     brokerConfig: {
-      'log.cleaner.backoff.ms': '100', 'log.retention.check.interval.ms': '100', 'log.tail.cache.bytes': '0' } })
+      'log.cleaner.backoff.ms': '100',
+      'log.retention.check.interval.ms': '100',
+      'log.tail.cache.bytes': '0'
+    }
+  })
 
   async function mismatches(cases: readonly Case[]): Promise<Map<Case, string>> {
     const found = new Map<Case, string>()

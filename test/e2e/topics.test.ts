@@ -17,13 +17,15 @@ describe('topics under load', () => {
     await ledger.progress()
     const fresh = await stage.cluster.connect()
     const producer = fresh.producer()
-    const deliveries = await Promise.all([2, 3, 4].map((partition) => (
-      producer.send({ topic, partition, key: 'k', value: 'v' }))))
+    const deliveries = await Promise.all(
+      [2, 3, 4].map((partition) => producer.send({ topic, partition, key: 'k', value: 'v' }))
+    )
     expect(deliveries.map(({ partition, offset }) => `${partition}@${offset}`)).to.deep.equal(['2@0', '3@0', '4@0'])
     await ledger.stop()
     await expectSameReplicas(stage.cluster, stage.weir, topic)
-    expect(await fresh.admin.offsets(topic, 'end', [2, 3, 4]))
-      .to.deep.equal([2, 3, 4].map((partition) => ({ partition, offset: 1, timestamp: -1 })))
+    expect(await fresh.admin.offsets(topic, 'end', [2, 3, 4])).to.deep.equal(
+      [2, 3, 4].map((partition) => ({ partition, offset: 1, timestamp: -1 }))
+    )
   })
 
   it('a partition is added while a broker and the active controller are down', async () => {
@@ -60,8 +62,9 @@ describe('topics under load', () => {
     await down!.restart()
     await stage.cluster.ready()
     const names = (await down!.disk.list(down!.directory)).filter((name) => name.startsWith(`${topic}-`))
-    expect(names.map((name) => name.replace(/[0-9a-f]{32}/, 'ID')))
-      .to.deep.equal([0, 1, 2].map((partition) => `${topic}-${partition}.ID-stray`))
+    expect(names.map((name) => name.replace(/[0-9a-f]{32}/, 'ID'))).to.deep.equal(
+      [0, 1, 2].map((partition) => `${topic}-${partition}.ID-stray`)
+    )
     await stage.weir.admin.createTopic({ name: topic, partitions: 3, replicationFactor: 3 })
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })

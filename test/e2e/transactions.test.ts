@@ -37,8 +37,8 @@ describe('transactions', function () {
     for await (const record of consumer) records.push(record)
     return records
   }
-  const numbers = (records: readonly ConsumedRecord[]) => (
-    records.map(({ value }) => Number(Buffer.from(value!).toString())).sort((a, b) => a - b))
+  const numbers = (records: readonly ConsumedRecord[]) =>
+    records.map(({ value }) => Number(Buffer.from(value!).toString())).sort((a, b) => a - b)
 
   it('of the SDK commit when the function returns, and leave nothing when it throws', async () => {
     await weir.admin.createTopic({ name: 'mails', partitions: 2 })
@@ -48,17 +48,23 @@ describe('transactions', function () {
       return transaction.send({ topic: 'mails', partition: 1, value: '2' })
     })
     expect(sent).to.include({ partition: 1, offset: 0 })
-    const failed = await producer.transaction(async (transaction) => {
-      await transaction.send({ topic: 'mails', partition: 0, value: '3' })
-      throw new TypeError('changed my mind')
-    }).catch((error: unknown) => error)
+    const failed = await producer
+      .transaction(async (transaction) => {
+        await transaction.send({ topic: 'mails', partition: 0, value: '3' })
+        throw new TypeError('changed my mind')
+      })
+      .catch((error: unknown) => error)
     expect(failed).to.be.instanceOf(TypeError)
-    const large = await producer.transaction((transaction) => {
-      void transaction.send({ topic: 'mails', partition: 0, value: '4' })
-      void transaction.send({ topic: 'mails', partition: 0, value: '.'.repeat(2_000_000) })
-    }).catch((error: unknown) => error as WeirError)
+    const large = await producer
+      .transaction((transaction) => {
+        void transaction.send({ topic: 'mails', partition: 0, value: '4' })
+        void transaction.send({ topic: 'mails', partition: 0, value: '.'.repeat(2_000_000) })
+      })
+      .catch((error: unknown) => error as WeirError)
     expect(large).to.include({ name: 'MESSAGE_TOO_LARGE' })
-    await producer.transaction((transaction) => { void transaction.send({ topic: 'mails', partition: 0, value: '5' }) })
+    await producer.transaction((transaction) => {
+      void transaction.send({ topic: 'mails', partition: 0, value: '5' })
+    })
     await until(async () => (numbers(await readAll('mails')).join() === '1,2,5' ? undefined : 'not all is committed'))
     await producer.close()
   })
@@ -68,7 +74,9 @@ describe('transactions', function () {
     const consumer = weir.consumer({ group: 'idlers', topics: ['mails'], autoCommit: false, from: 'end' })
     while (consumer.assignment.length === 0) await consumer.poll(100)
     for (let round = 0; round < 3; round++) {
-      await producer.transaction((transaction) => { transaction.commitOffsets(consumer) })
+      await producer.transaction((transaction) => {
+        transaction.commitOffsets(consumer)
+      })
     }
     expect(await producer.transaction(() => 'nothing')).to.equal('nothing')
     await consumer.close()
@@ -80,10 +88,21 @@ describe('transactions', function () {
     await weir.producer().send({ topic: 'inputs', value: '7' })
     const producer = weir.producer({ transactionalId: 'hasty' })
     const consumer = weir.consumer({ group: 'hasty', topics: ['inputs'], autoCommit: false })
-    const commit = () => producer.transaction((transaction) => { transaction.commitOffsets(consumer) })
-      .then(() => 'committed', (error: WeirError) => error.name)
+    const commit = () =>
+      producer
+        .transaction((transaction) => {
+          transaction.commitOffsets(consumer)
+        })
+        .then(
+          () => 'committed',
+          (error: WeirError) => error.name
+        )
     expect(numbers(await consumer.poll(30_000))).to.deep.equal([7])
-    await producer.transaction(() => { throw new TypeError('too early') }).catch(() => {})
+    await producer
+      .transaction(() => {
+        throw new TypeError('too early')
+      })
+      .catch(() => {})
     await consumer.poll(0)
     expect(await commit()).to.equal('TRANSACTION_ABORTABLE')
     expect(numbers(await consumer.poll(30_000))).to.deep.equal([7])
@@ -109,26 +128,50 @@ describe('transactions', function () {
     const [found] = (await weir.admin.describeTopic('small')).partitions
     const leader = grpcNetwork().dial(cluster.brokers[found!.leader - 1]!.grpc)
     const transactionalId = 'script'
-    const tooLong = await leader.call(
-      methods.transactions.initProducerId, { transactionalId: 'x'.repeat(40_000), timeoutMs: 0 }, CALL_MS)
+    const tooLong = await leader
+      .call(methods.transactions.initProducerId, { transactionalId: 'x'.repeat(40_000), timeoutMs: 0 }, CALL_MS)
       .catch((error: unknown) => error as WeirError)
     expect(tooLong).to.include({ name: 'INVALID_REQUEST' })
     let producer = await leader.call(methods.transactions.initProducerId, { transactionalId, timeoutMs: 0 }, CALL_MS)
-    for (const [value, commit] of [['dropped', false], ['kept', true]] as const) {
+    for (const [value, commit] of [
+      ['dropped', false],
+      ['kept', true]
+    ] as const) {
       const transaction = { transactionalId, ...producer }
       const record = { value: Buffer.from(value), headers: [], timestamp: 0, offset: 0 }
-      const { partitions: [written] } = await leader.call(methods.data.produce, {
-        acks: -1, timeoutMs: 0, transaction, partitions: [
-          { topic: 'small', partition: 0, baseSequence: 0, records: { records: [record], compression: '' } }]
-      }, CALL_MS)
+      const {
+        partitions: [written]
+      } = await leader.call(
+        methods.data.produce,
+        {
+          acks: -1,
+          timeoutMs: 0,
+          transaction,
+          partitions: [
+            { topic: 'small', partition: 0, baseSequence: 0, records: { records: [record], compression: '' } }
+          ]
+        },
+        CALL_MS
+      )
       expect(written!.status!.code).to.equal(0)
       producer = await leader.call(methods.transactions.endTransaction, { transaction, commit }, CALL_MS)
     }
-    const read = async (isolation: 0 | 1) => (await leader.call(methods.data.fetch, {
-      maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, isolation,
-      partitions: [{ topic: 'small', partition: 0, offset: 0, maxBytes: 0 }] }, CALL_MS)).partitions[0]!.records
-      .map(({ value }) => Buffer.from(value!).toString()).join()
-    await until(async () => (await read(READ_COMMITTED) === 'kept' ? undefined : await read(READ_COMMITTED)))
+    const read = async (isolation: 0 | 1) =>
+      (
+        await leader.call(
+          methods.data.fetch,
+          {
+            maxWaitMs: 0,
+            minBytes: 0,
+            maxBytes: 0,
+            form: 0,
+            isolation,
+            partitions: [{ topic: 'small', partition: 0, offset: 0, maxBytes: 0 }]
+          },
+          CALL_MS
+        )
+      ).partitions[0]!.records.map(({ value }) => Buffer.from(value!).toString()).join()
+    await until(async () => ((await read(READ_COMMITTED)) === 'kept' ? undefined : await read(READ_COMMITTED)))
     expect(await read(0)).to.equal('dropped,kept')
     leader.close()
   })
@@ -140,7 +183,10 @@ describe('transactions', function () {
       const source = weir.producer()
       for (; !progress.isOver; progress.written++) {
         void source.send({
-          topic: 'orders', partition: progress.written % PARTITIONS, value: String(progress.written) })
+          topic: 'orders',
+          partition: progress.written % PARTITIONS,
+          value: String(progress.written)
+        })
         await pause(5)
       }
       await source.close()
@@ -152,11 +198,19 @@ describe('transactions', function () {
       while (!progress.isOver || progress.copied < progress.written) {
         const records = await consumer.poll(100)
         if (records.length === 0) continue
-        await producer.transaction((transaction) => {
-          for (const { partition, value } of records) void transaction.send({ topic: 'bills', partition, value })
-          transaction.commitOffsets(consumer)
-        }).then(() => { progress.copied += records.length },
-          (error: unknown) => { errors.add((error as WeirError).name) })
+        await producer
+          .transaction((transaction) => {
+            for (const { partition, value } of records) void transaction.send({ topic: 'bills', partition, value })
+            transaction.commitOffsets(consumer)
+          })
+          .then(
+            () => {
+              progress.copied += records.length
+            },
+            (error: unknown) => {
+              errors.add((error as WeirError).name)
+            }
+          )
       }
       await consumer.close()
       await producer.close()
@@ -174,6 +228,7 @@ describe('transactions', function () {
     await untilMarked({ clock: systemClock(), timers: systemTimers() }, weir)
     const bills = await readAll('bills')
     expect(numbers(bills), [...errors].join()).to.deep.equal(
-      Array.from({ length: progress.written }, (_, number) => number))
+      Array.from({ length: progress.written }, (_, number) => number)
+    )
   })
 })

@@ -23,7 +23,7 @@ describe('trimming a partition', () => {
     expect(await admin.trimPartition({ topic, partition: 0 }, 5), 'gone already').to.deep.equal({ logStartOffset: 10 })
     const [first, other] = await admin.offsets(topic, 'start')
     expect([first!.offset, other!.offset]).to.deep.equal([10, 0])
-    const error = await failureOf(admin.trimPartition({ topic, partition: 0 }, 10 ** 9)) as WeirError
+    const error = (await failureOf(admin.trimPartition({ topic, partition: 0 }, 10 ** 9))) as WeirError
     expect([error.name, await start(topic)]).to.deep.equal(['OFFSET_OUT_OF_RANGE', 10])
     await ledger.stop()
     await pause(20)
@@ -31,8 +31,9 @@ describe('trimming a partition', () => {
     await pause(20)
     const producer = stage.weir.producer()
     const { offset } = await producer.send({ topic, partition: 0, value: 'newest' })
-    expect(await admin.trimPartition({ topic, partition: 0 }, { timestamp: nowMs }))
-      .to.deep.equal({ logStartOffset: offset })
+    expect(await admin.trimPartition({ topic, partition: 0 }, { timestamp: nowMs })).to.deep.equal({
+      logStartOffset: offset
+    })
     const consumer = stage.weir.consumer({ partitions: [{ topic, partition: 0 }], from: 'start', until: 'end' })
     const left: string[] = []
     for await (const { value } of consumer) left.push(new TextDecoder().decode(value))
@@ -77,7 +78,7 @@ describe('trimming a partition', () => {
     await allInSync(stage.weir, topic)
     await Promise.all([leader, other!].map((id) => stage.cluster.broker(id).kill()))
     // The other one may lead until its death is noticed as well.
-    await until(async () => (await stage.cluster.leaderOf(topic, 0) === down ? undefined : 'another leads'))
+    await until(async () => ((await stage.cluster.leaderOf(topic, 0)) === down ? undefined : 'another leads'))
     expect(await start(topic)).to.equal(logStartOffset)
     ledger.start()
     await ledger.progress()

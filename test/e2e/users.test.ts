@@ -13,8 +13,11 @@ import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from '../au
 import { scratch } from '../support/scratch.ts'
 
 const SETTINGS = {
-  'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
-  'sasl.oauthbearer.expected.issuer': ISSUER, 'sasl.oauthbearer.expected.audience': AUDIENCE }
+  'tls.client.auth': 'none',
+  'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
+  'sasl.oauthbearer.expected.issuer': ISSUER,
+  'sasl.oauthbearer.expected.audience': AUDIENCE
+}
 const PASSWORD = 'correct: horse, “battery”'
 const TOPIC = 't'
 
@@ -30,28 +33,47 @@ describe('users with passwords', () => {
     const keys = provider.publish(join(newDir(), 'keys.json'))
     const settings = { ...SETTINGS, 'sasl.oauthbearer.jwks.endpoint.url': keys }
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', data: newDir(), secure: true, logLevel: 'warn',
-      brokerConfig: settings, controllerConfig: settings })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      data: newDir(),
+      secure: true,
+      logLevel: 'warn',
+      brokerConfig: settings,
+      controllerConfig: settings
+    })
     const file = readClientFile(cluster.clientFile!)
     ca = file.tls!.ca!
     admin = await connect(file)
     await admin.admin.createTopic({ name: TOPIC, partitions: 1, replicationFactor: 1 })
     await admin.admin.setUser('alice', PASSWORD)
-    await admin.admin.addAcls(['alice', 'bob'].flatMap((user) => ['READ', 'WRITE'].map((operation) => (
-      { principal: `User:${user}`, operation, resourceType: 'TOPIC', resourceName: '*' }))))
+    await admin.admin.addAcls(
+      ['alice', 'bob'].flatMap((user) =>
+        ['READ', 'WRITE'].map((operation) => ({
+          principal: `User:${user}`,
+          operation,
+          resourceType: 'TOPIC',
+          resourceName: '*'
+        }))
+      )
+    )
   })
   after(async () => {
     await admin.close()
     await cluster.close()
   })
 
-  const asUser = (user: string, password: string) => (
-    connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca }, user, password }))
+  const asUser = (user: string, password: string) =>
+    connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca }, user, password })
 
   function kafka(sasl: SASLOptions | undefined): Kafka {
     return new Kafka({
-      brokers: cluster.kafkaBootstrap, logLevel: logLevel.NOTHING, ssl: { ca: readFileSync(ca) }, retry: { retries: 0 },
-      ...sasl === undefined ? {} : { sasl } })
+      brokers: cluster.kafkaBootstrap,
+      logLevel: logLevel.NOTHING,
+      ssl: { ca: readFileSync(ca) },
+      retry: { retries: 0 },
+      ...(sasl === undefined ? {} : { sasl })
+    })
   }
 
   async function send(client: Kafka): Promise<string> {
@@ -67,10 +89,18 @@ describe('users with passwords', () => {
     }
   }
 
-  const wait = (ms: number) => new Promise<boolean>((resolve) => { setTimeout(() => { resolve(true) }, ms) })
+  const wait = (ms: number) =>
+    new Promise<boolean>((resolve) => {
+      setTimeout(() => {
+        resolve(true)
+      }, ms)
+    })
 
   async function refusal(call: Promise<unknown>): Promise<unknown> {
-    return call.then(() => 'accepted', (error: unknown) => (error as Error).name)
+    return call.then(
+      () => 'accepted',
+      (error: unknown) => (error as Error).name
+    )
   }
 
   it('log in over Kafka, by each mechanism', async () => {
@@ -92,37 +122,56 @@ describe('users with passwords', () => {
     expect(read).to.be.greaterThan(0)
     await weir.close()
     expect(await refusal(asUser('alice', 'wrong'))).to.equal('SASL_AUTHENTICATION_FAILED')
-    expect(await refusal(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca } })))
-      .to.equal('SASL_AUTHENTICATION_FAILED')
-    expect(await refusal(connect({ bootstrap: cluster.bootstrap, user: 'alice', password: PASSWORD })))
-      .to.equal('INVALID_REQUEST')
+    expect(await refusal(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca } }))).to.equal(
+      'SASL_AUTHENTICATION_FAILED'
+    )
+    expect(await refusal(connect({ bootstrap: cluster.bootstrap, user: 'alice', password: PASSWORD }))).to.equal(
+      'INVALID_REQUEST'
+    )
   })
 
   it('log in with a token of an identity provider, over both doors', async () => {
     const token = await provider.token({ sub: 'alice' })
-    expect(await send(kafka({
-      mechanism: 'oauthbearer', oauthBearerProvider: () => Promise.resolve({ value: token }) }))).to.equal('sent')
+    expect(
+      await send(
+        kafka({
+          mechanism: 'oauthbearer',
+          oauthBearerProvider: () => Promise.resolve({ value: token })
+        })
+      )
+    ).to.equal('sent')
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca }, token: () => token })
     await weir.producer().send({ topic: TOPIC, value: 'v' })
     await weir.close()
-    expect(await refusal(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca }, token: 'x' })))
-      .to.equal('SASL_AUTHENTICATION_FAILED')
+    expect(
+      await refusal(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca }, token: 'x' }))
+    ).to.equal('SASL_AUTHENTICATION_FAILED')
   })
 
   it('survive a token function that fails, at whichever call', async () => {
     const token = await provider.token({ sub: 'alice' })
     await admin.admin.addAcls([
-      { principal: 'User:alice', operation: 'READ', resourceType: 'GROUP', resourceName: '*' }])
+      { principal: 'User:alice', operation: 'READ', resourceType: 'GROUP', resourceName: '*' }
+    ])
     const failures = [
-      () => { throw new Error('provider is down') }, () => Promise.reject(new Error('async')), () => `${token}\n`]
+      () => {
+        throw new Error('provider is down')
+      },
+      () => Promise.reject(new Error('async')),
+      () => `${token}\n`
+    ]
     // Each place that asks for a token has a stack of its own, and fails the first three times.
     const calls = new Map<string | undefined, number>()
-    await using weir = await connect({ bootstrap: cluster.bootstrap, tls: { ca }, token: () => {
-      const { stack } = new Error()
-      const count = calls.get(stack) ?? 0
-      calls.set(stack, count + 1)
-      return (failures[count]?.() ?? token) as string
-    } })
+    await using weir = await connect({
+      bootstrap: cluster.bootstrap,
+      tls: { ca },
+      token: () => {
+        const { stack } = new Error()
+        const count = calls.get(stack) ?? 0
+        calls.set(stack, count + 1)
+        return (failures[count]?.() ?? token) as string
+      }
+    })
     const { offset } = await weir.producer().send({ topic: TOPIC, value: 'v' })
     const [record] = await weir.consumer({ topics: [TOPIC], group: 'tokens', from: offset }).poll(30_000)
     expect(record).to.include({ offset })
@@ -130,53 +179,81 @@ describe('users with passwords', () => {
 
   it('log in with a token function that returns a Buffer, as readFileSync does', async () => {
     const token = Buffer.from(await provider.token({ sub: 'alice' }))
-    await using weir = await connect(
-      { bootstrap: cluster.bootstrap, timeoutMs: 10_000, tls: { ca }, token: () => token as never })
+    await using weir = await connect({
+      bootstrap: cluster.bootstrap,
+      timeoutMs: 10_000,
+      tls: { ca },
+      token: () => token as never
+    })
     await weir.producer().send({ topic: TOPIC, value: 'v' })
   })
 
   it('are told why their token function keeps failing', async () => {
     const error = await connect({
-      bootstrap: cluster.bootstrap, timeoutMs: 500, tls: { ca }, token: () => { throw new Error('provider is down') }
+      bootstrap: cluster.bootstrap,
+      timeoutMs: 500,
+      tls: { ca },
+      token: () => {
+        throw new Error('provider is down')
+      }
     }).catch((thrown: unknown) => thrown)
     expect(String(error)).to.contain('the token function failed: provider is down')
   })
 
   it('open /metrics to who may see the cluster, and /health to everybody', async () => {
-    const status = (path: string, headers = {}) => new Promise<number | undefined>((resolve, reject) => {
-      get(`https://${cluster.brokers[0]!.http}${path}`, { ca: readFileSync(ca), headers }, (response) => {
-        response.resume()
-        resolve(response.statusCode)
-      }).on('error', reject)
-    })
+    const status = (path: string, headers = {}) =>
+      new Promise<number | undefined>((resolve, reject) => {
+        get(`https://${cluster.brokers[0]!.http}${path}`, { ca: readFileSync(ca), headers }, (response) => {
+          response.resume()
+          resolve(response.statusCode)
+        }).on('error', reject)
+      })
     expect(await status('/live')).to.equal(200)
     expect([await status('/health'), await status('/status'), await status('/metrics')]).to.deep.equal([200, 401, 401])
     const alice = { authorization: `Basic ${Buffer.from(`alice:${PASSWORD}`).toString('base64')}` }
     expect(await status('/metrics', alice)).to.equal(401)
-    await admin.admin.addAcls([{
-      principal: 'User:alice', operation: 'DESCRIBE', resourceType: 'CLUSTER', resourceName: 'kafka-cluster' }])
-    while (await status('/metrics', alice) !== 200) await wait(5)
+    await admin.admin.addAcls([
+      {
+        principal: 'User:alice',
+        operation: 'DESCRIBE',
+        resourceType: 'CLUSTER',
+        resourceName: 'kafka-cluster'
+      }
+    ])
+    while ((await status('/metrics', alice)) !== 200) await wait(5)
   })
 
   it('get a health report only with their password and the permission to describe the cluster', async () => {
     await admin.admin.setUser('monitor', PASSWORD)
     const health = async (password: string) => {
       await using weir = await connect({
-        bootstrap: cluster.bootstrap, lazy: true, tls: { ca }, user: 'monitor', password })
+        bootstrap: cluster.bootstrap,
+        lazy: true,
+        tls: { ca },
+        user: 'monitor',
+        password
+      })
       return await refusal(weir.admin.describeHealth())
     }
     expect(await health('wrong')).to.equal('SASL_AUTHENTICATION_FAILED')
     expect(await health(PASSWORD)).to.equal('CLUSTER_AUTHORIZATION_FAILED')
-    await admin.admin.addAcls([{
-      principal: 'User:monitor', operation: 'DESCRIBE', resourceType: 'CLUSTER', resourceName: 'kafka-cluster' }])
+    await admin.admin.addAcls([
+      {
+        principal: 'User:monitor',
+        operation: 'DESCRIBE',
+        resourceType: 'CLUSTER',
+        resourceName: 'kafka-cluster'
+      }
+    ])
     expect(await health(PASSWORD)).to.equal('accepted')
     await admin.admin.removeUser('monitor')
   })
 
   it('are out within two seconds once they are removed', async () => {
     await admin.admin.setUser('bob', PASSWORD)
-    expect(await admin.admin.listUsers()).to.deep.equal(['alice', 'bob'].map((name) => (
-      { name, mechanisms: ['SCRAM-SHA-256', 'SCRAM-SHA-512'] })))
+    expect(await admin.admin.listUsers()).to.deep.equal(
+      ['alice', 'bob'].map((name) => ({ name, mechanisms: ['SCRAM-SHA-256', 'SCRAM-SHA-512'] }))
+    )
     const producer = kafka({ mechanism: 'scram-sha-256', username: 'bob', password: PASSWORD }).producer()
     await producer.connect()
     const weir = await asUser('bob', PASSWORD)
@@ -185,14 +262,22 @@ describe('users with passwords', () => {
     await admin.producer().send({ topic: 'news', value: 'public' })
     expect((await reader.next()).done).to.equal(false)
     const next = reader.next()
-    const gone = new Promise((resolve) => { producer.on('producer.disconnect', resolve) })
+    const gone = new Promise((resolve) => {
+      producer.on('producer.disconnect', resolve)
+    })
     await producer.send({ topic: TOPIC, messages: [{ value: 'v' }] })
     await admin.admin.removeUser('bob')
     expect(await refusal(producer.send({ topic: TOPIC, messages: [{ value: 'v' }] }))).to.not.equal('accepted')
     await producer.disconnect()
     await gone
     await admin.producer().send({ topic: 'news', value: 'secret' })
-    const isSilent = Promise.race([next.then(() => false, () => true), wait(1_000)])
+    const isSilent = Promise.race([
+      next.then(
+        () => false,
+        () => true
+      ),
+      wait(1_000)
+    ])
     expect(await isSilent, 'its open stream gets nothing more').to.equal(true)
     await weir.close()
     expect(await refusal(asUser('bob', PASSWORD))).to.equal('SASL_AUTHENTICATION_FAILED')

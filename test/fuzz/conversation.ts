@@ -29,29 +29,55 @@ const LARGE_LENGTHS = [500_000, ...around(512 * 1024, MIB), 4 * MIB, 15 * MIB, 1
 const COUNTS = [0, 2, 3, ...around(32, 127)]
 const LARGE_COUNTS = [...around(1_000, 10_000), 50_000]
 const DECLARED_LENGTHS = [-2, -1, 0, 1, 127, 128, 32_767, 65_535, 2 ** 24, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1]
-const PATCHES = ['00', '01', '7f', '80', 'ff', 'ffff', '7fff', '8000', '7fffffff', 'ffffffff', '80000000', 'ffffffff0f',
-  'ffffffffffffffffff01', '8080808080808080808080']
+const PATCHES = [
+  '00',
+  '01',
+  '7f',
+  '80',
+  'ff',
+  'ffff',
+  '7fff',
+  '8000',
+  '7fffffff',
+  'ffffffff',
+  '80000000',
+  'ffffffff0f',
+  'ffffffffffffffffff01',
+  '8080808080808080808080'
+]
 
 /** Ignores fast-check's bias towards the first and last choices, and still shrinks towards the first. */
-function oneOf<T>(values: readonly T[]): fc.Arbitrary<T> { return fc.noBias(fc.constantFrom(...values)) }
+function oneOf<T>(values: readonly T[]): fc.Arbitrary<T> {
+  return fc.noBias(fc.constantFrom(...values))
+}
 
 function weighted<T>(...choices: readonly (readonly [weight: number, fc.Arbitrary<T>])[]): fc.Arbitrary<T> {
   return fc.oneof({ withCrossShrink: true }, ...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })))
 }
 
-const DAMAGE: fc.Arbitrary<Damage[]> = fc.array(fc.record({
-  how: oneOf(['overwrite', 'overwrite', 'overwrite', 'insert', 'remove', 'truncate'] as const),
-  at: fc.oneof(fc.nat(8), fc.nat(100_000)),
-  hex: fc.oneof(oneOf(PATCHES), fc.uint8Array({ minLength: 1, maxLength: 4 }).map((bytes) => (
-    Buffer.from(bytes).toString('hex'))))
-}), { minLength: 1, maxLength: 3 })
+const DAMAGE: fc.Arbitrary<Damage[]> = fc.array(
+  fc.record({
+    how: oneOf(['overwrite', 'overwrite', 'overwrite', 'insert', 'remove', 'truncate'] as const),
+    at: fc.oneof(fc.nat(8), fc.nat(100_000)),
+    hex: fc.oneof(
+      oneOf(PATCHES),
+      fc.uint8Array({ minLength: 1, maxLength: 4 }).map((bytes) => Buffer.from(bytes).toString('hex'))
+    )
+  }),
+  { minLength: 1, maxLength: 3 }
+)
 
 function integers(bits: number): fc.Arbitrary<string> {
   const max = 2n ** BigInt(bits - 1) - 1n
   const edges = [0n, 1n, 2n, 127n, 1_000n, 10_000n, 32_767n, 65_535n, 2n ** 31n - 1n, 2n ** 32n, 2n ** 53n - 1n, max]
-    .flatMap((edge) => [edge, edge - 1n, edge + 1n, -edge, -edge - 1n]).filter((one) => -max - 1n <= one && one <= max)
-  return weighted([3, oneOf([...new Set(edges)])], [2, oneOf([max, -max - 1n, max - 1n])],
-    [2, fc.bigInt(-8n, 16n)], [1, fc.bigInt(-max - 1n, max)]).map(String)
+    .flatMap((edge) => [edge, edge - 1n, edge + 1n, -edge, -edge - 1n])
+    .filter((one) => -max - 1n <= one && one <= max)
+  return weighted(
+    [3, oneOf([...new Set(edges)])],
+    [2, oneOf([max, -max - 1n, max - 1n])],
+    [2, fc.bigInt(-8n, 16n)],
+    [1, fc.bigInt(-max - 1n, max)]
+  ).map(String)
 }
 
 /** The changes that apply to each kind of field. */
@@ -62,18 +88,28 @@ class Changes {
   constructor(sizes: Sizes, elementsMax: number) {
     const large = sizes === 'all' ? 1 : 0
     this.#lengths = weighted([3, oneOf(SHORT_LENGTHS)], [3, oneOf(INT16_LENGTHS)], [large, oneOf(LARGE_LENGTHS)])
-    this.#counts = weighted([4, oneOf(COUNTS)], [large, oneOf(LARGE_COUNTS)],
-      [large, oneOf([elementsMax, elementsMax, elementsMax, elementsMax + 1])])
+    this.#counts = weighted(
+      [4, oneOf(COUNTS)],
+      [large, oneOf(LARGE_COUNTS)],
+      [large, oneOf([elementsMax, elementsMax, elementsMax, elementsMax + 1])]
+    )
   }
 
   of(field: Field): fc.Arbitrary<Change> {
     const absent = fc.constant<Change>({ to: 'null' })
     const wrongLength = oneOf(DECLARED_LENGTHS).map((declared): Change => ({ to: 'wrong length', declared }))
     const list = fc.record({
-      to: fc.constant('list'), count: this.#counts, vary: oneOf([-1, 0, 0, 1, 2]) })
+      to: fc.constant('list'),
+      count: this.#counts,
+      vary: oneOf([-1, 0, 0, 1, 2])
+    })
     const hasLength = field.repeated === true || field.kind === 'string' || field.kind === 'bytes'
-    return weighted<Change>([1, absent], [hasLength ? 1 : 0, wrongLength], [field.repeated === true ? 12 : 0, list],
-      [field.kind === 'struct' ? 0 : 12, this.#ofValue(field)])
+    return weighted<Change>(
+      [1, absent],
+      [hasLength ? 1 : 0, wrongLength],
+      [field.repeated === true ? 12 : 0, list],
+      [field.kind === 'struct' ? 0 : 12, this.#ofValue(field)]
+    )
   }
 
   #ofValue({ bits = 32, kind }: Field): fc.Arbitrary<Change> {
@@ -85,7 +121,8 @@ class Changes {
     const word = fc.record({ to: fc.constant('word'), word: fc.oneof(oneOf(ODD_WORDS), fc.string({ unit: 'binary' })) })
     const damaged = fc.record({ to: fc.constant('damaged'), damage: DAMAGE })
     const content = fc.record({ to: fc.constant('content'), count: this.#counts, bytes: this.#lengths })
-    return kind === 'bytes' ? weighted<Change>([1, text], [3, damaged], [2, content])
+    return kind === 'bytes'
+      ? weighted<Change>([1, text], [3, damaged], [2, content])
       : weighted<Change>([4, text], [2, word], [1, damaged])
   }
 }
@@ -95,42 +132,65 @@ export function validStep(message: string): Step {
 }
 
 function steps({ name, versions }: Message, changes: Changes): fc.Arbitrary<Step> {
-  return fc.oneof(...versions.toReversed().map((fields, age) => {
-    const all = fieldsByPath(fields)
-    const edits = all.filter(([, field]) => !isAddress(field)).map(([path, field]) => [
-      field.isShared === true ? 1 : field.repeated === true ? 16 : 8,
-      fc.record({ path: fc.constant(path), change: changes.of(field) })] as const)
-    const mayDamage = !all.some(([, field]) => isAddress(field))
-    const isSafe = ({ change }: Edit) => mayDamage || change.to !== 'wrong length'
-    const edit = edits.length === 0 ? undefined : weighted<Edit>(...edits).filter(isSafe)
-    return fc.record({
-      message: fc.constant(name), age: fc.constant(age), variant: fc.nat(9_999),
-      edits: edit === undefined ? fc.constant([])
-        : weighted<Edit[]>([1, fc.constant([])], [2, fc.tuple(edit)], [1, fc.array(edit, { maxLength: 4 })]),
-      damage: weighted<Damage[]>([6, fc.constant([])], [mayDamage ? 1 : 0, DAMAGE]),
-      isFrameDamaged: oneOf([false, false, false, true]),
-      delivery: weighted<Step['delivery']>([6, fc.constant('whole')], [1, oneOf(['split', 'pipelined', 'last'])]) })
-  }))
+  return fc.oneof(
+    ...versions.toReversed().map((fields, age) => {
+      const all = fieldsByPath(fields)
+      const edits = all
+        .filter(([, field]) => !isAddress(field))
+        .map(
+          ([path, field]) =>
+            [
+              field.isShared === true ? 1 : field.repeated === true ? 16 : 8,
+              fc.record({ path: fc.constant(path), change: changes.of(field) })
+            ] as const
+        )
+      const mayDamage = !all.some(([, field]) => isAddress(field))
+      const isSafe = ({ change }: Edit) => mayDamage || change.to !== 'wrong length'
+      const edit = edits.length === 0 ? undefined : weighted<Edit>(...edits).filter(isSafe)
+      return fc.record({
+        message: fc.constant(name),
+        age: fc.constant(age),
+        variant: fc.nat(9_999),
+        edits:
+          edit === undefined
+            ? fc.constant([])
+            : weighted<Edit[]>([1, fc.constant([])], [2, fc.tuple(edit)], [1, fc.array(edit, { maxLength: 4 })]),
+        damage: weighted<Damage[]>([6, fc.constant([])], [mayDamage ? 1 : 0, DAMAGE]),
+        isFrameDamaged: oneOf([false, false, false, true]),
+        delivery: weighted<Step['delivery']>([6, fc.constant('whole')], [1, oneOf(['split', 'pipelined', 'last'])])
+      })
+    })
+  )
 }
 
 /** Messages that name the same kind of thing act on the same state, so a conversation often stays among them. */
 const SUBJECTS = [/group/i, /transactional|producerId/i, /partition/i, /topic|config/i, /broker|replica/i]
 
 export function conversations(
-  protocol: Protocol, identities: readonly Identity[], sizes: Sizes): fc.Arbitrary<Conversation> {
+  protocol: Protocol,
+  identities: readonly Identity[],
+  sizes: Sizes
+): fc.Arbitrary<Conversation> {
   const changes = new Changes(sizes, protocol.elementsMax)
   const all = protocol.messages.map((message) => {
-    const paths = fieldsByPath(message.versions.at(-1)!).filter(([, field]) => field.isShared !== true)
+    const paths = fieldsByPath(message.versions.at(-1)!)
+      .filter(([, field]) => field.isShared !== true)
       .map(([path]) => path)
     // A message with more fields has more to explore, and one that creates state affects later ones.
     const weight = (3 + paths.length) * (protocol.openings.flat().includes(message.name) ? 3 : 1)
     return { name: message.name, paths, choice: [weight, steps(message, changes)] as const }
   })
   const about = (subject: RegExp) => all.filter(({ paths }) => paths.some((path) => subject.test(path)))
-  const among = (messages: typeof all, opening: readonly string[]) => fc.record({
-    identity: oneOf(identities), opening: weighted([1, fc.constant<readonly string[]>([])], [5, fc.constant(opening)]),
-    steps: fc.array(fc.noBias(weighted(...messages.map(({ choice }) => choice))),
-      { minLength: 1, maxLength: STEPS_MAX, size: 'max' }) })
+  const among = (messages: typeof all, opening: readonly string[]) =>
+    fc.record({
+      identity: oneOf(identities),
+      opening: weighted([1, fc.constant<readonly string[]>([])], [5, fc.constant(opening)]),
+      steps: fc.array(fc.noBias(weighted(...messages.map(({ choice }) => choice))), {
+        minLength: 1,
+        maxLength: STEPS_MAX,
+        size: 'max'
+      })
+    })
   const afterOpening = protocol.openings.map((opening) => {
     const isLast = ({ name }: { readonly name: string }) => name === opening.at(-1)
     return among(SUBJECTS.map(about).find((messages) => messages.some(isLast)) ?? all.filter(isLast), opening)
@@ -140,9 +200,17 @@ export function conversations(
 
 /** One line for each request. */
 export function describeConversation({ identity, opening, steps: all }: Conversation): string[] {
-  return [`as ${identity}${opening.length === 0 ? '' : `, after ${opening.join(', ')}`}:`, ...all.map((step) => [
-    `  ${step.message}${step.age === 0 ? '' : ` (latest version - ${step.age})`}, variant ${step.variant}`,
-    ...step.edits.map(({ path, change }) => `${path} ${JSON.stringify(change)}`),
-    ...step.damage.length === 0 ? [] : [`${step.isFrameDamaged ? 'frame' : 'bytes'} ${JSON.stringify(step.damage)}`],
-    ...step.delivery === 'whole' ? [] : [step.delivery]].join(', '))]
+  return [
+    `as ${identity}${opening.length === 0 ? '' : `, after ${opening.join(', ')}`}:`,
+    ...all.map((step) =>
+      [
+        `  ${step.message}${step.age === 0 ? '' : ` (latest version - ${step.age})`}, variant ${step.variant}`,
+        ...step.edits.map(({ path, change }) => `${path} ${JSON.stringify(change)}`),
+        ...(step.damage.length === 0
+          ? []
+          : [`${step.isFrameDamaged ? 'frame' : 'bytes'} ${JSON.stringify(step.damage)}`]),
+        ...(step.delivery === 'whole' ? [] : [step.delivery])
+      ].join(', ')
+    )
+  ]
 }

@@ -6,17 +6,21 @@ const PIPELINED_COPIES = 8
 const PIPELINED_BYTES_MAX = 4 * 1024
 
 export function damaged(original: Uint8Array, damage: readonly Damage[]): Buffer {
-  return damage.reduce((bytes, { at: position, hex, how }) => {
-    const [at, patch] = [position % Math.max(bytes.length, 1), Buffer.from(hex, 'hex')]
-    if (how === 'truncate') return bytes.subarray(0, at)
-    const rest = bytes.subarray(how === 'insert' ? at : at + patch.length)
-    return Buffer.concat([bytes.subarray(0, at), how === 'remove' ? Buffer.alloc(0) : patch, rest])
-  }, Buffer.from(original.buffer, original.byteOffset, original.length))
+  return damage.reduce(
+    (bytes, { at: position, hex, how }) => {
+      const [at, patch] = [position % Math.max(bytes.length, 1), Buffer.from(hex, 'hex')]
+      if (how === 'truncate') return bytes.subarray(0, at)
+      const rest = bytes.subarray(how === 'insert' ? at : at + patch.length)
+      return Buffer.concat([bytes.subarray(0, at), how === 'remove' ? Buffer.alloc(0) : patch, rest])
+    },
+    Buffer.from(original.buffer, original.byteOffset, original.length)
+  )
 }
 
 /** The bytes to send for a step. `frame` adds the protocol's framing to a message. */
 export function framed(step: Step, message: Uint8Array, frame: (message: Uint8Array) => Uint8Array): Buffer {
-  const bytes = step.isFrameDamaged ? damaged(frame(message), step.damage)
+  const bytes = step.isFrameDamaged
+    ? damaged(frame(message), step.damage)
     : damaged(frame(damaged(message, step.damage)), [])
   // The limit on CPU time applies to one request, so only small ones are repeated.
   const isRepeated = step.delivery === 'pipelined' && bytes.length <= PIPELINED_BYTES_MAX

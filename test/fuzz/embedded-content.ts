@@ -31,8 +31,10 @@ export function embeddedContent(fieldName: string, content: Content): Buffer {
   const { bytes, count, damage, random, topic } = content
   if (fieldName === 'records' || fieldName === 'batch') return batch(content)
   const length = Math.min(bytes, STRING_BYTES_MAX)
-  const topics = () => Array.from({ length: Math.min(count, SUBSCRIPTION_BYTES_MAX / (length + 20)) },
-    (_, index) => (index === 0 ? topic : String(index).padEnd(length, 'a')))
+  const topics = () =>
+    Array.from({ length: Math.min(count, SUBSCRIPTION_BYTES_MAX / (length + 20)) }, (_, index) =>
+      index === 0 ? topic : String(index).padEnd(length, 'a')
+    )
   if (fieldName === 'metadata') {
     const ownedPartitions = [{ topic, partitions: [0] }]
     return damaged(writeConsumerSubscription({ topics: topics(), ownedPartitions }, random.below(4)), damage)
@@ -48,14 +50,26 @@ export function embeddedContent(fieldName: string, content: Content): Buffer {
 function batch({ bytes, count, damage, issued, random }: Content): Buffer {
   const codec = CODECS[random.below(CODECS.length)]!
   const producerId = Number(issued.get('producerId') ?? -1)
-  const producer = producerId < 0 ? {} : {
-    producerId, producerEpoch: Number(issued.get('producerEpoch') ?? 0), baseSequence: 0,
-    transactional: random.below(4) > 0 }
+  const producer =
+    producerId < 0
+      ? {}
+      : {
+          producerId,
+          producerEpoch: Number(issued.get('producerEpoch') ?? 0),
+          baseSequence: 0,
+          transactional: random.below(4) > 0
+        }
   const headers = random.below(2) === 0 ? [] : [{ key: 'header', value: null }]
   const record = { key: Buffer.from('key'), value: Buffer.alloc(bytes), headers, timestamp: Date.now() }
   const length = Math.max(1, Math.min(count, Math.floor(RECORD_BYTES_MAX / (bytes + 20))))
   const isDamagedFirst = random.below(2) === 0
-  const plain = damaged(buildBatch(Array.from({ length }, () => record), producer), isDamagedFirst ? damage : [])
+  const plain = damaged(
+    buildBatch(
+      Array.from({ length }, () => record),
+      producer
+    ),
+    isDamagedFirst ? damage : []
+  )
   if (plain.length <= BATCH_HEADER_BYTES) return plain
   const compressed = compressRecords(plain, codec)
   compressed.set(plain.subarray(0, BATCH_HEADER_BYTES))

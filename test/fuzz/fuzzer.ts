@@ -65,8 +65,8 @@ export class Fuzzer {
 
   /** Plays the conversation of a seed. Resolves with the findings that are new. */
   async run(listener: Listener, seed: number): Promise<Finding[]> {
-    const arbitrary = this.#arbitraries.get(listener)
-      ?? conversations(listener.protocol, listener.identities, this.#options.sizes)
+    const arbitrary =
+      this.#arbitraries.get(listener) ?? conversations(listener.protocol, listener.identities, this.#options.sizes)
     this.#arbitraries.set(listener, arbitrary)
     const conversation = fc.sample(arbitrary, { seed, numRuns: 1 })[0]!
     const report = this.#report(listener)
@@ -80,12 +80,20 @@ export class Fuzzer {
   /** Checks that the clusters still serve and have not retained too much. Resolves with the findings that are new. */
   async finish(listener: Listener): Promise<Finding[]> {
     const violations: Violation[] = []
-    for (const [isSecure, { cluster }] of this.#clusters) violations.push(...await this.#restore(isSecure, cluster))
-    return this.#record(listener, violations.map((one) => ({ cause: 'restore', ...one })), 0, ['after the last seed'])
+    for (const [isSecure, { cluster }] of this.#clusters) violations.push(...(await this.#restore(isSecure, cluster)))
+    return this.#record(
+      listener,
+      violations.map((one) => ({ cause: 'restore', ...one })),
+      0,
+      ['after the last seed']
+    )
   }
 
   #record(
-    listener: Listener, violations: readonly Required<Violation>[], seed: number, conversation: readonly string[]
+    listener: Listener,
+    violations: readonly Required<Violation>[],
+    seed: number,
+    conversation: readonly string[]
   ): Finding[] {
     const { findings } = this.#report(listener)
     const before = findings.length
@@ -111,17 +119,27 @@ export class Fuzzer {
   async #shrink(listener: Listener, arbitrary: fc.Arbitrary<Conversation>, finding: Finding): Promise<void> {
     const endMs = performance.now() + this.#options.shrinkMs
     const ignored = emptyReport(listener.protocol.messages.map(({ name }) => name))
-    const { counterexample } = await fc.check(fc.asyncProperty(arbitrary, async (conversation) => (
-      performance.now() > endMs
-      || !(await this.play(listener, finding.seed, conversation, ignored)).some((one) => isSame(one, finding))
-    )), { seed: finding.seed, numRuns: 1 })
-    finding.conversation = counterexample === null ? ['not reproduced by itself', ...finding.conversation]
-      : describeConversation(counterexample[0])
+    const { counterexample } = await fc.check(
+      fc.asyncProperty(
+        arbitrary,
+        async (conversation) =>
+          performance.now() > endMs ||
+          !(await this.play(listener, finding.seed, conversation, ignored)).some((one) => isSame(one, finding))
+      ),
+      { seed: finding.seed, numRuns: 1 }
+    )
+    finding.conversation =
+      counterexample === null
+        ? ['not reproduced by itself', ...finding.conversation]
+        : describeConversation(counterexample[0])
   }
 
   /** Plays any conversation, and counts it in `report`. `seed` chooses its topic. */
   async play(
-    listener: Listener, seed: number, { identity, opening, steps }: Conversation, report: ListenerReport
+    listener: Listener,
+    seed: number,
+    { identity, opening, steps }: Conversation,
+    report: ListenerReport
   ): Promise<Required<Violation>[]> {
     const isSecure = identity !== 'open'
     const running = this.#clusters.get(isSecure) ?? { cluster: await TargetCluster.start(isSecure), played: 0 }
@@ -159,7 +177,7 @@ export class Fuzzer {
       violations.push({ property: 'service', cause: error.name, detail: `a valid client failed: ${error.message}` })
       return false
     })
-    violations.push(...await cluster.check('collect'))
+    violations.push(...(await cluster.check('collect')))
     if (!isRestored || violations.some(needsNewCluster)) await this.#discard(isSecure)
     return violations
   }
@@ -175,11 +193,16 @@ export class Fuzzer {
 async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePollsMax: number, report: ListenerReport) {
   const violations: Violation[] = []
   const state: { reply?: Reply } = {}
-  const settled = sent.then((reply) => { state.reply = reply }, (error: unknown) => {
-    if (!(error instanceof RangeError)) throw error
-    state.reply = { outcome: 'rejected' }
-    violations.push({ property: 'response', detail: `the response cannot be decoded: ${error.message}` })
-  })
+  const settled = sent.then(
+    (reply) => {
+      state.reply = reply
+    },
+    (error: unknown) => {
+      if (!(error instanceof RangeError)) throw error
+      state.reply = { outcome: 'rejected' }
+      violations.push({ property: 'response', detail: `the response cannot be decoded: ${error.message}` })
+    }
+  )
   const cpuMs = () => cluster.nodes.reduce((sum, node) => sum + node.cpuMs, 0)
   const startCpuMs = cpuMs()
   const patience = () => (state.reply !== undefined ? 1 : outgoing.pending > 0 ? IDLE_POLLS.sending : idlePollsMax)
@@ -187,7 +210,7 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
     await Promise.race([settled, sleep(POLL_MS)])
     const beforeMs = cpuMs()
     const isAnswered = state.reply !== undefined
-    violations.push(...await cluster.check('measure'))
+    violations.push(...(await cluster.check('measure')))
     for (const { longestTurnMs, peakRssMib } of cluster.nodes) {
       report.longestTurnMs = Math.max(report.longestTurnMs, longestTurnMs)
       report.peakRssMib = Math.max(report.peakRssMib, peakRssMib)
@@ -207,15 +230,20 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
 
 /** On a busy machine, nodes that pass such a request or its response between them look idle for a while. */
 function isLarge({ edits }: Step): boolean {
-  return edits.some(({ change }) => (
-    ('count' in change && change.count >= 1_000) || ('bytes' in change && change.bytes >= 500_000)))
+  return edits.some(
+    ({ change }) => ('count' in change && change.count >= 1_000) || ('bytes' in change && change.bytes >= 500_000)
+  )
 }
 
 function emptyReport(messages: readonly string[]): ListenerReport {
   return {
-    conversations: 0, requests: 0, longestTurnMs: 0, peakRssMib: 0, findings: [],
-    outcomes: Object.fromEntries(messages.map((name) => [
-      name, { accepted: 0, rejected: 0, closed: 0, unanswered: 0 }])) }
+    conversations: 0,
+    requests: 0,
+    longestTurnMs: 0,
+    peakRssMib: 0,
+    findings: [],
+    outcomes: Object.fromEntries(messages.map((name) => [name, { accepted: 0, rejected: 0, closed: 0, unanswered: 0 }]))
+  }
 }
 
 function isSame(one: Violation, other: Violation): boolean {

@@ -20,11 +20,22 @@ const CLIENTS: readonly Identity[] = ['open', 'open', 'open', 'open', 'admin', '
 
 export const LISTENERS: readonly Listener[] = [
   { name: 'kafka', node: 'broker', port: 'kafka', protocol: KAFKA, identities: CLIENTS },
-  { name: 'sasl', node: 'broker', port: 'kafka', protocol: SASL,
-    identities: ['anonymous', 'anonymous', 'anonymous', 'anonymous', 'user', 'admin', 'open'] },
+  {
+    name: 'sasl',
+    node: 'broker',
+    port: 'kafka',
+    protocol: SASL,
+    identities: ['anonymous', 'anonymous', 'anonymous', 'anonymous', 'user', 'admin', 'open']
+  },
   ...(['broker', 'controller'] as const).flatMap((node): Listener[] => [
     { name: `${node}-grpc`, node, port: 'grpc', protocol: grpcProtocol(node), identities: [...CLIENTS, 'node'] },
     { name: `${node}-direct`, node, port: 'grpc', protocol: directProtocol(node), identities: [...CLIENTS, 'node'] },
-    { name: `${node}-http`, node, port: 'http', protocol: HTTP,
-      identities: ['open', 'user', 'user', 'admin', 'anonymous'] }])
+    {
+      name: `${node}-http`,
+      node,
+      port: 'http',
+      protocol: HTTP,
+      identities: ['open', 'user', 'user', 'admin', 'anonymous']
+    }
+  ])
 ]

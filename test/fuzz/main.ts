@@ -14,11 +14,13 @@ function setting(name: string, byDefault: number): number {
 }
 
 function selectedListeners(): readonly Listener[] {
-  return process.env.LISTENER?.split(',').map((name) => {
-    const listener = LISTENERS.find((one) => one.name === name)
-    if (listener !== undefined) return listener
-    throw new Error(`LISTENER=${name} is unknown: expected ${LISTENERS.map((one) => one.name).join(', ')}`)
-  }) ?? LISTENERS
+  return (
+    process.env.LISTENER?.split(',').map((name) => {
+      const listener = LISTENERS.find((one) => one.name === name)
+      if (listener !== undefined) return listener
+      throw new Error(`LISTENER=${name} is unknown: expected ${LISTENERS.map((one) => one.name).join(', ')}`)
+    }) ?? LISTENERS
+  )
 }
 
 async function fuzz(fuzzer: Fuzzer, listener: Listener): Promise<void> {
@@ -27,8 +29,15 @@ async function fuzz(fuzzer: Fuzzer, listener: Listener): Promise<void> {
   const startMs = performance.now()
   const elapsed = () => (performance.now() - startMs) / 1000
   const progress = await startProgress({
-    total: seconds === Infinity ? undefined : seconds, what: listener.name, show: (done) => `${done.toFixed(0)} s`,
-    terminal: process.stderr.isTTY, nowMs: () => performance.now(), write: (text) => { process.stderr.write(text) } })
+    total: seconds === Infinity ? undefined : seconds,
+    what: listener.name,
+    show: (done) => `${done.toFixed(0)} s`,
+    terminal: process.stderr.isTTY,
+    nowMs: () => performance.now(),
+    write: (text) => {
+      process.stderr.write(text)
+    }
+  })
   for (let done = 0; done < runs && elapsed() < seconds; done++) {
     for (const finding of await fuzzer.run(listener, first + done)) console.error(describeFinding(finding))
     progress.update(elapsed(), `seed ${first + done}`)
@@ -38,21 +47,25 @@ async function fuzz(fuzzer: Fuzzer, listener: Listener): Promise<void> {
 }
 
 function describeFinding({ conversation, detail, listener, property, seed }: Finding): string {
-  return [`FAILED ${property}: ${detail}`, `make fuzz LISTENER=${listener} SEED=${seed} RUNS=1`, ...conversation]
-    .join('\n  ')
+  return [`FAILED ${property}: ${detail}`, `make fuzz LISTENER=${listener} SEED=${seed} RUNS=1`, ...conversation].join(
+    '\n  '
+  )
 }
 
 function summary(
-  name: string, { conversations, findings, longestTurnMs, outcomes, peakRssMib, requests }: ListenerReport): string {
+  name: string,
+  { conversations, findings, longestTurnMs, outcomes, peakRssMib, requests }: ListenerReport
+): string {
   const all = Object.values(outcomes)
-  const totals = (['accepted', 'rejected', 'closed', 'unanswered'] as const)
-    .map((outcome) => `${all.reduce((sum, counts) => sum + counts[outcome], 0)} ${outcome}`)
+  const totals = (['accepted', 'rejected', 'closed', 'unanswered'] as const).map(
+    (outcome) => `${all.reduce((sum, counts) => sum + counts[outcome], 0)} ${outcome}`
+  )
   const neverAccepted = Object.keys(outcomes).filter((message) => outcomes[message]!.accepted === 0)
   return [
-    `${name}: ${conversations} conversations, ${requests} requests (${totals.join(', ')}); `
-      + `longest turn ${longestTurnMs.toFixed(0)} ms, peak RSS ${peakRssMib.toFixed(0)} MiB, `
-      + `${findings.length} findings`,
-    ...neverAccepted.length === 0 ? [] : [`never accepted: ${neverAccepted.join(', ')}`],
+    `${name}: ${conversations} conversations, ${requests} requests (${totals.join(', ')}); ` +
+      `longest turn ${longestTurnMs.toFixed(0)} ms, peak RSS ${peakRssMib.toFixed(0)} MiB, ` +
+      `${findings.length} findings`,
+    ...(neverAccepted.length === 0 ? [] : [`never accepted: ${neverAccepted.join(', ')}`]),
     ...findings.map(({ cause, count, property, seed }) => `${property}: ${cause} (seed ${seed}, ${count} times)`)
   ].join('\n  ')
 }
@@ -60,15 +73,20 @@ function summary(
 async function main(): Promise<void> {
   const listeners = selectedListeners()
   const fuzzer = new Fuzzer({
-    sizes: process.env.SIZES === 'small' ? 'small' : 'all', shrinkMs: setting('SHRINK', 20) * 1000 })
+    sizes: process.env.SIZES === 'small' ? 'small' : 'all',
+    shrinkMs: setting('SHRINK', 20) * 1000
+  })
   try {
     for (const listener of listeners) await fuzz(fuzzer, listener)
   } finally {
     await fuzzer.close()
   }
   const reports = [...fuzzer.reports]
-  console.log(process.env.FORMAT === 'json' ? JSON.stringify(Object.fromEntries(reports))
-    : reports.map(([name, report]) => summary(name, report)).join('\n'))
+  console.log(
+    process.env.FORMAT === 'json'
+      ? JSON.stringify(Object.fromEntries(reports))
+      : reports.map(([name, report]) => summary(name, report)).join('\n')
+  )
   process.exitCode = reports.some(([, { findings }]) => findings.length > 0) ? 1 : 0
 }
 

@@ -33,7 +33,9 @@ export interface Message {
 
 /** Strings are buffers, so that they need not be valid UTF-8. */
 export type Value = null | bigint | number | Buffer | Value[] | Struct | WrongLength
-export interface Struct { [name: string]: Value }
+export interface Struct {
+  [name: string]: Value
+}
 
 /** A value whose length prefix is `declared` instead of its real length. */
 export class WrongLength {
@@ -49,17 +51,23 @@ export class WrongLength {
 /** Every field at any depth, by its path such as `topics.partitions.index`. */
 export function fieldsByPath(fields: readonly Field[], prefix = ''): (readonly [path: string, Field])[] {
   return fields.flatMap((field) => [
-    [prefix + field.name, field] as const, ...fieldsByPath(field.fields ?? [], `${prefix}${field.name}.`)])
+    [prefix + field.name, field] as const,
+    ...fieldsByPath(field.fields ?? [], `${prefix}${field.name}.`)
+  ])
 }
 
 /**
  * Whether a node may connect to what the field says. Such a field always has the address of the cluster's own broker:
  * it is never edited, and the bytes of its message are never damaged.
  */
-export function isAddress({ name }: Field): boolean { return /address$/i.test(name) }
+export function isAddress({ name }: Field): boolean {
+  return /address$/i.test(name)
+}
 
 /** A string field with its valid values. */
-export function text(name: string, ...samples: readonly Sample[]): Field { return { name, kind: 'string', samples } }
+export function text(name: string, ...samples: readonly Sample[]): Field {
+  return { name, kind: 'string', samples }
+}
 
 /** The bytes of a string field, for protocols without length prefixes. */
 export function bytesOf(value: Value | undefined): Buffer {

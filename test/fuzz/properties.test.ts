@@ -25,7 +25,8 @@ describe('the properties of the fuzzer', () => {
     mkdirSync(dir)
     writeFileSync(logFile, '')
     child = fork(builtPath('test/fuzz/faulty-node/main.ts'), [logFile], {
-      execArgv: [`--import=${pathToFileURL(builtPath('test/fuzz/monitor/main.ts')).href}`] })
+      execArgv: [`--import=${pathToFileURL(builtPath('test/fuzz/monitor/main.ts')).href}`]
+    })
     exited = once(child, 'exit').then(([code]) => code as number)
     await once(child, 'message')
     watched = await WatchedNode.watch({ name: 'node', dir, logFile, exited }, { peakRssMib: 160, retainedMib: 8 })

@@ -39,8 +39,12 @@ class RequestBuilder {
   struct(fields: readonly Field[], prefix: string): Struct {
     const members = fields.filter(({ oneof }) => oneof !== undefined)
     const chosen = members.find(({ name }) => this.#isEdited(prefix + name)) ?? members[this.#choose(members.length, 1)]
-    return Object.fromEntries(fields.map((field) => [field.name,
-      field.oneof === undefined || field === chosen ? this.#field(field, prefix + field.name) : null]))
+    return Object.fromEntries(
+      fields.map((field) => [
+        field.name,
+        field.oneof === undefined || field === chosen ? this.#field(field, prefix + field.name) : null
+      ])
+    )
   }
 
   /** An index below `count`: a random one once in `oneIn` times, otherwise the first. */
@@ -71,7 +75,7 @@ class RequestBuilder {
     return (needsProducer && issued.get('producerId') === undefined) || (this.#choose(2, 4) === 0) !== isUsuallySet
   }
 
-  #list(field: Field, path: string, item: Value, change: Change & { to: 'list' } | undefined): Value[] {
+  #list(field: Field, path: string, item: Value, change: (Change & { to: 'list' }) | undefined): Value[] {
     if (change === undefined) {
       const isEmpty = USUALLY_EMPTY.test(`${this.#step.message}:${path}`) && this.#choose(2, 2) === 0
       return isEmpty && !this.#isEdited(path) ? [] : [item]
@@ -83,8 +87,9 @@ class RequestBuilder {
     const length = Math.min(count, Math.max(1, Math.floor(Math.min(fitting, LIST_BYTES_MAX / (bytes + 8)))))
     const name = field.fields?.[change.vary % field.fields.length]?.name
     if (change.vary < 0 || item === null) return new Array<Value>(length).fill(item)
-    return Array.from({ length }, (_, index) => (name === undefined ? varied(item, index)
-      : { ...item as Struct, [name]: varied((item as Struct)[name]!, index) }))
+    return Array.from({ length }, (_, index) =>
+      name === undefined ? varied(item, index) : { ...(item as Struct), [name]: varied((item as Struct)[name]!, index) }
+    )
   }
 
   #item(field: Field, path: string, change: Change | undefined): Value {

@@ -13,27 +13,35 @@ describe('fuzzer', () => {
   it('finds no violation on any listener, with requests that are accepted and others that are not', async () => {
     const fuzzer = new Fuzzer({ sizes: 'small', shrinkMs: 0 })
     try {
-      expect([...await runSlice(fuzzer, 1), ...await fuzzer.finish(LISTENERS[0]!)]).to.deep.equal([])
+      expect([...(await runSlice(fuzzer, 1)), ...(await fuzzer.finish(LISTENERS[0]!))]).to.deep.equal([])
     } finally {
       await fuzzer.close()
     }
     for (const name of ['kafka', 'broker-grpc', 'controller-grpc']) {
       const outcomes = Object.values(fuzzer.reports.get(name)!.outcomes)
-      expect(outcomes.filter(({ accepted }) => accepted > 0), `${name} accepts`).to.have.length.above(5)
-      expect(outcomes.filter(({ closed }) => closed > 0), `${name} closes`).to.have.length.above(5)
+      expect(
+        outcomes.filter(({ accepted }) => accepted > 0),
+        `${name} accepts`
+      ).to.have.length.above(5)
+      expect(
+        outcomes.filter(({ closed }) => closed > 0),
+        `${name} closes`
+      ).to.have.length.above(5)
     }
   })
 
   it('never changes an address that a node may connect to', () => {
     const { identities, protocol } = LISTENERS.find(({ name }) => name === 'controller-grpc')!
-    const messages = protocol.messages.filter(({ versions }) => (
-      fieldsByPath(versions[0]!).some(([, field]) => isAddress(field))))
+    const messages = protocol.messages.filter(({ versions }) =>
+      fieldsByPath(versions[0]!).some(([, field]) => isAddress(field))
+    )
     expect(messages.map(({ name }) => name)).to.include('BrokerLink/Register')
     const arbitrary = conversations({ ...protocol, messages, openings: [] }, identities, 'all')
     for (const { damage, edits } of fc.sample(arbitrary, { seed: 1, numRuns: 200 }).flatMap(({ steps }) => steps)) {
       expect(damage).to.deep.equal([])
-      expect(edits.filter(({ change, path }) => /address/i.test(path) || change.to === 'wrong length'))
-        .to.deep.equal([])
+      expect(edits.filter(({ change, path }) => /address/i.test(path) || change.to === 'wrong length')).to.deep.equal(
+        []
+      )
     }
   })
 })

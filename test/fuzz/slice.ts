@@ -25,4 +25,6 @@ export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<Finding[]>
   return findings
 }
 
-function isLongTurn({ property }: Finding): boolean { return property === 'event loop' }
+function isLongTurn({ property }: Finding): boolean {
+  return property === 'event loop'
+}

@@ -13,7 +13,10 @@ export type Change =
   | { readonly to: 'damaged'; readonly damage: readonly Damage[] }
   | { readonly to: 'wrong length'; readonly declared: number }
 
-export interface Edit { readonly path: string; readonly change: Change }
+export interface Edit {
+  readonly path: string
+  readonly change: Change
+}
 
 /** `at` is taken modulo the length. */
 export interface Damage {

@@ -21,8 +21,7 @@ import { buildRequest } from './request-builder.ts'
 import { IssuedValues, type Subject } from './vocabulary.ts'
 import { WatchedNode, type Violation } from './watched-node.ts'
 
-const TOPICS = [
-  { name: 'topic' }, { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact' } }]
+const TOPICS = [{ name: 'topic' }, { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact' } }]
 /** A cluster with more is replaced, which is faster than deleting them. */
 const PARTITIONS_MAX = 300
 const CALL_TIMEOUT_MS = 20_000
@@ -48,9 +47,18 @@ export class TargetCluster {
   static async start(secure: boolean): Promise<TargetCluster> {
     const directory = makeTempDir('fuzz')
     const login = secure ? loginSettings(directory.path) : {}
-    const cluster = await withMonitor(() => LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', logLevel: 'info', secure, temporaryRoot: directory.path,
-      brokerConfig: login, controllerConfig: { ...login, ...CONTROLLER_CONFIG } }))
+    const cluster = await withMonitor(() =>
+      LocalCluster.start({
+        controllers: 1,
+        brokers: 1,
+        port: 'free',
+        logLevel: 'info',
+        secure,
+        temporaryRoot: directory.path,
+        brokerConfig: login,
+        controllerConfig: { ...login, ...CONTROLLER_CONFIG }
+      })
+    )
     const target = new TargetCluster(cluster, directory)
     try {
       await target.#prepare()
@@ -64,7 +72,7 @@ export class TargetCluster {
   async #prepare(): Promise<void> {
     const { bootstrap, brokers, clientFile, controllers } = this.#cluster
     const tls = { ca: this.#securePath('ca'), cert: this.#securePath('clients/admin') }
-    this.#weir = await connect({ bootstrap, timeoutMs: CALL_TIMEOUT_MS, ...clientFile === undefined ? {} : { tls } })
+    this.#weir = await connect({ bootstrap, timeoutMs: CALL_TIMEOUT_MS, ...(clientFile === undefined ? {} : { tls }) })
     await this.#restoreFixtures()
     // The first group and the first transaction create the internal topics.
     const producer = this.#weir.producer({ transactionalId: 'first' })
@@ -75,20 +83,27 @@ export class TargetCluster {
     this.#nodes = await Promise.all([...brokers, ...controllers].map((node) => WatchedNode.watch(node)))
   }
 
-  get nodes(): readonly WatchedNode[] { return this.#nodes }
+  get nodes(): readonly WatchedNode[] {
+    return this.#nodes
+  }
 
   endpoint({ node, port }: Listener, identity: Identity): Endpoint {
     const [target] = node === 'broker' ? this.#cluster.brokers : this.#cluster.controllers
     return {
-      port: parseAddress(target![port])!.port, identity, tokenKey: TOKEN_KEYS.privateKey,
-      secureContext: identity === 'open' ? undefined
-        : getOrCreate(this.#secureContexts, identity, () => this.#secureContext(identity)) }
+      port: parseAddress(target![port])!.port,
+      identity,
+      tokenKey: TOKEN_KEYS.privateKey,
+      secureContext:
+        identity === 'open'
+          ? undefined
+          : getOrCreate(this.#secureContexts, identity, () => this.#secureContext(identity))
+    }
   }
 
   #secureContext(identity: Identity): SecureContext {
     const read = (name: string) => readFileSync(this.#securePath(name))
     const pem = identity === 'admin' ? read('clients/admin') : identity === 'node' ? read('broker-1') : undefined
-    return createSecureContext({ ca: read('ca'), ...pem === undefined ? {} : { cert: pem, key: pem } })
+    return createSecureContext({ ca: read('ca'), ...(pem === undefined ? {} : { cert: pem, key: pem }) })
   }
 
   subject(seed: number): Subject {
@@ -96,8 +111,13 @@ export class TargetCluster {
     const config = JSON.parse(readFileSync(configFile, 'utf8')) as Record<string, string>
     const index = seed % TOPICS.length
     return {
-      topic: TOPICS[index]!.name, ...this.#topics[index]!, fresh: `t${this.#names++}-`,
-      clusterId: config['cluster.id']!, brokerAddress: grpc, brokerEpoch: this.#brokerEpoch }
+      topic: TOPICS[index]!.name,
+      ...this.#topics[index]!,
+      fresh: `t${this.#names++}-`,
+      clusterId: config['cluster.id']!,
+      brokerAddress: grpc,
+      brokerEpoch: this.#brokerEpoch
+    }
   }
 
   async check(command: 'measure' | 'collect'): Promise<Violation[]> {
@@ -138,25 +158,31 @@ export class TargetCluster {
   async #restoreFixtures(): Promise<void> {
     const weir = this.#weir!
     const { admin } = weir
-    this.#topics = await Promise.all(TOPICS.map(async (topic) => {
-      const replicas = this.#brokerEpoch > 0 ? [1, 2] : [1]
-      await admin.createTopic({ ...topic, assignment: [replicas, replicas] })
-      await admin.waitForTopic(topic.name, CALL_TIMEOUT_MS)
-      const { partitions, topicId } = await admin.describeTopic(topic.name)
-      return { topicId, leaderEpoch: partitions[0]!.leaderEpoch }
-    }))
+    this.#topics = await Promise.all(
+      TOPICS.map(async (topic) => {
+        const replicas = this.#brokerEpoch > 0 ? [1, 2] : [1]
+        await admin.createTopic({ ...topic, assignment: [replicas, replicas] })
+        await admin.waitForTopic(topic.name, CALL_TIMEOUT_MS)
+        const { partitions, topicId } = await admin.describeTopic(topic.name)
+        return { topicId, leaderEpoch: partitions[0]!.leaderEpoch }
+      })
+    )
     const producer = weir.producer({ deliveryTimeoutMs: CALL_TIMEOUT_MS })
-    await Promise.all(TOPICS.map(({ name }) => (
-      producer.send({ topic: name, partition: 0, key: 'key', value: 'value' }))))
+    await Promise.all(
+      TOPICS.map(({ name }) => producer.send({ topic: name, partition: 0, key: 'key', value: 'value' }))
+    )
     await producer.close()
     if (this.#cluster.clientFile === undefined) return
     if (!(await admin.listUsers()).some(({ name }) => name === USER)) await admin.setUser(USER, PASSWORD)
     const allowed = { principal: `User:${USER}`, patternType: 'PREFIXED', resourceName: 't', operation: 'ALL' } as const
-    await admin.addAcls((['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const).map((resourceType) => (
-      { ...allowed, resourceType })))
+    await admin.addAcls(
+      (['TOPIC', 'GROUP', 'TRANSACTIONAL_ID'] as const).map((resourceType) => ({ ...allowed, resourceType }))
+    )
   }
 
-  #securePath(name: string): string { return join(this.#cluster.data, 'secure', `${name}.pem`) }
+  #securePath(name: string): string {
+    return join(this.#cluster.data, 'secure', `${name}.pem`)
+  }
 
   async close(): Promise<void> {
     for (const node of this.#nodes) node.close()
@@ -173,8 +199,10 @@ function loginSettings(directory: string): Record<string, string> {
   writeFileSync(file, JSON.stringify({ keys: [{ ...TOKEN_KEYS.publicKey.export({ format: 'jwk' }), kid: 'key' }] }))
   return {
     'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER',
-    'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(file).href, 'sasl.oauthbearer.expected.issuer': ISSUER,
-    'sasl.oauthbearer.expected.audience': AUDIENCE }
+    'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(file).href,
+    'sasl.oauthbearer.expected.issuer': ISSUER,
+    'sasl.oauthbearer.expected.audience': AUDIENCE
+  }
 }
 
 /** Nodes inherit the environment. They contain internal errors as in production, and the fuzzer reads their logs. */
@@ -182,7 +210,10 @@ async function withMonitor<T>(start: () => Promise<T>): Promise<T> {
   const original = process.env
   const monitor = pathToFileURL(builtPath('test/fuzz/monitor/main.ts')).href
   process.env = {
-    ...original, [FAIL_FAST_VARIABLE]: '0', NODE_OPTIONS: `${original.NODE_OPTIONS ?? ''} --import=${monitor}` }
+    ...original,
+    [FAIL_FAST_VARIABLE]: '0',
+    NODE_OPTIONS: `${original.NODE_OPTIONS ?? ''} --import=${monitor}`
+  }
   try {
     return await start()
   } finally {

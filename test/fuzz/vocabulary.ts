@@ -22,12 +22,58 @@ export interface Subject {
 
 /** Repeated to make long strings: plain, multi-byte, invalid UTF-8, and what is special to some parser. */
 export const TEXT_UNITS = [
-  'a', 'a', 'a', 'a', '\xc3\xa9', '\xf0\x9f\x98\x80', '\xff', '\xff', '\0', '\x01', ' ', ',', '=', '9', '"', '(', '.*',
-  'a{999}', '(a|b)', '\\pL', '[^a]']
+  'a',
+  'a',
+  'a',
+  'a',
+  '\xc3\xa9',
+  '\xf0\x9f\x98\x80',
+  '\xff',
+  '\xff',
+  '\0',
+  '\x01',
+  ' ',
+  ',',
+  '=',
+  '9',
+  '"',
+  '(',
+  '.*',
+  'a{999}',
+  '(a|b)',
+  '\\pL',
+  '[^a]'
+]
 export const ODD_WORDS = [
-  '', '.', '..', '*', '-1', '0', '1', 'NaN', '1e999', '9223372036854775807', '__proto__', 'constructor', 'toString',
-  '__consumer_offsets', '__transaction_state', '__cluster_metadata', '\u001b[2J', '\r\n', '%', '%00', '\ufeff', 'User:',
-  '::', '[::1', '(a{1000}){1000}', '{}', '[]', 'null']
+  '',
+  '.',
+  '..',
+  '*',
+  '-1',
+  '0',
+  '1',
+  'NaN',
+  '1e999',
+  '9223372036854775807',
+  '__proto__',
+  'constructor',
+  'toString',
+  '__consumer_offsets',
+  '__transaction_state',
+  '__cluster_metadata',
+  '\u001b[2J',
+  '\r\n',
+  '%',
+  '%00',
+  '\ufeff',
+  'User:',
+  '::',
+  '[::1',
+  '(a{1000}){1000}',
+  '{}',
+  '[]',
+  'null'
+]
 
 /** A field without a row usually takes any text, so its length is all that a node checks. */
 const FREE_TEXTS = ['word', 'other', 'word', '', 'x'.repeat(32_767), 'x'.repeat(32_768)]
@@ -38,7 +84,8 @@ type Row = readonly [path: RegExp, samples: readonly Sample[] | ((subject: Subje
 /** The first row that matches `Message:path.of.field` applies. */
 const STRINGS: readonly Row[] = [
   [/address$/i, ({ brokerAddress }) => [brokerAddress]],
-  [/votersHash$/, ['1']], [/Raft.*\.kind$/, [...MESSAGE_KINDS, 'census', 'snapshot', 'snapshot']],
+  [/votersHash$/, ['1']],
+  [/Raft.*\.kind$/, [...MESSAGE_KINDS, 'census', 'snapshot', 'snapshot']],
   [/topicIds?$/, ({ topicId }) => [topicId]],
   [/clusterId$/, ({ clusterId }) => [clusterId]],
   [/(incarnation|directory)Id$/i, ['f'.repeat(32), 'e'.repeat(32)]],
@@ -56,8 +103,10 @@ const STRINGS: readonly Row[] = [
   [/mechanism$|users\.remove$/, ['SCRAM-SHA-256', 'SCRAM-SHA-512', 'PLAIN', 'OAUTHBEARER']],
   [/principal(Filter)?$/, ['User:bob', 'User:*']],
   [/host(Filter)?$/, ['*', '127.0.0.1']],
-  [/resourceType$/, Object.keys(RESOURCE_TYPES)], [/patternType$/, Object.keys(PATTERN_TYPES)],
-  [/operation$/, Object.keys(OPERATIONS)], [/permission$/, Object.keys(PERMISSIONS).toReversed()],
+  [/resourceType$/, Object.keys(RESOURCE_TYPES)],
+  [/patternType$/, Object.keys(PATTERN_TYPES)],
+  [/operation$/, Object.keys(OPERATIONS)],
+  [/permission$/, Object.keys(PERMISSIONS).toReversed()],
   [/protocolType$/, ['consumer', 'consumer', 'connect']],
   [/(protocols\.name|protocolName|serverAssignor)$/, ['range', 'uniform']],
   [/compression$/, ['', 'gzip', 'snappy', 'lz4', 'zstd']],
@@ -70,7 +119,9 @@ const STRINGS: readonly Row[] = [
 
 const NUMBERS: readonly Row[] = [
   // The only voter is the controller itself.
-  [/Raft.*\.(from|to)$/, [1]], [/snapshot\.position$/, [0, 10]], [/snapshot\.totalBytes$/, [10, 20]],
+  [/Raft.*\.(from|to)$/, [1]],
+  [/snapshot\.position$/, [0, 10]],
+  [/snapshot\.totalBytes$/, [10, 20]],
   [/(sessionTimeout|transactionTimeout|InitProducerId:timeout)Ms$/, [10_000, 6_000]],
   [/maxWaitMs$/, [0, 10]],
   [/timeoutMs$/i, [5_000, 100]],
@@ -88,8 +139,10 @@ const NUMBERS: readonly Row[] = [
   [/ListOffsets:.*timestamp$/, [-1, -2, -3, -4, 0]],
   [/iterations$/, [4_096]],
   [/mechanism$/, [1, 2]],
-  [/resourceType(Filter)?$/, [2, 3, 4, 5]], [/patternType(Filter)?$/i, [3, 4]],
-  [/[:.]operation$/, Object.values(OPERATIONS)], [/permissionType$/, [3, 2]],
+  [/resourceType(Filter)?$/, [2, 3, 4, 5]],
+  [/patternType(Filter)?$/i, [3, 4]],
+  [/[:.]operation$/, Object.values(OPERATIONS)],
+  [/permissionType$/, [3, 2]],
   [/configOperation$/, [0, 1, 2, 3]],
   [/\.value$/, [1e9, 1_000]]
 ]
@@ -97,8 +150,8 @@ const NUMBERS: readonly Row[] = [
 export function samplesOf(field: Field, path: string, subject: Subject): readonly Sample[] {
   if (field.samples !== undefined) return field.samples
   const isText = field.kind === 'string' || field.kind === 'uuid'
-  const [, samples = isText ? FREE_TEXTS : [0, 1]] = (isText ? STRINGS : NUMBERS)
-    .find(([pattern]) => pattern.test(path)) ?? []
+  const [, samples = isText ? FREE_TEXTS : [0, 1]] =
+    (isText ? STRINGS : NUMBERS).find(([pattern]) => pattern.test(path)) ?? []
   return typeof samples === 'function' ? samples(subject) : samples
 }
 
@@ -117,7 +170,9 @@ export class IssuedValues {
     }
   }
 
-  get(name: string): string | number | undefined { return this.#values.get(issuedKey(name) ?? '') }
+  get(name: string): string | number | undefined {
+    return this.#values.get(issuedKey(name) ?? '')
+  }
 }
 
 function issuedKey(name: string): string | undefined {

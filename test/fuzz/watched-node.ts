@@ -48,9 +48,14 @@ export class WatchedNode {
   private constructor(node: NodeProcess, limits: MemoryLimits) {
     this.#node = node
     this.#limits = limits
-    this.#monitor = connect(`${node.dir}.monitor`).on('error', noop)
-      .on('data', (bytes: Buffer) => { this.#onMeasurement(JSON.parse(bytes.toString()) as Measurement) })
-      .on('close', () => { this.#onMeasurement(undefined) })
+    this.#monitor = connect(`${node.dir}.monitor`)
+      .on('error', noop)
+      .on('data', (bytes: Buffer) => {
+        this.#onMeasurement(JSON.parse(bytes.toString()) as Measurement)
+      })
+      .on('close', () => {
+        this.#onMeasurement(undefined)
+      })
   }
 
   /** What the node did before, while it started, does not count. */
@@ -69,13 +74,16 @@ export class WatchedNode {
     const { name } = this.#node
     const measured = await this.#measure(command)
     if (measured === undefined) return [await this.#silence()]
-    const violations = this.#newLogLines().filter((line) => line.includes('"internal error"'))
+    const violations = this.#newLogLines()
+      .filter((line) => line.includes('"internal error"'))
       .map((line): Violation => ({ property: 'internal error', cause: causeIn(line), detail: `${name}: ${line}` }))
     const { processCpuMs: cpuMs, idleMs, longestTurnMs, peakRssBytes, usedBytes } = measured
     const [peakRssMib, retainedMib] = [peakRssBytes / MIB, (usedBytes - this.#baselineBytes) / MIB]
     if (longestTurnMs > TURN_MS_MAX) {
       violations.push({
-        property: 'event loop', detail: `${name}: one turn took ${longestTurnMs.toFixed(0)} ms of CPU` })
+        property: 'event loop',
+        detail: `${name}: one turn took ${longestTurnMs.toFixed(0)} ms of CPU`
+      })
     }
     if (peakRssMib > this.#limits.peakRssMib) {
       violations.push({ property: 'memory', detail: `${name}: RSS reached ${peakRssMib.toFixed(0)} MiB` })
@@ -88,13 +96,17 @@ export class WatchedNode {
     return violations
   }
 
-  close(): void { this.#monitor.destroy() }
+  close(): void {
+    this.#monitor.destroy()
+  }
 
   /** Undefined when the node has exited or does not answer. */
   #measure(command: 'measure' | 'collect'): Promise<Measurement | undefined> {
     if (this.#monitor.destroyed) return Promise.resolve(undefined)
     return new Promise((resolve) => {
-      const timeout = setTimeout(() => { this.#monitor.destroy() }, ANSWER_TIMEOUT_MS)
+      const timeout = setTimeout(() => {
+        this.#monitor.destroy()
+      }, ANSWER_TIMEOUT_MS)
       this.#onMeasurement = (measurement) => {
         clearTimeout(timeout)
         resolve(measurement)
@@ -126,5 +138,5 @@ export class WatchedNode {
 /** The first functions of a stack trace, or else the last message. */
 function causeIn(log: string): string {
   const functions = [...log.matchAll(/ at (?:async |new )?([^\s/]+) \(/g)].slice(0, 3).map(([, name]) => name)
-  return functions.length > 0 ? functions.join(' < ') : [...log.matchAll(/"msg":"([^"]*)"/g)].at(-1)?.[1] ?? ''
+  return functions.length > 0 ? functions.join(' < ') : ([...log.matchAll(/"msg":"([^"]*)"/g)].at(-1)?.[1] ?? '')
 }

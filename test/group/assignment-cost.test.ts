@@ -14,7 +14,7 @@ const STEPS_PER_PARTITION_MAX = 400
 describe('a consumer group with 10,000 partitions', () => {
   it(`takes at most ${STEPS_PER_PARTITION_MAX} steps per partition in each scenario`, async () => {
     const worker = new Worker(builtPath('test/group/assignment-steps.ts'))
-    const [steps] = await once(worker, 'message') as [StepsPerPartition]
+    const [steps] = (await once(worker, 'message')) as [StepsPerPartition]
     await worker.terminate()
     expect(Math.min(...Object.values(steps)), 'steps are counted').to.be.above(0)
     expect(Object.entries(steps).filter(([, count]) => count > STEPS_PER_PARTITION_MAX)).to.deep.equal([])

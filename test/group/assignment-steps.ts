@@ -28,17 +28,35 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   '1,000 members join one': { topics: 10, existing: 1, joining: 1_000 },
   '500 members join 500, 10,000 topics': { topics: 10_000, existing: 500, joining: 500 },
   '1,000 members with two subscriptions join two': {
-    topics: 100, existing: 2, joining: 1_000, subscription: (member, all) => all.slice(0, member % 2 === 0 ? 100 : 1) },
+    topics: 100,
+    existing: 2,
+    joining: 1_000,
+    subscription: (member, all) => all.slice(0, member % 2 === 0 ? 100 : 1)
+  },
   '500 members join 500, 100 overlapping subscriptions': {
-    topics: 100, existing: 500, joining: 500,
-    subscription: (member, all) => all.slice(member % 100, member % 100 + 2) },
+    topics: 100,
+    existing: 500,
+    joining: 500,
+    subscription: (member, all) => all.slice(member % 100, (member % 100) + 2)
+  },
   '500 members join 500, each on a random half of 100 topics': {
-    topics: 100, existing: 500, joining: 500, subscription: randomTopics(2) },
+    topics: 100,
+    existing: 500,
+    joining: 500,
+    subscription: randomTopics(2)
+  },
   '500 members join 500, each on a random tenth of 100 topics': {
-    topics: 100, existing: 500, joining: 500, subscription: randomTopics(10) },
+    topics: 100,
+    existing: 500,
+    joining: 500,
+    subscription: randomTopics(10)
+  },
   '1,000 members with ten topics each join one with all': {
-    topics: 10_000, existing: 1, joining: 1_000,
-    subscription: (member, all) => (member === 0 ? all : all.slice(10 * member - 10, 10 * member)) }
+    topics: 10_000,
+    existing: 1,
+    joining: 1_000,
+    subscription: (member, all) => (member === 0 ? all : all.slice(10 * member - 10, 10 * member))
+  }
 }
 
 /** Subscribes each member to one in `oneIn` topics, on average. */
@@ -73,7 +91,8 @@ async function count(scenario: string, run: () => unknown): Promise<void> {
   setElements = 0
   await run()
   const { result } = await session.post('Profiler.takePreciseCoverage')
-  const steps = result.filter(({ url }) => /\/broker\/group\/|\/src\/base\/(heap|maps)\./.test(url))
+  const steps = result
+    .filter(({ url }) => /\/broker\/group\/|\/src\/base\/(heap|maps)\./.test(url))
     .flatMap(({ functions }) => functions.flatMap(({ ranges }) => ranges))
     .reduce((sum, range) => sum + range.count, setElements)
   stepsPerPartition[scenario] = Math.ceil(steps / PARTITIONS)
@@ -82,19 +101,29 @@ async function count(scenario: string, run: () => unknown): Promise<void> {
 for (const [name, assign] of ASSIGNORS) {
   for (const [title, { existing, joining, subscription, topics }] of Object.entries(SHAPES)) {
     const topicIds = Array.from({ length: topics }, (_, index) => `t${index}`)
-    const members = Array.from({ length: existing + joining }, (_, index) => (
-      { id: `m${index}`, instanceId: null, topicIds: subscription?.(index, topicIds) ?? topicIds, previous: [] }))
+    const members = Array.from({ length: existing + joining }, (_, index) => ({
+      id: `m${index}`,
+      instanceId: null,
+      topicIds: subscription?.(index, topicIds) ?? topicIds,
+      previous: []
+    }))
     const previous = assign(members.slice(0, existing), () => PARTITIONS / topics)
-    await count(`${name}: ${title}`, () => assign(
-      members.map((member) => ({ ...member, previous: previous.get(member.id) ?? [] })), () => PARTITIONS / topics))
+    await count(`${name}: ${title}`, () =>
+      assign(
+        members.map((member) => ({ ...member, previous: previous.get(member.id) ?? [] })),
+        () => PARTITIONS / topics
+      )
+    )
   }
 }
 
 const TOPICS = 1_000
 const bench = await new CoordinatorBench().start()
 for (let topic = 0; topic < TOPICS; topic++) bench.setTopic(`t${topic}`, PARTITIONS / TOPICS)
-const members = Array.from({ length: 500 }, (_, index) => (
-  new TestMember(bench, `m${index}`, { subscribedTopicNames: [], subscribedTopicRegex: 't.*' })))
+const members = Array.from(
+  { length: 500 },
+  (_, index) => new TestMember(bench, `m${index}`, { subscribedTopicNames: [], subscribedTopicRegex: 't.*' })
+)
 await bench.time.result(members[0]!.join())
 for (const member of members.slice(1)) await bench.time.result(member.join())
 await bench.time.advance(1_000)
@@ -106,9 +135,18 @@ await count('coordinator: one of 500 members leaves, and the others reconcile', 
 })
 const { epoch, id } = members[0]!
 await bench.groups.commit({
-  groupId: 'g', memberId: id, groupInstanceId: null, generationIdOrMemberEpoch: epoch, retentionTimeMs: -1,
-  offsets: Array.from({ length: PARTITIONS }, (_, index) => (
-    { topic: `t${index % TOPICS}`, partition: Math.floor(index / TOPICS), offset: 1, leaderEpoch: -1, metadata: '' }))
+  groupId: 'g',
+  memberId: id,
+  groupInstanceId: null,
+  generationIdOrMemberEpoch: epoch,
+  retentionTimeMs: -1,
+  offsets: Array.from({ length: PARTITIONS }, (_, index) => ({
+    topic: `t${index % TOPICS}`,
+    partition: Math.floor(index / TOPICS),
+    offset: 1,
+    leaderEpoch: -1,
+    metadata: ''
+  }))
 })
 await count('coordinator: checks the offsets of the group for expiry', async () => {
   for (let elapsedMs = 0; elapsedMs < 600_000; elapsedMs += 40_000) {

@@ -18,9 +18,15 @@ function assign(name: string, members: readonly AssignorMember[], sizes: Readonl
 }
 
 function expectComplete(
-  assigned: Assigned, members: readonly AssignorMember[], sizes: Readonly<Record<string, number>>): void {
-  const owners = [...assigned].flatMap(([id, partitions]) => partitions.flatMap((one) => (
-    one.partitions.map((partition) => ({ id, name: `${one.topicId}-${partition}`, topicId: one.topicId })))))
+  assigned: Assigned,
+  members: readonly AssignorMember[],
+  sizes: Readonly<Record<string, number>>
+): void {
+  const owners = [...assigned].flatMap(([id, partitions]) =>
+    partitions.flatMap((one) =>
+      one.partitions.map((partition) => ({ id, name: `${one.topicId}-${partition}`, topicId: one.topicId }))
+    )
+  )
   const read = new Set(members.flatMap(({ topicIds }) => topicIds))
   const expected = [...read].flatMap((id) => Array.from({ length: sizes[id]! }, (_, index) => `${id}-${index}`))
   expect(owners.map(({ name }) => name).sort()).to.deep.equal(expected.sort())
@@ -31,15 +37,24 @@ describe('assignors', () => {
   it('range: neighbouring partitions, alike in topics that are alike', () => {
     const members = [member('b', ['t', 'u']), member('a', ['t', 'u']), member('c', ['t', 'u'])]
     const assigned = assign('range', members, { t: 7, u: 7 })
-    for (const [id, partitions] of [['a', [0, 1, 2]], ['b', [3, 4]], ['c', [5, 6]]] as const) {
-      expect(assigned.get(id)).to.deep.equal([{ topicId: 't', partitions }, { topicId: 'u', partitions }])
+    for (const [id, partitions] of [
+      ['a', [0, 1, 2]],
+      ['b', [3, 4]],
+      ['c', [5, 6]]
+    ] as const) {
+      expect(assigned.get(id)).to.deep.equal([
+        { topicId: 't', partitions },
+        { topicId: 'u', partitions }
+      ])
     }
   })
 
   it('uniform: a new member takes from the largest only, and no more than it needs', () => {
     const before = [
       member('a', ['t'], [{ topicId: 't', partitions: [0, 1, 2, 3] }]),
-      member('b', ['t'], [{ topicId: 't', partitions: [4, 5, 6, 7, 8] }]), member('c', ['t'])]
+      member('b', ['t'], [{ topicId: 't', partitions: [4, 5, 6, 7, 8] }]),
+      member('c', ['t'])
+    ]
     const assigned = assign('uniform', before, { t: 9 })
     expect([...assigned.values()].map(countOf)).to.deep.equal([3, 3, 3])
     expect(countOf(intersection(before[0]!.previous, assigned.get('a')!))).to.equal(3)
@@ -60,8 +75,13 @@ describe('assignors', () => {
         let members: AssignorMember[] = []
         for (let round = 0; round < 4; round++) {
           const count = 1 + random.below(9)
-          members = Array.from({ length: count }, (_, index) => (
-            member(`m${index}`, Object.keys(sizes).filter(() => random.below(3) > 0), members[index]?.previous)))
+          members = Array.from({ length: count }, (_, index) =>
+            member(
+              `m${index}`,
+              Object.keys(sizes).filter(() => random.below(3) > 0),
+              members[index]?.previous
+            )
+          )
           const assigned = assign(name, members, sizes)
           expectComplete(assigned, members, sizes)
           members = members.map((one) => ({ ...one, previous: assigned.get(one.id)! }))
@@ -76,13 +96,22 @@ describe('assignors', () => {
       const sizes = { t: random.below(40), u: random.below(9), v: random.below(60), w: 1, x: random.below(20) }
       let members: AssignorMember[] = []
       for (let round = 0; round < 4; round++) {
-        members = Array.from({ length: 1 + random.below(12) }, (_, index) => (
-          member(`m${index}`, Object.keys(sizes).filter(() => random.below(2) > 0), members[index]?.previous)))
+        members = Array.from({ length: 1 + random.below(12) }, (_, index) =>
+          member(
+            `m${index}`,
+            Object.keys(sizes).filter(() => random.below(2) > 0),
+            members[index]?.previous
+          )
+        )
         const assigned = assign('uniform', members, sizes)
         members = members.map((one) => ({ ...one, previous: assigned.get(one.id)! }))
-        const improving = members.flatMap((from) => members.filter((to) => (
-          countOf(from.previous) > countOf(to.previous) + 1
-          && from.previous.some(({ topicId }) => to.topicIds.includes(topicId)))))
+        const improving = members.flatMap((from) =>
+          members.filter(
+            (to) =>
+              countOf(from.previous) > countOf(to.previous) + 1 &&
+              from.previous.some(({ topicId }) => to.topicIds.includes(topicId))
+          )
+        )
         expect(improving, `seed ${seed}`).to.deep.equal([])
         expect(assign('uniform', members, sizes)).to.deep.equal(assigned)
       }

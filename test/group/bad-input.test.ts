@@ -44,8 +44,13 @@ describe('bad input for a group coordinator', () => {
     const lenient = await new CoordinatorBench({ metadataBytesMax: LONG }).start()
     lenient.setTopic('t', 1)
     const committed = await lenient.groups.commit({
-      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '€'.repeat(LONG) }] })
+      groupId: 'g',
+      memberId: '',
+      groupInstanceId: null,
+      generationIdOrMemberEpoch: -1,
+      retentionTimeMs: -1,
+      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '€'.repeat(LONG) }]
+    })
     lenient.close()
     expect(valueOf(committed)[0]!.fault?.code).to.equal(ErrorCode.OFFSET_METADATA_TOO_LARGE)
   })
@@ -57,8 +62,9 @@ describe('bad input for a group coordinator', () => {
 
   it('limits the metadata of all members together', async () => {
     const protocols = [{ name: 'range', metadata: new Uint8Array(2 ** 20) }]
-    const joining = Array.from({ length: 20 }, (_, index) => (
-      new ClassicTestMember(bench, String(index), { protocols, groupInstanceId: String(index) }).join()))
+    const joining = Array.from({ length: 20 }, (_, index) =>
+      new ClassicTestMember(bench, String(index), { protocols, groupInstanceId: String(index) }).join()
+    )
     await bench.time.settle()
     const refused = (await Promise.all(joining.slice(16))).map(({ fault }) => fault?.code)
     expect(refused).to.deep.equal(Array(4).fill(ErrorCode.GROUP_MAX_SIZE_REACHED))
@@ -86,8 +92,14 @@ describe('bad input for a group coordinator', () => {
     for (const groupId of ['g'.repeat(40_000), 'é'.repeat(LONG / 2 + 1)]) {
       const member = new ClassicTestMember(bench, 'a')
       expect((await member.send({ groupId })).fault?.code).to.equal(ErrorCode.INVALID_GROUP_ID)
-      const committed = await bench.groups.commit({ groupId, memberId: '', groupInstanceId: null,
-        generationIdOrMemberEpoch: -1, retentionTimeMs: -1, offsets: [] })
+      const committed = await bench.groups.commit({
+        groupId,
+        memberId: '',
+        groupInstanceId: null,
+        generationIdOrMemberEpoch: -1,
+        retentionTimeMs: -1,
+        offsets: []
+      })
       expect(committed).to.have.nested.property('fault.code', ErrorCode.INVALID_GROUP_ID)
     }
   })
@@ -96,10 +108,21 @@ describe('bad input for a group coordinator', () => {
     const member = new ClassicTestMember(bench, 'a')
     await bench.time.result(member.join())
     const assignment = Buffer.from('0001ffffff7f', 'hex')
-    const synced = await bench.groups.sync({
-      groupId: 'g', memberId: member.memberId, generationId: member.generationId, groupInstanceId: null,
-      protocolType: null, protocolName: null,
-      assignments: [{ memberId: member.memberId, assignment }, { memberId: 'nobody', assignment }] }, member.client)
+    const synced = await bench.groups.sync(
+      {
+        groupId: 'g',
+        memberId: member.memberId,
+        generationId: member.generationId,
+        groupInstanceId: null,
+        protocolType: null,
+        protocolName: null,
+        assignments: [
+          { memberId: member.memberId, assignment },
+          { memberId: 'nobody', assignment }
+        ]
+      },
+      member.client
+    )
     expect(synced).to.have.nested.property('value.assignment', assignment)
     const described = bench.groups.describe('g')
     expect(described).to.have.nested.property('value.members[0].assignment').that.deep.equals([])
@@ -109,9 +132,14 @@ describe('bad input for a group coordinator', () => {
     for (let index = 0; index < 100; index++) {
       const stranger = new ClassicTestMember(bench, 'a')
       await stranger.send({ groupId: `g${index}`, protocols: [] })
-      await bench.groups.commit({ groupId: `c${index}`, memberId: '', groupInstanceId: null,
-        generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-        offsets: [{ topic: 'missing', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }] })
+      await bench.groups.commit({
+        groupId: `c${index}`,
+        memberId: '',
+        groupInstanceId: null,
+        generationIdOrMemberEpoch: -1,
+        retentionTimeMs: -1,
+        offsets: [{ topic: 'missing', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }]
+      })
     }
     await bench.time.advance(600_000)
     expect(bench.groups.list()).to.deep.equal({ ok: true, value: [] })

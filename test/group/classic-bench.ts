@@ -25,12 +25,23 @@ export class ClassicTestMember {
 
   /** One JoinGroup, as it is. */
   async send(request: Partial<JoinRequest> = {}): Promise<JoinAnswer> {
-    const joined = await this.#bench.groups.join({
-      groupId: 'g', sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 60_000, memberId: this.memberId,
-      groupInstanceId: this.groupInstanceId, protocolType: 'consumer',
-      protocols: [{ name: 'range', metadata: writeConsumerSubscription({ topics: ['t'], userData: null }) }],
-      reason: null, requiresKnownMemberId: true, supportsSkippingAssignment: true, ...this.#request, ...request
-    }, this.client)
+    const joined = await this.#bench.groups.join(
+      {
+        groupId: 'g',
+        sessionTimeoutMs: 10_000,
+        rebalanceTimeoutMs: 60_000,
+        memberId: this.memberId,
+        groupInstanceId: this.groupInstanceId,
+        protocolType: 'consumer',
+        protocols: [{ name: 'range', metadata: writeConsumerSubscription({ topics: ['t'], userData: null }) }],
+        reason: null,
+        requiresKnownMemberId: true,
+        supportsSkippingAssignment: true,
+        ...this.#request,
+        ...request
+      },
+      this.client
+    )
     if (joined.memberId !== '') this.memberId = joined.memberId
     if (joined.fault === undefined) {
       this.generationId = joined.generationId
@@ -46,17 +57,28 @@ export class ClassicTestMember {
   }
 
   sync(members: readonly ClassicTestMember[] = []): Promise<Result<SyncAnswer>> {
-    return this.#bench.groups.sync({
-      ...this.#identity, protocolType: null, protocolName: null,
-      assignments: members.map(({ memberId, name }) => ({ memberId, assignment: Buffer.from(name) })) }, this.client)
+    return this.#bench.groups.sync(
+      {
+        ...this.#identity,
+        protocolType: null,
+        protocolName: null,
+        assignments: members.map(({ memberId, name }) => ({ memberId, assignment: Buffer.from(name) }))
+      },
+      this.client
+    )
   }
 
-  heartbeat(): Fault | undefined { return this.#bench.groups.heartbeat(this.#identity, this.client) }
+  heartbeat(): Fault | undefined {
+    return this.#bench.groups.heartbeat(this.#identity, this.client)
+  }
 
   commit(offset: number, topic = 't', partition = 0, retentionTimeMs = -1): Promise<Result<readonly CommitAnswer[]>> {
     return this.#bench.groups.commit({
-      ...this.#identity, generationIdOrMemberEpoch: this.generationId, retentionTimeMs,
-      offsets: [{ topic, partition, offset, leaderEpoch: -1, metadata: '' }] })
+      ...this.#identity,
+      generationIdOrMemberEpoch: this.generationId,
+      retentionTimeMs,
+      offsets: [{ topic, partition, offset, leaderEpoch: -1, metadata: '' }]
+    })
   }
 
   leave(): void {

@@ -2,7 +2,12 @@
 // are in kafka-answers.txt.
 
 import {
-  deleteGroups, describeGroups, findCoordinator, leaveGroup, listGroups, offsetDelete
+  deleteGroups,
+  describeGroups,
+  findCoordinator,
+  leaveGroup,
+  listGroups,
+  offsetDelete
 } from '../../src/kafka/messages/group-messages.ts'
 import { subscription, text, type Conversation, type Member, type Talk } from './talk.ts'
 
@@ -18,15 +23,17 @@ async function pair(talk: Talk, instances: readonly (string | null)[] = [null, n
   return [a, b]
 }
 
-const describe = (talk: Talk, { client, name }: Member, groups = [talk.group]) => (
-  talk.ask(client, name, describeGroups, { groups }))
+const describe = (talk: Talk, { client, name }: Member, groups = [talk.group]) =>
+  talk.ask(client, name, describeGroups, { groups })
 
-const remove = (talk: Talk, { client, name }: Member, groupsNames = [talk.group]) => (
-  talk.ask(client, name, deleteGroups, { groupsNames }))
+const remove = (talk: Talk, { client, name }: Member, groupsNames = [talk.group]) =>
+  talk.ask(client, name, deleteGroups, { groupsNames })
 
-const forget = (talk: Talk, { client, name }: Member, topic: string, partitions = [0], groupId = talk.group) => (
-  talk.ask(client, name, offsetDelete, { groupId, topics: [
-    { name: topic, partitions: partitions.map((partitionIndex) => ({ partitionIndex })) }] }))
+const forget = (talk: Talk, { client, name }: Member, topic: string, partitions = [0], groupId = talk.group) =>
+  talk.ask(client, name, offsetDelete, {
+    groupId,
+    topics: [{ name: topic, partitions: partitions.map((partitionIndex) => ({ partitionIndex })) }]
+  })
 
 export const CLASSIC: readonly Conversation[] = [
   {
@@ -230,8 +237,11 @@ export const CLASSIC: readonly Conversation[] = [
       await a.join({ groupId })
       await a.heartbeat({ groupId })
       await a.sync([], { groupId })
-      await talk.ask(a.client, 'a', leaveGroup, { groupId, memberId: 'x', members: [
-        { memberId: 'x', groupInstanceId: null }] })
+      await talk.ask(a.client, 'a', leaveGroup, {
+        groupId,
+        memberId: 'x',
+        members: [{ memberId: 'x', groupInstanceId: null }]
+      })
       await a.commit(1, { groupId, generationIdOrMemberEpoch: 1, memberId: 'x' })
       await describe(talk, a, [groupId])
       await forget(talk, a, 'talk', [0], groupId)
@@ -276,16 +286,30 @@ export const CLASSIC: readonly Conversation[] = [
     play: async (talk) => {
       const a = await talk.member('a')
       const [first, second] = talk.topics
-      const at = (partitionIndex: number, committedOffset: number) => (
-        { partitionIndex, committedOffset, committedMetadata: null, committedLeaderEpoch: 0 })
-      await a.commit(0, { topics: [
-        { ...first!, partitions: [at(0, 1), at(9, 2), at(0, 3)] }, { ...second!, partitions: [at(0, 4)] }] })
+      const at = (partitionIndex: number, committedOffset: number) => ({
+        partitionIndex,
+        committedOffset,
+        committedMetadata: null,
+        committedLeaderEpoch: 0
+      })
+      await a.commit(0, {
+        topics: [
+          { ...first!, partitions: [at(0, 1), at(9, 2), at(0, 3)] },
+          { ...second!, partitions: [at(0, 4)] }
+        ]
+      })
       await a.commit(0, { topics: [] })
       await a.fetch([0, 0])
       await a.fetch(null)
       talk.note('more than a batch can hold')
-      await a.commit(0, { topics: [{ ...first!, partitions: Array.from({ length: 300 }, () => (
-        { ...at(0, 1), committedMetadata: 'm'.repeat(4_096) })) }] })
+      await a.commit(0, {
+        topics: [
+          {
+            ...first!,
+            partitions: Array.from({ length: 300 }, () => ({ ...at(0, 1), committedMetadata: 'm'.repeat(4_096) }))
+          }
+        ]
+      })
     }
   },
   {
@@ -340,8 +364,9 @@ export const CLASSIC: readonly Conversation[] = [
       const list = async (statesFilter: readonly string[], typesFilter: readonly string[] = []) => {
         const found = await talk.observe(listGroups, { statesFilter, typesFilter }, talk.isNewest ? listGroups.last : 0)
         const ours = found.groups.filter(({ groupId }) => groupId === talk.group)
-        const said = ours.map(({ groupState, groupType, protocolType }) => (
-          `${protocolType || 'no type'} ${groupState} ${groupType}`))
+        const said = ours.map(
+          ({ groupState, groupType, protocolType }) => `${protocolType || 'no type'} ${groupState} ${groupType}`
+        )
         talk.note(`listed with [${statesFilter.join()}] [${typesFilter.join()}]: ${found.errorCode} ${said.join()}`)
       }
       await a.commit(1)
@@ -406,7 +431,8 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'an id that was given is not used', only: 'newest',
+    title: 'an id that was given is not used',
+    only: 'newest',
     play: async (talk) => {
       const a = await talk.member('a')
       await a.join()
@@ -420,19 +446,28 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'several members leave at once', only: 'newest',
+    title: 'several members leave at once',
+    only: 'newest',
     play: async (talk) => {
       const [a, b] = await pair(talk, [null, 'second'])
-      await talk.ask(a.client, 'a', leaveGroup, { groupId: talk.group, members: [
-        { memberId: a.memberId, groupInstanceId: null }, { memberId: 'nobody', groupInstanceId: null },
-        { memberId: 'nobody', groupInstanceId: 'second' }, { memberId: '', groupInstanceId: 'third' },
-        { memberId: '', groupInstanceId: 'second' }, { memberId: b.memberId, groupInstanceId: null }] })
+      await talk.ask(a.client, 'a', leaveGroup, {
+        groupId: talk.group,
+        members: [
+          { memberId: a.memberId, groupInstanceId: null },
+          { memberId: 'nobody', groupInstanceId: null },
+          { memberId: 'nobody', groupInstanceId: 'second' },
+          { memberId: '', groupInstanceId: 'third' },
+          { memberId: '', groupInstanceId: 'second' },
+          { memberId: b.memberId, groupInstanceId: null }
+        ]
+      })
       await describe(talk, a)
       await talk.ask(a.client, 'a', leaveGroup, { groupId: talk.group, members: [] })
     }
   },
   {
-    title: 'a static member restarts', only: 'newest',
+    title: 'a static member restarts',
+    only: 'newest',
     play: async (talk) => {
       const [a, b] = await pair(talk, ['first', 'second'])
       const old = { memberId: b.memberId, groupInstanceId: 'second' }
@@ -464,7 +499,8 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'a static member restarts with another subscription', only: 'newest',
+    title: 'a static member restarts with another subscription',
+    only: 'newest',
     play: async (talk) => {
       const [a, b] = await pair(talk, ['first', 'second'])
       b.memberId = ''
@@ -479,7 +515,8 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'a static member restarts during a rebalance', only: 'newest',
+    title: 'a static member restarts during a rebalance',
+    only: 'newest',
     play: async (talk) => {
       const [a, b] = await pair(talk, ['first', 'second'])
       const again = a.join()

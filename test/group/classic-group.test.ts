@@ -18,7 +18,7 @@ const GRACE = { connectionLossGraceMs: { kafka: 200, grpc: 200 } }
 function codeOf(answer: Result<unknown> | JoinAnswer | Fault | undefined): number {
   if (answer === undefined) return 0
   if ('ok' in answer) return answer.ok ? 0 : answer.fault.code
-  return 'fault' in answer ? answer.fault?.code ?? 0 : answer.code
+  return 'fault' in answer ? (answer.fault?.code ?? 0) : answer.code
 }
 
 describe('a group of the classic protocol', () => {
@@ -34,9 +34,11 @@ describe('a group of the classic protocol', () => {
     bench.setTopic('other', 1)
   }
 
-  async function joined(...members: readonly ClassicTestMember[]): Promise<void> { await gather(bench, members) }
-  const member = (name: string, instance: string | null = null) => (
-    new ClassicTestMember(bench, name, { groupInstanceId: instance }))
+  async function joined(...members: readonly ClassicTestMember[]): Promise<void> {
+    await gather(bench, members)
+  }
+  const member = (name: string, instance: string | null = null) =>
+    new ClassicTestMember(bench, name, { groupInstanceId: instance })
 
   function described() {
     const found = bench.groups.describe('g')
@@ -47,7 +49,9 @@ describe('a group of the classic protocol', () => {
   /** Whether `promise` has settled by now. */
   async function isSettled(promise: Promise<unknown>): Promise<boolean> {
     let settled = false
-    void promise.finally(() => { settled = true })
+    void promise.finally(() => {
+      settled = true
+    })
     await bench.time.settle()
     return settled
   }
@@ -143,8 +147,9 @@ describe('a group of the classic protocol', () => {
       await bench.time.advance(1)
       expect(codeOf(a.heartbeat())).to.equal(ErrorCode.REBALANCE_IN_PROGRESS)
       expect(described().rebalances.at(-1)?.cause).to.equal('disconnected')
-      expect(described().members.map(({ memberId }) => memberId))
-        .to.have.members([a, c, d].map(({ memberId }) => memberId))
+      expect(described().members.map(({ memberId }) => memberId)).to.have.members(
+        [a, c, d].map(({ memberId }) => memberId)
+      )
     })
 
     it('watches a connection with one listener for all of its members, until the last has left', async () => {
@@ -219,8 +224,10 @@ describe('a group of the classic protocol', () => {
       const changed = b.send(owns('fewer'))
       expect(codeOf(a.heartbeat())).to.equal(ErrorCode.REBALANCE_IN_PROGRESS)
       const answers = await Promise.all([a.send(owns('more')), changed])
-      expect(answers[0].members.map(({ metadata }) => Buffer.from(metadata).toString()))
-        .to.have.members(['more', 'fewer'])
+      expect(answers[0].members.map(({ metadata }) => Buffer.from(metadata).toString())).to.have.members([
+        'more',
+        'fewer'
+      ])
       expect(answers.map(({ generationId }) => generationId)).to.deep.equal([3, 3])
     })
   })
@@ -237,8 +244,15 @@ describe('a group of the classic protocol', () => {
       bench.releaseReplicas()
       expect(codeOf(await syncing)).to.equal(0)
       bench.holdReplicas()
-      const [commit, fetch] = [a.commit(5), bench.groups.fetchOffsets({
-        groupId: 'g', memberId: null, memberEpoch: -1, partitions: null })]
+      const [commit, fetch] = [
+        a.commit(5),
+        bench.groups.fetchOffsets({
+          groupId: 'g',
+          memberId: null,
+          memberEpoch: -1,
+          partitions: null
+        })
+      ]
       expect(await isSettled(Promise.race([commit, fetch]))).to.equal(false)
       bench.releaseReplicas()
       expect(codeOf(await commit)).to.equal(0)
@@ -251,8 +265,9 @@ describe('a group of the classic protocol', () => {
       await joined(a)
       bench.isStillLeader = false
       expect(codeOf(await a.send())).to.equal(ErrorCode.NOT_COORDINATOR)
-      expect(await bench.groups.fetchOffsets({ groupId: 'g', memberId: null, memberEpoch: -1, partitions: null }))
-        .to.have.nested.property('fault.code', ErrorCode.NOT_COORDINATOR)
+      expect(
+        await bench.groups.fetchOffsets({ groupId: 'g', memberId: null, memberEpoch: -1, partitions: null })
+      ).to.have.nested.property('fault.code', ErrorCode.NOT_COORDINATOR)
     })
 
     it('rebalances again when an assignment cannot be written', async () => {
@@ -277,12 +292,16 @@ describe('a group of the classic protocol', () => {
       bench.holdReplicas()
       const committing = a.commit(8)
       await bench.failOver()
-      expect([codeOf(await joining), codeOf(await again)])
-        .to.deep.equal([ErrorCode.NOT_COORDINATOR, ErrorCode.NOT_COORDINATOR])
+      expect([codeOf(await joining), codeOf(await again)]).to.deep.equal([
+        ErrorCode.NOT_COORDINATOR,
+        ErrorCode.NOT_COORDINATOR
+      ])
       bench.releaseReplicas()
       await committing
       expect([codeOf(a.heartbeat()), codeOf(b.heartbeat())]).to.deep.equal([0, 0])
-      expect(await a.sync()).to.have.nested.property('value.assignment').that.deep.equals(Buffer.from('a'))
+      expect(await a.sync())
+        .to.have.nested.property('value.assignment')
+        .that.deep.equals(Buffer.from('a'))
       expect(codeOf(await b.commit(9))).to.equal(0)
       await bench.time.advance(10_000)
       expect(described().groupState).to.equal('Empty')
@@ -292,7 +311,11 @@ describe('a group of the classic protocol', () => {
   describe('expires offsets', () => {
     const committed = async (): Promise<readonly string[]> => {
       const found = await bench.groups.fetchOffsets({
-        groupId: 'g', memberId: null, memberEpoch: -1, partitions: null })
+        groupId: 'g',
+        memberId: null,
+        memberEpoch: -1,
+        partitions: null
+      })
       return found.ok ? found.value.map(({ partition, topic }) => `${topic}-${partition}`) : [found.fault.message]
     }
 

@@ -8,8 +8,18 @@ import { TestClient, type CoordinatorBench } from './coordinator-bench.ts'
 
 export function heartbeatOf(fields: Partial<ConsumerHeartbeat>): ConsumerHeartbeat {
   return {
-    groupId: 'g', memberId: '', memberEpoch: 0, instanceId: null, rackId: null, rebalanceTimeoutMs: -1,
-    subscribedTopicNames: null, subscribedTopicRegex: null, serverAssignor: null, topicPartitions: null, ...fields }
+    groupId: 'g',
+    memberId: '',
+    memberEpoch: 0,
+    instanceId: null,
+    rackId: null,
+    rebalanceTimeoutMs: -1,
+    subscribedTopicNames: null,
+    subscribedTopicRegex: null,
+    serverAssignor: null,
+    topicPartitions: null,
+    ...fields
+  }
 }
 
 export class TestMember {
@@ -32,7 +42,9 @@ export class TestMember {
   async send(fields: Partial<ConsumerHeartbeat>): Promise<Result<ConsumerHeartbeatAnswer>> {
     const { instanceId = null } = this.#subscription
     const answered = await this.#bench.groups.consumerHeartbeat(
-      heartbeatOf({ memberId: this.id, memberEpoch: this.epoch, instanceId, ...fields }), this.client)
+      heartbeatOf({ memberId: this.id, memberEpoch: this.epoch, instanceId, ...fields }),
+      this.client
+    )
     if (answered.ok) {
       this.epoch = answered.value.memberEpoch
       this.owned = answered.value.assignment ?? this.owned
@@ -45,9 +57,13 @@ export class TestMember {
   }
 
   /** Tells what it has. */
-  heartbeat(): Promise<Result<ConsumerHeartbeatAnswer>> { return this.send({ topicPartitions: this.owned }) }
+  heartbeat(): Promise<Result<ConsumerHeartbeatAnswer>> {
+    return this.send({ topicPartitions: this.owned })
+  }
 
-  leave(memberEpoch = -1): Promise<Result<ConsumerHeartbeatAnswer>> { return this.send({ memberEpoch }) }
+  leave(memberEpoch = -1): Promise<Result<ConsumerHeartbeatAnswer>> {
+    return this.send({ memberEpoch })
+  }
 
   /** Partition numbers of a topic, or of the only one. */
   partitions(topic = 't'): readonly number[] {
@@ -58,7 +74,7 @@ export class TestMember {
 
 /** Heartbeats of all, one after the other, until nothing changes. */
 export async function settleMembers(members: readonly TestMember[]): Promise<void> {
-  for (let before = ''; ;) {
+  for (let before = ''; ; ) {
     for (const member of members) await member.heartbeat()
     const now = JSON.stringify(members.map(({ epoch, owned }) => [epoch, owned]))
     if (now === before) return

@@ -1,7 +1,11 @@
 // What clients of the new group protocol (KIP-848) say to a coordinator, one conversation for each rule.
 
 import {
-  consumerGroupDescribe, consumerGroupHeartbeat, deleteGroups, describeGroups, offsetDelete
+  consumerGroupDescribe,
+  consumerGroupHeartbeat,
+  deleteGroups,
+  describeGroups,
+  offsetDelete
 } from '../../src/kafka/messages/group-messages.ts'
 import type { Received, Sent } from '../../src/kafka/schema.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
@@ -27,17 +31,29 @@ class ConsumerMember {
     return new ConsumerMember(talk, await talk.member(id, instance), id)
   }
 
-  get client(): KafkaClient { return this.member.client }
+  get client(): KafkaClient {
+    return this.member.client
+  }
 
   join(changed: Partial<Heartbeat> = {}): Promise<Received<typeof consumerGroupHeartbeat.response>> {
     return this.beat({
-      memberEpoch: 0, rebalanceTimeoutMs: 30_000, subscribedTopicNames: ['talk'], topicPartitions: [], ...changed })
+      memberEpoch: 0,
+      rebalanceTimeoutMs: 30_000,
+      subscribedTopicNames: ['talk'],
+      topicPartitions: [],
+      ...changed
+    })
   }
 
   async beat(changed: Partial<Heartbeat> = {}): Promise<Received<typeof consumerGroupHeartbeat.response>> {
     const { groupInstanceId: instanceId, memberId, name } = this.member
     const answer = await this.#talk.ask(this.client, name, consumerGroupHeartbeat, {
-      groupId: this.#talk.group, memberId, memberEpoch: this.epoch, instanceId, ...changed })
+      groupId: this.#talk.group,
+      memberId,
+      memberEpoch: this.epoch,
+      instanceId,
+      ...changed
+    })
     if (answer.errorCode !== 0) return answer
     this.epoch = answer.memberEpoch
     this.member.generationId = answer.memberEpoch
@@ -46,15 +62,18 @@ class ConsumerMember {
   }
 
   /** Says that it has what it was told to have. */
-  confirm(): Promise<unknown> { return this.beat({ topicPartitions: this.owned }) }
+  confirm(): Promise<unknown> {
+    return this.beat({ topicPartitions: this.owned })
+  }
 }
 
-const describe = (talk: Talk, { client, member: { name } }: ConsumerMember) => (
-  talk.ask(client, name, consumerGroupDescribe, { groupIds: [talk.group], includeAuthorizedOperations: false }))
+const describe = (talk: Talk, { client, member: { name } }: ConsumerMember) =>
+  talk.ask(client, name, consumerGroupDescribe, { groupIds: [talk.group], includeAuthorizedOperations: false })
 
 export const CONSUMER: readonly Conversation[] = [
   {
-    title: 'a consumer joins, works and leaves', only: 'newest',
+    title: 'a consumer joins, works and leaves',
+    only: 'newest',
     play: async (talk) => {
       const a = await ConsumerMember.of(talk, 'a')
       await describe(talk, a)
@@ -73,8 +92,10 @@ export const CONSUMER: readonly Conversation[] = [
       await a.member.fetch([0])
       await talk.ask(a.client, 'a', describeGroups, { groups: [talk.group] })
       await talk.ask(a.client, 'a', deleteGroups, { groupsNames: [talk.group] })
-      await talk.ask(a.client, 'a', offsetDelete, { groupId: talk.group, topics: talk.topics.map(({ name }) => (
-        { name, partitions: [{ partitionIndex: 0 }] })) })
+      await talk.ask(a.client, 'a', offsetDelete, {
+        groupId: talk.group,
+        topics: talk.topics.map(({ name }) => ({ name, partitions: [{ partitionIndex: 0 }] }))
+      })
       await a.beat({ memberEpoch: -1 })
       await describe(talk, a)
       await a.beat({ memberEpoch: 1 })
@@ -83,7 +104,8 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'heartbeats that are wrong', only: 'newest',
+    title: 'heartbeats that are wrong',
+    only: 'newest',
     play: async (talk) => {
       const a = await ConsumerMember.of(talk, 'a')
       await a.beat({ memberEpoch: 3 })
@@ -108,7 +130,8 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'partitions go from one consumer to another', only: 'newest',
+    title: 'partitions go from one consumer to another',
+    only: 'newest',
     play: async (talk) => {
       const [a, b] = [await ConsumerMember.of(talk, 'a'), await ConsumerMember.of(talk, 'b')]
       await a.join({ serverAssignor: 'range' })
@@ -134,7 +157,8 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'a static consumer restarts', only: 'newest',
+    title: 'a static consumer restarts',
+    only: 'newest',
     play: async (talk) => {
       const a = await ConsumerMember.of(talk, 'a', 'first')
       await a.join()
@@ -152,7 +176,8 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'members of the classic protocol find a group of the new one', only: 'newest',
+    title: 'members of the classic protocol find a group of the new one',
+    only: 'newest',
     play: async (talk) => {
       const a = await ConsumerMember.of(talk, 'a')
       await a.join()
@@ -163,11 +188,16 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'members of the classic protocol take over an empty group of the new one', only: 'newest',
+    title: 'members of the classic protocol take over an empty group of the new one',
+    only: 'newest',
     play: async (talk) => {
       const request = { groupId: talk.group, memberId: 'early', rebalanceTimeoutMs: 30_000 }
       await talk.observe(consumerGroupHeartbeat, {
-        ...request, memberEpoch: 0, subscribedTopicNames: ['talk'], topicPartitions: [] })
+        ...request,
+        memberEpoch: 0,
+        subscribedTopicNames: ['talk'],
+        topicPartitions: []
+      })
       await talk.observe(consumerGroupHeartbeat, { ...request, memberEpoch: -1 })
       const b = await talk.member('b')
       await b.enter({ metadata: subscription('talk') })
@@ -177,7 +207,8 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'a member of the classic protocol in a group of the new one', only: 'newest',
+    title: 'a member of the classic protocol in a group of the new one',
+    only: 'newest',
     play: async (talk) => {
       // Assignors go by ids: this one comes before all that brokers make.
       const a = await ConsumerMember.of(talk, '!')

@@ -7,7 +7,9 @@ import { AUTHENTICATION_ENDED } from '../../src/base/principal.ts'
 import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
 import { settleMembers, TestMember } from './consumer-bench.ts'
 
-function codeOf(result: Result<unknown>): number { return result.ok ? 0 : result.fault.code }
+function codeOf(result: Result<unknown>): number {
+  return result.ok ? 0 : result.fault.code
+}
 
 describe('a consumer group of the new protocol', () => {
   let bench: CoordinatorBench
@@ -304,27 +306,40 @@ describe('a consumer group of the new protocol', () => {
       expect(a!.epoch).to.equal(epoch + 1)
       const kept = a!.partitions()
       expect(kept).to.have.length(2)
-      const commit = (partition: number, memberEpoch: number) => bench.groups.commit({
-        groupId: 'g', memberId: 'a', groupInstanceId: null, generationIdOrMemberEpoch: memberEpoch, retentionTimeMs: -1,
-        offsets: [{ topic: 't', partition, offset: 7, leaderEpoch: -1, metadata: '' }] })
+      const commit = (partition: number, memberEpoch: number) =>
+        bench.groups.commit({
+          groupId: 'g',
+          memberId: 'a',
+          groupInstanceId: null,
+          generationIdOrMemberEpoch: memberEpoch,
+          retentionTimeMs: -1,
+          offsets: [{ topic: 't', partition, offset: 7, leaderEpoch: -1, metadata: '' }]
+        })
       for (const partition of owned[0]!.partitions) {
-        expect(codeOf(await commit(partition, epoch)), `partition ${partition}`)
-          .to.equal(kept.includes(partition) ? 0 : ErrorCode.STALE_MEMBER_EPOCH)
+        expect(codeOf(await commit(partition, epoch)), `partition ${partition}`).to.equal(
+          kept.includes(partition) ? 0 : ErrorCode.STALE_MEMBER_EPOCH
+        )
       }
       expect(codeOf(await commit(kept[0]!, epoch - 1))).to.equal(ErrorCode.STALE_MEMBER_EPOCH)
     })
 
     it('guard commits and reads of offsets', async () => {
       const [a] = await joined('a')
-      const commit = (memberId: string, epoch: number) => bench.groups.commit({
-        groupId: 'g', memberId, groupInstanceId: null, generationIdOrMemberEpoch: epoch, retentionTimeMs: -1,
-        offsets: [{ topic: 't', partition: 0, offset: 7, leaderEpoch: -1, metadata: '' }] })
+      const commit = (memberId: string, epoch: number) =>
+        bench.groups.commit({
+          groupId: 'g',
+          memberId,
+          groupInstanceId: null,
+          generationIdOrMemberEpoch: epoch,
+          retentionTimeMs: -1,
+          offsets: [{ topic: 't', partition: 0, offset: 7, leaderEpoch: -1, metadata: '' }]
+        })
       expect(codeOf(await commit('a', a!.epoch))).to.equal(0)
       expect(codeOf(await commit('a', a!.epoch - 1))).to.equal(ErrorCode.STALE_MEMBER_EPOCH)
       expect(codeOf(await commit('x', a!.epoch))).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
       expect(codeOf(await commit('', -1))).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
-      const fetch = (memberId: string | null, memberEpoch: number) => (
-        bench.groups.fetchOffsets({ groupId: 'g', memberId, memberEpoch, partitions: null }))
+      const fetch = (memberId: string | null, memberEpoch: number) =>
+        bench.groups.fetchOffsets({ groupId: 'g', memberId, memberEpoch, partitions: null })
       expect(codeOf(await fetch('a', a!.epoch + 1))).to.equal(ErrorCode.STALE_MEMBER_EPOCH)
       const read = await fetch(null, -1)
       expect(read.ok && read.value[0]?.offset).to.equal(7)
@@ -345,7 +360,12 @@ describe('a consumer group of the new protocol', () => {
     for (const [code, what, fields] of cases) {
       it(`${what} with ${code}, and makes no group`, async () => {
         const answered = await new TestMember(bench, 'a').send({
-          memberEpoch: 0, rebalanceTimeoutMs: 1_000, subscribedTopicNames: ['t'], topicPartitions: [], ...fields })
+          memberEpoch: 0,
+          rebalanceTimeoutMs: 1_000,
+          subscribedTopicNames: ['t'],
+          topicPartitions: [],
+          ...fields
+        })
         expect(codeOf(answered)).to.equal(ErrorCode[code])
         expect(stateOf()).to.equal('none')
       })
@@ -364,7 +384,9 @@ describe('a consumer group of the new protocol', () => {
   it('does not answer before its records are replicated', async () => {
     bench.holdReplicas()
     let isAnswered = false
-    const answer = new TestMember(bench, 'a').join().then(() => { isAnswered = true })
+    const answer = new TestMember(bench, 'a').join().then(() => {
+      isAnswered = true
+    })
     await bench.time.advance(1_000)
     expect(isAnswered).to.equal(false)
     bench.releaseReplicas()
@@ -373,8 +395,13 @@ describe('a consumer group of the new protocol', () => {
 
   it('is made from an empty classic group, with its offsets', async () => {
     await bench.groups.commit({
-      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-      offsets: [{ topic: 't', partition: 1, offset: 5, leaderEpoch: -1, metadata: '' }] })
+      groupId: 'g',
+      memberId: '',
+      groupInstanceId: null,
+      generationIdOrMemberEpoch: -1,
+      retentionTimeMs: -1,
+      offsets: [{ topic: 't', partition: 1, offset: 5, leaderEpoch: -1, metadata: '' }]
+    })
     await joined('a')
     await bench.failOver()
     const read = await bench.groups.fetchOffsets({ groupId: 'g', memberId: null, memberEpoch: -1, partitions: null })
@@ -395,7 +422,9 @@ describe('a consumer group of the new protocol', () => {
   describe('tells watchers of a member', () => {
     async function watched(member: TestMember): Promise<() => Promise<number>> {
       let calls = 0
-      bench.groups.watchMember('g', member.id, () => { calls++ })
+      bench.groups.watchMember('g', member.id, () => {
+        calls++
+      })
       await bench.time.settle()
       return async () => {
         await bench.time.settle()
@@ -434,8 +463,12 @@ describe('a consumer group of the new protocol', () => {
 
     it('of a group that there is not', async () => {
       let calls = 0
-      bench.groups.watchMember('none', 'a', () => { calls++ })
-      bench.groups.watchMember('none', 'a', () => { calls++ })()
+      bench.groups.watchMember('none', 'a', () => {
+        calls++
+      })
+      bench.groups.watchMember('none', 'a', () => {
+        calls++
+      })()
       await bench.time.settle()
       expect(calls).to.equal(1)
     })
@@ -463,8 +496,13 @@ describe('a consumer group of the new protocol', () => {
     await bench.time.advance(300)
     await a!.heartbeat()
     const found = bench.groups.describe('g')
-    expect(found.ok && found.value.rebalances.map(({ cause, memberId, members }) => [cause, memberId, members]))
-      .to.deep.equal([['joined', 'a', 1], ['joined', 'b', 2], ['disconnected', 'b', 1]])
+    expect(
+      found.ok && found.value.rebalances.map(({ cause, memberId, members }) => [cause, memberId, members])
+    ).to.deep.equal([
+      ['joined', 'a', 1],
+      ['joined', 'b', 2],
+      ['disconnected', 'b', 1]
+    ])
     expect(found.ok && found.value.rebalances.every(({ durationMs }) => durationMs >= 0)).to.equal(true)
     expect(new TestClient().signal.aborted).to.equal(false)
   })

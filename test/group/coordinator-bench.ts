@@ -30,9 +30,16 @@ const BROKER = 1
 const READ_BATCHES = 1_000
 
 export const SETTINGS: GroupSettings = {
-  sessionTimeoutMinMs: 1_000, sessionTimeoutMaxMs: 600_000, initialRebalanceDelayMs: 0, membersMax: 1_000,
-  connectionLossGraceMs: { kafka: -1, grpc: 200 }, offsetsRetentionMs: 86_400_000, offsetsCheckIntervalMs: 600_000,
-  metadataBytesMax: 4_096, consumerSessionTimeoutMs: 45_000, consumerHeartbeatIntervalMs: 5_000,
+  sessionTimeoutMinMs: 1_000,
+  sessionTimeoutMaxMs: 600_000,
+  initialRebalanceDelayMs: 0,
+  membersMax: 1_000,
+  connectionLossGraceMs: { kafka: -1, grpc: 200 },
+  offsetsRetentionMs: 86_400_000,
+  offsetsCheckIntervalMs: 600_000,
+  metadataBytesMax: 4_096,
+  consumerSessionTimeoutMs: 45_000,
+  consumerHeartbeatIntervalMs: 5_000,
   migrationPolicy: 'bidirectional'
 }
 
@@ -50,10 +57,18 @@ export class TestClient implements GroupClient {
     this.protocol = protocol
   }
 
-  get signal(): AbortSignal { return this.#connection.signal }
-  hasReturned(): boolean { return this.#isBack }
-  disconnect(reason?: Error): void { this.#connection.abort(reason) }
-  reconnect(): void { this.#isBack = true }
+  get signal(): AbortSignal {
+    return this.#connection.signal
+  }
+  hasReturned(): boolean {
+    return this.#isBack
+  }
+  disconnect(reason?: Error): void {
+    this.#connection.abort(reason)
+  }
+  reconnect(): void {
+    this.#isBack = true
+  }
 }
 
 /** Tests that are not about permissions need not say who asks. */
@@ -64,10 +79,18 @@ class AskedByNode extends GroupCoordinator {
   override commit(request: CommitRequest, who = NODE, transaction?: CommitTransaction) {
     return super.commit(request, who, transaction)
   }
-  override fetchOffsets(request: OffsetFetchRequest, who = NODE) { return super.fetchOffsets(request, who) }
-  override list(who = NODE) { return super.list(who) }
-  override describe(groupId: string, who = NODE) { return super.describe(groupId, who) }
-  override delete(groupId: string, who = NODE) { return super.delete(groupId, who) }
+  override fetchOffsets(request: OffsetFetchRequest, who = NODE) {
+    return super.fetchOffsets(request, who)
+  }
+  override list(who = NODE) {
+    return super.list(who)
+  }
+  override describe(groupId: string, who = NODE) {
+    return super.describe(groupId, who)
+  }
+  override delete(groupId: string, who = NODE) {
+    return super.delete(groupId, who)
+  }
 }
 
 export class CoordinatorBench {
@@ -100,7 +123,9 @@ export class CoordinatorBench {
     this.setTopic(OFFSETS_TOPIC, 1)
   }
 
-  get image(): MetadataImage { return this.#image }
+  get image(): MetadataImage {
+    return this.#image
+  }
 
   async start(): Promise<this> {
     this.#runtime.lead(this.#partition())
@@ -118,16 +143,34 @@ export class CoordinatorBench {
     await this.start()
   }
 
-  close(): void { this.#runtime.close() }
+  close(): void {
+    this.#runtime.close()
+  }
 
   #newRuntime(): CoordinatorRuntime<GroupRecord, GroupShard> {
-    const limit = () => idLimit({
-      noun: 'groups', setting: 'max.groups', max: this.groupsMax, error: 'GROUP_MAX_SIZE_REACHED',
-      count: () => this.#runtime.sum(({ groups }) => groups.size) }, { clock: this.time, logger: this.logger })()
+    const limit = () =>
+      idLimit(
+        {
+          noun: 'groups',
+          setting: 'max.groups',
+          max: this.groupsMax,
+          error: 'GROUP_MAX_SIZE_REACHED',
+          count: () => this.#runtime.sum(({ groups }) => groups.size)
+        },
+        { clock: this.time, logger: this.logger }
+      )()
     return new CoordinatorRuntime({
-      topic: OFFSETS_TOPIC, brokerId: BROKER, codec: recordCodec, clock: this.time, timers: this.time,
-      random: seededRandom(this.batches.length + 1), logger: this.logger, metrics: noMetrics, writeTimeoutMs: 5_000,
-      image: () => this.#image, onInternalError: failOnInternalError,
+      topic: OFFSETS_TOPIC,
+      brokerId: BROKER,
+      codec: recordCodec,
+      clock: this.time,
+      timers: this.time,
+      random: seededRandom(this.batches.length + 1),
+      logger: this.logger,
+      metrics: noMetrics,
+      writeTimeoutMs: 5_000,
+      image: () => this.#image,
+      onInternalError: failOnInternalError,
       newShard: (context) => new GroupShard(context, this.#settings, compileTopicPattern, this.#access, limit)
     })
   }
@@ -135,26 +178,42 @@ export class CoordinatorBench {
   #partition(): LedPartition {
     const { batches } = this
     return {
-      index: 0, leaderEpoch: 1, logStartOffset: 0, batchBytesMax: Infinity,
-      get logEndOffset() { return batches.length },
-      read: (offset) => Promise.resolve({
-        bytes: Buffer.concat(batches.slice(offset, offset + READ_BATCHES)),
-        nextOffset: Math.min(offset + READ_BATCHES, batches.length) }),
+      index: 0,
+      leaderEpoch: 1,
+      logStartOffset: 0,
+      batchBytesMax: Infinity,
+      get logEndOffset() {
+        return batches.length
+      },
+      read: (offset) =>
+        Promise.resolve({
+          bytes: Buffer.concat(batches.slice(offset, offset + READ_BATCHES)),
+          nextOffset: Math.min(offset + READ_BATCHES, batches.length)
+        }),
       append: (batch): Result<number> => {
         if (this.refusesWrites) return refuse('NOT_ENOUGH_REPLICAS', 'too few in-sync replicas')
         return ok(batches.push(batch))
       },
       awaitReplicas: (_endOffset, wake) => {
         if (this.#replicates) wake(0)
-        else this.#waiting.push(() => { wake(0) })
-        return () => { /* woken in vain */ }
+        else
+          this.#waiting.push(() => {
+            wake(0)
+          })
+        return () => {
+          /* woken in vain */
+        }
       },
       confirmLeadership: () => Promise.resolve(this.isStillLeader),
-      onLost: (lost) => { this.#lost = lost }
+      onLost: (lost) => {
+        this.#lost = lost
+      }
     }
   }
 
-  holdReplicas(): void { this.#replicates = false }
+  holdReplicas(): void {
+    this.#replicates = false
+  }
 
   releaseReplicas(): void {
     this.#replicates = true
@@ -169,17 +228,37 @@ export class CoordinatorBench {
     const topicId = known ?? seededRandom(this.#image.offset + 100).id()
     const first = known === undefined ? 0 : this.#image.topics.get(known)!.partitions.length
     this.apply([
-      ...known === undefined ? [{ kind: 'topic', topicId, name } as const] : [],
-      ...name === OFFSETS_TOPIC
-        ? [{ kind: 'config', scope: 'topic', name: topicId, ...COORDINATOR_POLICY } as const] : [],
-      ...Array.from({ length: partitions - first }, (_, index) => ({
-        kind: 'partition', topicId, partition: first + index, replicas: [BROKER], isr: [BROKER], leader: BROKER,
-        leaderEpoch: 0, partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false } as const))])
+      ...(known === undefined ? [{ kind: 'topic', topicId, name } as const] : []),
+      ...(name === OFFSETS_TOPIC
+        ? [{ kind: 'config', scope: 'topic', name: topicId, ...COORDINATOR_POLICY } as const]
+        : []),
+      ...Array.from(
+        { length: partitions - first },
+        (_, index) =>
+          ({
+            kind: 'partition',
+            topicId,
+            partition: first + index,
+            replicas: [BROKER],
+            isr: [BROKER],
+            leader: BROKER,
+            leaderEpoch: 0,
+            partitionEpoch: 0,
+            adding: [],
+            removing: [],
+            leaderRecovering: false
+          }) as const
+      )
+    ])
   }
 
-  deleteTopic(name: string): void { this.apply([{ kind: 'removeTopic', topicId: this.topicId(name) }]) }
+  deleteTopic(name: string): void {
+    this.apply([{ kind: 'removeTopic', topicId: this.topicId(name) }])
+  }
 
-  topicId(name: string): string { return this.#image.topicIdByName.get(name)! }
+  topicId(name: string): string {
+    return this.#image.topicIdByName.get(name)!
+  }
 
   apply(records: readonly MetadataRecord[]): void {
     const previous = this.#image
@@ -190,5 +269,7 @@ export class CoordinatorBench {
   }
 
   /** The records of the log, decoded. */
-  expectNoErrors(): void { expect(this.logger.texts('error')).to.deep.equal([]) }
+  expectNoErrors(): void {
+    expect(this.logger.texts('error')).to.deep.equal([])
+  }
 }

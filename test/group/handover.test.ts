@@ -6,8 +6,10 @@ import { GroupHandover, type GroupPartition } from '../../broker/listener/grpc/g
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 
 const IMAGE: MetadataImage = {
-  ...EMPTY_IMAGE, topics: new Map([['id', { id: 'id', name: 't', partitions: [] }]]),
-  topicIdByName: new Map([['t', 'id']]) }
+  ...EMPTY_IMAGE,
+  topics: new Map([['id', { id: 'id', name: 't', partitions: [] }]]),
+  topicIdByName: new Map([['t', 'id']])
+}
 
 const of = (...partitions: readonly number[]) => (partitions.length === 0 ? [] : [{ topicId: 'id', partitions }])
 const numbers = (partitions: readonly GroupPartition[] | undefined) => partitions?.map(({ partition }) => partition)
@@ -26,8 +28,10 @@ describe('GroupHandover', () => {
     expect(handover.owned, 'an older number').to.deep.equal(of(0, 1))
     handover.confirm(step.number)
     expect(handover.owned).to.deep.equal(of(0))
-    expect(handover.ownedTopicIds([0, 1].map((partition) => ({ topic: 't', partition }))))
-      .to.deep.equal(['id', undefined])
+    expect(handover.ownedTopicIds([0, 1].map((partition) => ({ topic: 't', partition })))).to.deep.equal([
+      'id',
+      undefined
+    ])
   })
 
   it('assigns a partition anew that it gets back while the client gives it up', () => {
@@ -53,8 +57,7 @@ describe('GroupHandover', () => {
     lost.assign(of(0), IMAGE)
     const step = lost.next()!
     expect(step).to.deep.include({ revoked: [{ topic: 't', topicId: 'id', partition: 0 }], assigned: [] })
-    expect(lost.ownedTopicIds([{ topic: 't', partition: 0 }])[0], 'others may have committed more')
-      .to.equal(undefined)
+    expect(lost.ownedTopicIds([{ topic: 't', partition: 0 }])[0], 'others may have committed more').to.equal(undefined)
     expect(lost.next(), 'the client still gives it up').to.equal(undefined)
     lost.confirm(step.number)
     expect(lost.next()).to.deep.include({ revoked: [], assigned: [{ topic: 't', topicId: 'id', partition: 0 }] })

@@ -19,29 +19,49 @@ const PARTITIONS = 3
 
 /** What a broker that plays must have set. */
 export const SETTINGS = {
-  'group.min.session.timeout.ms': '1000', 'group.max.size': '4', 'group.initial.rebalance.delay.ms': '0',
-  'offsets.topic.num.partitions': '5', 'transaction.state.log.num.partitions': '5', 'auto.create.topics.enable': 'false'
+  'group.min.session.timeout.ms': '1000',
+  'group.max.size': '4',
+  'group.initial.rebalance.delay.ms': '0',
+  'offsets.topic.num.partitions': '5',
+  'transaction.state.log.num.partitions': '5',
+  'auto.create.topics.enable': 'false'
 }
 
 /** Kafka would assign partitions of the new protocol a second later, in another thread, and abort late. */
 export const KAFKA_SETTINGS = {
-  ...SETTINGS, 'group.consumer.assignment.interval.ms': '0', 'group.consumer.assignor.offload.enable': 'false',
+  ...SETTINGS,
+  'group.consumer.assignment.interval.ms': '0',
+  'group.consumer.assignor.offload.enable': 'false',
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '200'
 }
 
-export interface Played { readonly title: string; readonly conversation: Conversation; readonly versions: Versions }
+export interface Played {
+  readonly title: string
+  readonly conversation: Conversation
+  readonly versions: Versions
+}
 
-export const ALL: readonly Played[] = [...CLASSIC, ...CONSUMER, ...TRANSACTIONS].flatMap((conversation) => (
-  (['oldest', 'newest'] as const).filter((versions) => (conversation.only ?? versions) === versions)
-    .map((versions) => ({ title: `${conversation.title}, ${versions} versions`, conversation, versions }))))
+export const ALL: readonly Played[] = [...CLASSIC, ...CONSUMER, ...TRANSACTIONS].flatMap((conversation) =>
+  (['oldest', 'newest'] as const)
+    .filter((versions) => (conversation.only ?? versions) === versions)
+    .map((versions) => ({ title: `${conversation.title}, ${versions} versions`, conversation, versions }))
+)
 
 /** Makes the topics and the coordinator, and resolves when they serve. */
 export async function prepare(address: string): Promise<readonly TopicNames[]> {
   const client = await KafkaClient.connect(address)
   try {
     const names = ['talk', 'other']
-    await client.send(createTopics, createTopics.last, { timeoutMs: 10_000, topics: names.map((name) => (
-      { name, numPartitions: PARTITIONS, replicationFactor: 1, assignments: [], configs: [] })) })
+    await client.send(createTopics, createTopics.last, {
+      timeoutMs: 10_000,
+      topics: names.map((name) => ({
+        name,
+        numPartitions: PARTITIONS,
+        replicationFactor: 1,
+        assignments: [],
+        configs: []
+      }))
+    })
     // Enough names for every partition of the coordinator.
     const groups = Array.from({ length: 50 }, (_, index) => `any-${index}`)
     await until(async () => {
@@ -58,7 +78,10 @@ export async function prepare(address: string): Promise<readonly TopicNames[]> {
 }
 
 export async function answersOf(
-  address: string, topics: readonly TopicNames[], { conversation, versions }: Played): Promise<readonly string[]> {
+  address: string,
+  topics: readonly TopicNames[],
+  { conversation, versions }: Played
+): Promise<readonly string[]> {
   using talk = new Talk({ address, topics, versions, group: `group-${randomBytes(6).toString('hex')}` })
   try {
     await conversation.play(talk)
@@ -70,10 +93,15 @@ export async function answersOf(
 
 /** Kafka's answers by title. */
 export function readAnswers(): ReadonlyMap<string, readonly string[]> {
-  return new Map(readFileSync(FILE, 'utf8').trim().split('\n\n').map((paragraph) => {
-    const [title, ...lines] = paragraph.split('\n')
-    return [title!, lines]
-  }))
+  return new Map(
+    readFileSync(FILE, 'utf8')
+      .trim()
+      .split('\n\n')
+      .map((paragraph) => {
+        const [title, ...lines] = paragraph.split('\n')
+        return [title!, lines]
+      })
+  )
 }
 
 export function writeAnswers(answers: ReadonlyMap<string, readonly string[]>): void {

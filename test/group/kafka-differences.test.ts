@@ -5,12 +5,21 @@ import { expect } from 'chai'
 import { errorName } from '../../src/base/error-code.ts'
 import { writeConsumerAssignment, writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
 import {
-  consumerGroupDescribe, consumerGroupHeartbeat, describeGroups, joinGroup, leaveGroup, offsetCommit, syncGroup
+  consumerGroupDescribe,
+  consumerGroupHeartbeat,
+  describeGroups,
+  joinGroup,
+  leaveGroup,
+  offsetCommit,
+  syncGroup
 } from '../../src/kafka/messages/group-messages.ts'
 import { initProducerId, produce } from '../../src/kafka/messages/record-messages.ts'
 import { createTopics } from '../../src/kafka/messages/topic-messages.ts'
 import {
-  addOffsetsToTxn, describeTransactions, listTransactions, txnOffsetCommit
+  addOffsetsToTxn,
+  describeTransactions,
+  listTransactions,
+  txnOffsetCommit
 } from '../../src/kafka/messages/transaction-messages.ts'
 import type { Sent } from '../../src/kafka/schema.ts'
 import { startWeir, type Broker } from '../differential/brokers.ts'
@@ -27,41 +36,69 @@ describe('coordinators, where they once differed from Kafka', () => {
   before(async () => {
     weir = await startWeir()
     client = await connectAs(weir.address, 'admin')
-    await client.send(createTopics, 7, { timeoutMs: 30_000, topics: [
-      { name: 't', numPartitions: 3, replicationFactor: 1, assignments: [], configs: [] }] })
+    await client.send(createTopics, 7, {
+      timeoutMs: 30_000,
+      topics: [{ name: 't', numPartitions: 3, replicationFactor: 1, assignments: [], configs: [] }]
+    })
   })
-  beforeEach(() => { groupId = `g${++count}` })
+  beforeEach(() => {
+    groupId = `g${++count}`
+  })
   after(async () => {
     client.close()
     await weir.close()
   })
 
-  const offsets = (...names: string[]) => names.map((name) => (
-    { name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }))
-  const errors = ({ topics }: { topics: readonly { partitions: readonly { errorCode: number }[] }[] }) => (
-    topics.map(({ partitions }) => errorName(partitions[0]!.errorCode)))
-  const commit = async (memberId: string, generationIdOrMemberEpoch: number, names: string[], version = 9) => errors(
-    await client.send(offsetCommit, version, {
-      groupId, memberId, generationIdOrMemberEpoch, topics: offsets(...names) }))
-  const enter = (memberId: string, changes: Partial<Sent<typeof consumerGroupHeartbeat.request>> = {}) => client.send(
-    consumerGroupHeartbeat, 1, {
-      groupId, memberId, memberEpoch: 0, rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['t'], topicPartitions: [],
-      serverAssignor: 'range', ...changes })
-  const join = (memberId: string, name = 'range') => client.send(joinGroup, 5, {
-    groupId, memberId, groupInstanceId: 'classic', sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000,
-    protocolType: 'consumer',
-    protocols: [{ name, metadata: writeConsumerSubscription({ topics: ['t'], userData: null }) }] })
-  const describeGroup = async () => (
-    await client.send(describeGroups, 6, { groups: [groupId], includeAuthorizedOperations: true })).groups[0]!
+  const offsets = (...names: string[]) =>
+    names.map((name) => ({ name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }))
+  const errors = ({ topics }: { topics: readonly { partitions: readonly { errorCode: number }[] }[] }) =>
+    topics.map(({ partitions }) => errorName(partitions[0]!.errorCode))
+  const commit = async (memberId: string, generationIdOrMemberEpoch: number, names: string[], version = 9) =>
+    errors(
+      await client.send(offsetCommit, version, {
+        groupId,
+        memberId,
+        generationIdOrMemberEpoch,
+        topics: offsets(...names)
+      })
+    )
+  const enter = (memberId: string, changes: Partial<Sent<typeof consumerGroupHeartbeat.request>> = {}) =>
+    client.send(consumerGroupHeartbeat, 1, {
+      groupId,
+      memberId,
+      memberEpoch: 0,
+      rebalanceTimeoutMs: 60_000,
+      subscribedTopicNames: ['t'],
+      topicPartitions: [],
+      serverAssignor: 'range',
+      ...changes
+    })
+  const join = (memberId: string, name = 'range') =>
+    client.send(joinGroup, 5, {
+      groupId,
+      memberId,
+      groupInstanceId: 'classic',
+      sessionTimeoutMs: 60_000,
+      rebalanceTimeoutMs: 60_000,
+      protocolType: 'consumer',
+      protocols: [{ name, metadata: writeConsumerSubscription({ topics: ['t'], userData: null }) }]
+    })
+  const describeGroup = async () =>
+    (await client.send(describeGroups, 6, { groups: [groupId], includeAuthorizedOperations: true })).groups[0]!
   const initialize = async (changes = {}) => {
-    const { producerEpoch, producerId } = await client.send(
-      initProducerId, 4, { transactionalId: groupId, transactionTimeoutMs: 60_000, ...changes })
+    const { producerEpoch, producerId } = await client.send(initProducerId, 4, {
+      transactionalId: groupId,
+      transactionTimeoutMs: 60_000,
+      ...changes
+    })
     return { transactionalId: groupId, producerId, producerEpoch }
   }
 
   it('give an unknown partition its own error when the group rejects a commit', async () => {
-    expect(await commit('stranger', 5, ['t', 'none']))
-      .to.deep.equal(['GROUP_ID_NOT_FOUND', 'UNKNOWN_TOPIC_OR_PARTITION'])
+    expect(await commit('stranger', 5, ['t', 'none'])).to.deep.equal([
+      'GROUP_ID_NOT_FOUND',
+      'UNKNOWN_TOPIC_OR_PARTITION'
+    ])
   })
 
   it('create no group for a commit of unknown partitions', async () => {
@@ -87,8 +124,10 @@ describe('coordinators, where they once differed from Kafka', () => {
   it('give the first range to a static member', async () => {
     await enter('a')
     await enter('b', { instanceId: 'z' })
-    const { groups } = await client.send(
-      consumerGroupDescribe, 1, { groupIds: [groupId], includeAuthorizedOperations: false })
+    const { groups } = await client.send(consumerGroupDescribe, 1, {
+      groupIds: [groupId],
+      includeAuthorizedOperations: false
+    })
     const { targetAssignment } = groups[0]!.members.find(({ memberId }) => memberId === 'b')!
     expect(targetAssignment.topicPartitions[0]!.partitions).to.deep.equal([0, 1])
   })
@@ -109,7 +148,13 @@ describe('coordinators, where they once differed from Kafka', () => {
     await enter('a')
     const { generationId, memberId } = await join('')
     const synced = await client.send(syncGroup, 5, {
-      groupId, generationId, memberId, protocolType: 'consumer', protocolName: 'other', assignments: [] })
+      groupId,
+      generationId,
+      memberId,
+      protocolType: 'consumer',
+      protocolName: 'other',
+      assignments: []
+    })
     expect(errorName(synced.errorCode)).to.equal('INCONSISTENT_GROUP_PROTOCOL')
   })
 
@@ -127,17 +172,22 @@ describe('coordinators, where they once differed from Kafka', () => {
   it('clear the assignments when a rebalance interrupts another', async () => {
     const { generationId, memberId } = await join('')
     await client.send(syncGroup, 3, {
-      groupId, generationId, memberId, assignments: [{ memberId, assignment: Buffer.from('old') }] })
+      groupId,
+      generationId,
+      memberId,
+      assignments: [{ memberId, assignment: Buffer.from('old') }]
+    })
     await join(memberId)
     await join('')
     expect((await describeGroup()).members[0]!.memberAssignment).to.have.length(0)
   })
 
   it('let a producer abort after offsets that are outside its transaction, and reject an empty group id', async () => {
-    const request = { ...await initialize(), groupId, topics: offsets('t') }
+    const request = { ...(await initialize()), groupId, topics: offsets('t') }
     expect(errors(await client.send(txnOffsetCommit, 4, request))).to.deep.equal(['TRANSACTION_ABORTABLE'])
-    expect(errors(await client.send(txnOffsetCommit, 5, { ...request, groupId: '' })))
-      .to.deep.equal(['INVALID_GROUP_ID'])
+    expect(errors(await client.send(txnOffsetCommit, 5, { ...request, groupId: '' }))).to.deep.equal([
+      'INVALID_GROUP_ID'
+    ])
   })
 
   it('apply the new timeout of a producer that reinitializes itself within a transaction', async () => {
@@ -153,12 +203,18 @@ describe('coordinators, where they once differed from Kafka', () => {
     const send = async (baseSequence: number) => {
       const records = batchOf(['v'], { ...producer, baseSequence, transactional: true })
       const { responses } = await client.send(produce, 12, {
-        transactionalId, acks: -1, timeoutMs: 30_000, topicData: [{ name: 't', partitionData: [{ index: 0, records }] }]
+        transactionalId,
+        acks: -1,
+        timeoutMs: 30_000,
+        topicData: [{ name: 't', partitionData: [{ index: 0, records }] }]
       })
       return errorName(responses[0]!.partitionResponses[0]!.errorCode)
     }
-    expect([await send(1), await send(0), await send(1)])
-      .to.deep.equal(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE', 'NONE'])
+    expect([await send(1), await send(0), await send(1)]).to.deep.equal([
+      'OUT_OF_ORDER_SEQUENCE_NUMBER',
+      'NONE',
+      'NONE'
+    ])
   })
 
   it('list no members for a restarted static leader that is not told that it leads', async () => {
@@ -178,7 +234,10 @@ describe('coordinators, where they once differed from Kafka', () => {
     const send = async ({ transactionalId, ...producer }: Awaited<ReturnType<typeof initialize>>) => {
       const records = batchOf(['v'], { ...producer, baseSequence: 0, transactional: true })
       const { responses } = await client.send(produce, 12, {
-        transactionalId, acks: -1, timeoutMs: 30_000, topicData: [{ name: 't', partitionData: [{ index: 1, records }] }]
+        transactionalId,
+        acks: -1,
+        timeoutMs: 30_000,
+        topicData: [{ name: 't', partitionData: [{ index: 1, records }] }]
       })
       return errorName(responses[0]!.partitionResponses[0]!.errorCode)
     }
@@ -188,31 +247,52 @@ describe('coordinators, where they once differed from Kafka', () => {
   })
 
   it('accept the second batch of a new producer while its first is being compressed', async () => {
-    await client.send(createTopics, 7, { timeoutMs: 30_000, topics: [{
-      name: 'gzip', numPartitions: 1, replicationFactor: 1, assignments: [],
-      configs: [{ name: 'compression.type', value: 'gzip' }] }] })
+    await client.send(createTopics, 7, {
+      timeoutMs: 30_000,
+      topics: [
+        {
+          name: 'gzip',
+          numPartitions: 1,
+          replicationFactor: 1,
+          assignments: [],
+          configs: [{ name: 'compression.type', value: 'gzip' }]
+        }
+      ]
+    })
     const { transactionalId, ...producer } = await initialize()
-    const errorCodes = await Promise.all([0, 1].map(async (baseSequence) => {
-      const records = batchOf(['v'], { ...producer, baseSequence, transactional: true })
-      const { responses } = await client.send(produce, 12, {
-        transactionalId, acks: -1, timeoutMs: 30_000,
-        topicData: [{ name: 'gzip', partitionData: [{ index: 0, records }] }] })
-      return errorName(responses[0]!.partitionResponses[0]!.errorCode)
-    }))
+    const errorCodes = await Promise.all(
+      [0, 1].map(async (baseSequence) => {
+        const records = batchOf(['v'], { ...producer, baseSequence, transactional: true })
+        const { responses } = await client.send(produce, 12, {
+          transactionalId,
+          acks: -1,
+          timeoutMs: 30_000,
+          topicData: [{ name: 'gzip', partitionData: [{ index: 0, records }] }]
+        })
+        return errorName(responses[0]!.partitionResponses[0]!.errorCode)
+      })
+    )
     expect(errorCodes).to.deep.equal(['NONE', 'NONE'])
   })
 
   it('keep the partitions of a classic member whose group is upgraded after an interrupted rebalance', async () => {
     const { generationId, memberId } = await join('')
-    const assignment = writeConsumerAssignment(
-      { assignedPartitions: [{ topic: 't', partitions: [0, 1, 2] }], userData: null })
+    const assignment = writeConsumerAssignment({
+      assignedPartitions: [{ topic: 't', partitions: [0, 1, 2] }],
+      userData: null
+    })
     await client.send(syncGroup, 3, { groupId, memberId, generationId, assignments: [{ memberId, assignment }] })
     // The first join begins a rebalance, and the second, with another subscription, interrupts it.
     await join(memberId)
     await client.send(joinGroup, 5, {
-      groupId, memberId, groupInstanceId: 'classic', sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000,
+      groupId,
+      memberId,
+      groupInstanceId: 'classic',
+      sessionTimeoutMs: 60_000,
+      rebalanceTimeoutMs: 60_000,
       protocolType: 'consumer',
-      protocols: [{ name: 'range', metadata: writeConsumerSubscription({ topics: ['t', 'u'], userData: null }) }] })
+      protocols: [{ name: 'range', metadata: writeConsumerSubscription({ topics: ['t', 'u'], userData: null }) }]
+    })
     const entered = await enter('a')
     expect(entered.errorCode).to.equal(0)
     expect(entered.assignment?.topicPartitions ?? []).to.deep.equal([])

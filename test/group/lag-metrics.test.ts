@@ -13,29 +13,49 @@ describe('the lag of groups in /metrics', () => {
   it('is there for each topic, also when it is 0, until the group is gone', async () => {
     const time = new FakeTime()
     const metrics = createMetrics()
-    const committed = new Map([['late', [3, 5]], ['done', [10]]])
+    const committed = new Map([
+      ['late', [3, 5]],
+      ['done', [10]]
+    ])
     const measure = new GroupLagMetrics({
-      clock: time, timers: time, metrics,
+      clock: time,
+      timers: time,
+      metrics,
       groups: {
         list: () => ok([...committed.keys()].map((groupId) => ({ groupId }))),
-        fetchOffsets: ({ groupId }: { readonly groupId: string }) => Promise.resolve(
-          ok((committed.get(groupId) ?? []).map((offset, partition) => ({ topic: 't', partition, offset }))))
+        fetchOffsets: ({ groupId }: { readonly groupId: string }) =>
+          Promise.resolve(
+            ok((committed.get(groupId) ?? []).map((offset, partition) => ({ topic: 't', partition, offset })))
+          )
       },
       brokerCalls: {
-        askLeaders: (_method: unknown, places: readonly { readonly offset: number }[]) => Promise.resolve(
-          places.map(({ offset }) => ({
-            status: NONE, records: 10 - offset, timestamp: offset === 10 ? -1 : time.wallMs() - 1_000 * offset })))
+        askLeaders: (_method: unknown, places: readonly { readonly offset: number }[]) =>
+          Promise.resolve(
+            places.map(({ offset }) => ({
+              status: NONE,
+              records: 10 - offset,
+              timestamp: offset === 10 ? -1 : time.wallMs() - 1_000 * offset
+            }))
+          )
       }
     } as unknown as ConstructorParameters<typeof GroupLagMetrics>[0])
-    const lines = async () => (
-      (await metrics.render()).split('\n').filter((line) => line.startsWith('weir_group_lag_')).sort())
+    const lines = async () =>
+      (await metrics.render())
+        .split('\n')
+        .filter((line) => line.startsWith('weir_group_lag_'))
+        .sort()
     await measure.measure()
     expect(await lines()).to.deep.equal([
-      'weir_group_lag_ms{group="done",topic="t"} 0', 'weir_group_lag_ms{group="late",topic="t"} 5000',
-      'weir_group_lag_records{group="done",topic="t"} 0', 'weir_group_lag_records{group="late",topic="t"} 12'])
+      'weir_group_lag_ms{group="done",topic="t"} 0',
+      'weir_group_lag_ms{group="late",topic="t"} 5000',
+      'weir_group_lag_records{group="done",topic="t"} 0',
+      'weir_group_lag_records{group="late",topic="t"} 12'
+    ])
     committed.delete('late')
     await measure.measure()
     expect(await lines()).to.deep.equal([
-      'weir_group_lag_ms{group="done",topic="t"} 0', 'weir_group_lag_records{group="done",topic="t"} 0'])
+      'weir_group_lag_ms{group="done",topic="t"} 0',
+      'weir_group_lag_records{group="done",topic="t"} 0'
+    ])
   })
 })

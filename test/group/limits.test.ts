@@ -21,8 +21,13 @@ describe('max.groups', () => {
 
   const commit = async (groupId: string) => {
     const committed = await bench.groups.commit({
-      groupId, memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }] })
+      groupId,
+      memberId: '',
+      groupInstanceId: null,
+      generationIdOrMemberEpoch: -1,
+      retentionTimeMs: -1,
+      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }]
+    })
     return committed.ok ? 'committed' : committed.fault.message
   }
 
@@ -30,8 +35,10 @@ describe('max.groups', () => {
     bench.groupsMax = 1
     await commit('other')
     expect((await new ClassicTestMember(bench, 'a').send()).fault?.code).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED)
-    expect(await new TestMember(bench, 'b').join())
-      .to.have.nested.property('fault.code', ErrorCode.GROUP_MAX_SIZE_REACHED)
+    expect(await new TestMember(bench, 'b').join()).to.have.nested.property(
+      'fault.code',
+      ErrorCode.GROUP_MAX_SIZE_REACHED
+    )
     await bench.groups.delete('other')
     await gather(bench, [new ClassicTestMember(bench, 'a'), new ClassicTestMember(bench, 'b')])
     expect(bench.groups.describe('g')).to.have.nested.property('value.members.length', 2)
@@ -52,13 +59,28 @@ describe('a committed offset', () => {
     const bench = await new CoordinatorBench().start()
     bench.setTopic('t', 1)
     const committed = await bench.groups.commit({
-      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-      offsets: Array.from({ length: 10_001 }, (_, offset) => (
-        { topic: 't', partition: 0, offset, leaderEpoch: -1, metadata: '' })) })
+      groupId: 'g',
+      memberId: '',
+      groupInstanceId: null,
+      generationIdOrMemberEpoch: -1,
+      retentionTimeMs: -1,
+      offsets: Array.from({ length: 10_001 }, (_, offset) => ({
+        topic: 't',
+        partition: 0,
+        offset,
+        leaderEpoch: -1,
+        metadata: ''
+      }))
+    })
     expect(committed).to.have.nested.property('value.length', 10_001)
     expect(Buffer.concat(bench.batches).length).to.be.below(1_000)
-    const fetched = await bench.groups.fetchOffsets(
-      { groupId: 'g', memberId: null, memberEpoch: -1, requireStable: false, partitions: null })
+    const fetched = await bench.groups.fetchOffsets({
+      groupId: 'g',
+      memberId: null,
+      memberEpoch: -1,
+      requireStable: false,
+      partitions: null
+    })
     expect(fetched).to.have.nested.property('value[0].offset', 10_000)
     bench.close()
   })
@@ -68,9 +90,13 @@ describe('a committed offset', () => {
     bench.setTopic('t', 1)
     await bench.time.advance(1_000)
     const committed = await bench.groups.commit({
-      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1,
+      groupId: 'g',
+      memberId: '',
+      groupInstanceId: null,
+      generationIdOrMemberEpoch: -1,
       retentionTimeMs: Number.MAX_SAFE_INTEGER,
-      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }] })
+      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }]
+    })
     expect(committed.ok).to.equal(true)
     bench.close()
   })
@@ -97,12 +123,19 @@ describe('the cost of a regular expression', () => {
 
   it('is estimated before the expression is compiled', () => {
     for (const text of [
-      '.{0,999}'.repeat(100), `(${'a'.repeat(900)}){1000}`, `(?:[)]${'a'.repeat(900)}\\)){1000,}`,
-      `(\\Q)\\E${'a'.repeat(900)}){1000}`, `([[:alpha:])][])]${'a'.repeat(900)}){1000}`,
-      `(${'a'.repeat(900)})(?i){1000}`, `(${'a'.repeat(900)})\\Q\\E{1000}`
-    ]) expect(reasonFor(text), text).to.match(/expand to \d+ characters: at most 20000/)
+      '.{0,999}'.repeat(100),
+      `(${'a'.repeat(900)}){1000}`,
+      `(?:[)]${'a'.repeat(900)}\\)){1000,}`,
+      `(\\Q)\\E${'a'.repeat(900)}){1000}`,
+      `([[:alpha:])][])]${'a'.repeat(900)}){1000}`,
+      `(${'a'.repeat(900)})(?i){1000}`,
+      `(${'a'.repeat(900)})\\Q\\E{1000}`
+    ])
+      expect(reasonFor(text), text).to.match(/expand to \d+ characters: at most 20000/)
     for (const text of [
-      `(?i)${'[B-\u{1e942}]'.repeat(100)}`, `(?i)${'[B-\\x{1e942}]'.repeat(50)}`, '\\PL|'.repeat(200)
+      `(?i)${'[B-\u{1e942}]'.repeat(100)}`,
+      `(?i)${'[B-\\x{1e942}]'.repeat(50)}`,
+      '\\PL|'.repeat(200)
     ]) {
       expect(reasonFor(text)).to.match(/Unicode classes and ranges: at most 16/)
     }
@@ -110,8 +143,13 @@ describe('the cost of a regular expression', () => {
 
   it('does not reject ordinary expressions', () => {
     for (const text of [
-      '^orders\\.[a-z0-9_-]{1,249}$', '(?i)(eu|us)-\\d{4}(\\.\\pL+)*', 'a{990}', '\\x{1000}\\x{1000}{900}',
-      `[${'a{1000}'.repeat(50)}]`, `\\Q${'a{1000}'.repeat(50)}\\E`
-    ]) expect(reasonFor(text), text).to.equal('accepted')
+      '^orders\\.[a-z0-9_-]{1,249}$',
+      '(?i)(eu|us)-\\d{4}(\\.\\pL+)*',
+      'a{990}',
+      '\\x{1000}\\x{1000}{900}',
+      `[${'a{1000}'.repeat(50)}]`,
+      `\\Q${'a{1000}'.repeat(50)}\\E`
+    ])
+      expect(reasonFor(text), text).to.equal('accepted')
   })
 })

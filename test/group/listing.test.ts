@@ -10,8 +10,13 @@ describe('the list of groups', () => {
     const former = await new CoordinatorBench().start()
     former.setTopic('t', 1)
     await former.groups.commit({
-      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }] })
+      groupId: 'g',
+      memberId: '',
+      groupInstanceId: null,
+      generationIdOrMemberEpoch: -1,
+      retentionTimeMs: -1,
+      offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }]
+    })
     former.close()
 
     const elected = new CoordinatorBench()

@@ -31,9 +31,15 @@ class TerseMember {
 
   /** Returns whether the response had an assignment. */
   async heartbeat({ isLost = false } = {}): Promise<boolean> {
-    const response = await this.#bench.groups.consumerHeartbeat(heartbeatOf({
-      memberId: this.#id, memberEpoch: this.#epoch, topicPartitions: this.#mustAcknowledge ? this.owned : null,
-      ...this.#epoch === 0 ? { ...JOIN, instanceId: this.#instanceId } : {} }), this.#client)
+    const response = await this.#bench.groups.consumerHeartbeat(
+      heartbeatOf({
+        memberId: this.#id,
+        memberEpoch: this.#epoch,
+        topicPartitions: this.#mustAcknowledge ? this.owned : null,
+        ...(this.#epoch === 0 ? { ...JOIN, instanceId: this.#instanceId } : {})
+      }),
+      this.#client
+    )
     if (isLost) return false
     if (!response.ok) {
       expect(response.fault.code, response.fault.message).to.equal(ErrorCode.FENCED_MEMBER_EPOCH)
@@ -59,13 +65,18 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     bench = await new CoordinatorBench().start()
     bench.setTopic('t', 6)
   })
-  afterEach(() => { bench.close() })
+  afterEach(() => {
+    bench.close()
+  })
 
   /** No time passes, so no timeout helps. */
   async function expectConvergence(members: readonly TerseMember[], partitions = 6): Promise<void> {
     for (let round = 0; round < 12; round++) for (const member of members) await member.heartbeat()
     const counts = members.map(({ owned }) => countOf(owned))
-    expect(counts.reduce((sum, count) => sum + count, 0), 'partitions that are read').to.equal(partitions)
+    expect(
+      counts.reduce((sum, count) => sum + count, 0),
+      'partitions that are read'
+    ).to.equal(partitions)
     expect(Math.max(...counts) - Math.min(...counts)).to.be.at.most(1)
     expect(bench.groups.describe('g')).to.have.nested.property('value.groupState', 'Stable')
     for (const member of members) expect(await member.heartbeat(), 'repeats the assignment').to.equal(false)
@@ -102,7 +113,9 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     await a.heartbeat()
     await b.heartbeat({ isLost: true })
     await bench.groups.consumerHeartbeat(
-      heartbeatOf({ memberId: 'b', memberEpoch: 2, subscribedTopicNames: [] }), new TestClient())
+      heartbeatOf({ memberId: 'b', memberEpoch: 2, subscribedTopicNames: [] }),
+      new TestClient()
+    )
     return [a, b]
   }
 

@@ -10,17 +10,26 @@ import { CoordinatorBench } from './coordinator-bench.ts'
 const byInstance = (groupInstanceId: string) => ({ memberId: '', groupInstanceId, reason: null })
 
 describe('a LeaveGroup for many members', () => {
-  for (const [count, idLength, writes] of [[50, 10, 1], [8, 10_000, 2]] as const) {
+  for (const [count, idLength, writes] of [
+    [50, 10, 1],
+    [8, 10_000, 2]
+  ] as const) {
     it(`removes ${count} members with ids of ${idLength} characters in ${writes} writes`, async () => {
       const bench = await new CoordinatorBench().start()
       bench.setTopic('t', 1)
       const names = Array.from({ length: count }, (_, index) => String(index))
-      await bench.time.result(Promise.all(
-        names.map((instanceId) => new TestMember(bench, instanceId.padEnd(idLength, '-'), { instanceId }).join())))
+      await bench.time.result(
+        Promise.all(
+          names.map((instanceId) => new TestMember(bench, instanceId.padEnd(idLength, '-'), { instanceId }).join())
+        )
+      )
       const before = bench.batches.length
       const left = bench.groups.leave('g', [...names, '0', 'unknown'].map(byInstance))
-      expect(left.ok && left.value.map(({ fault }) => fault?.code ?? 0))
-        .to.deep.equal([...names.map(() => 0), 0, ErrorCode.UNKNOWN_MEMBER_ID])
+      expect(left.ok && left.value.map(({ fault }) => fault?.code ?? 0)).to.deep.equal([
+        ...names.map(() => 0),
+        0,
+        ErrorCode.UNKNOWN_MEMBER_ID
+      ])
       expect(bench.batches.length - before).to.equal(writes)
       await bench.failOver()
       expect(bench.groups.describe('g')).to.have.nested.property('value.groupState', 'Empty')

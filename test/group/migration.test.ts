@@ -4,7 +4,9 @@ import { expect } from 'chai'
 
 import { ErrorCode, type Result } from '../../src/base/error-code.ts'
 import {
-  readConsumerAssignment, writeConsumerAssignment, writeConsumerSubscription
+  readConsumerAssignment,
+  writeConsumerAssignment,
+  writeConsumerSubscription
 } from '../../src/kafka/consumer-protocol.ts'
 import type { JoinAnswer, JoinRequest, MemberIdentity } from '../../broker/group/requests.ts'
 import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
@@ -35,12 +37,29 @@ class ClassicMember {
 
   async join(more: Partial<JoinRequest> = {}): Promise<JoinAnswer> {
     const ownedPartitions = this.owned.length === 0 ? [] : [{ topic: 't', partitions: this.owned }]
-    const metadata = writeConsumerSubscription(
-      { topics: ['t'], userData: null, ownedPartitions, generationId: this.generation, rackId: null })
-    const answer = await this.#bench.time.result(this.#bench.groups.join({
-      ...this.identity, sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 60_000, protocolType: 'consumer', reason: null,
-      protocols: [{ name: 'cooperative-sticky', metadata }], requiresKnownMemberId: true,
-      supportsSkippingAssignment: true, ...more }, this.#client))
+    const metadata = writeConsumerSubscription({
+      topics: ['t'],
+      userData: null,
+      ownedPartitions,
+      generationId: this.generation,
+      rackId: null
+    })
+    const answer = await this.#bench.time.result(
+      this.#bench.groups.join(
+        {
+          ...this.identity,
+          sessionTimeoutMs: 30_000,
+          rebalanceTimeoutMs: 60_000,
+          protocolType: 'consumer',
+          reason: null,
+          protocols: [{ name: 'cooperative-sticky', metadata }],
+          requiresKnownMemberId: true,
+          supportsSkippingAssignment: true,
+          ...more
+        },
+        this.#client
+      )
+    )
     if (answer.fault !== undefined) this.refusals.push(answer.fault.code)
     this.id = answer.memberId
     if (answer.fault?.code === ErrorCode.MEMBER_ID_REQUIRED) return this.join(more)
@@ -52,23 +71,37 @@ class ClassicMember {
   async rejoin(): Promise<void> {
     const { leader } = await this.join()
     const everything = [{ topic: 't', partitions: Array.from({ length: PARTITIONS }, (_, index) => index) }]
-    const synced = await this.#bench.groups.sync({
-      ...this.identity, protocolType: 'consumer', protocolName: 'cooperative-sticky',
-      assignments: leader !== this.id ? [] : [{
-        memberId: this.id, assignment: writeConsumerAssignment({ assignedPartitions: everything, userData: null }) }]
-    }, this.#client)
+    const synced = await this.#bench.groups.sync(
+      {
+        ...this.identity,
+        protocolType: 'consumer',
+        protocolName: 'cooperative-sticky',
+        assignments:
+          leader !== this.id
+            ? []
+            : [
+                {
+                  memberId: this.id,
+                  assignment: writeConsumerAssignment({ assignedPartitions: everything, userData: null })
+                }
+              ]
+      },
+      this.#client
+    )
     if (!synced.ok) {
       this.refusals.push(synced.fault.code)
       return
     }
     const read = readConsumerAssignment(synced.value.assignment)
-    const assigned = read.ok ? read.value.assignedPartitions[0]?.partitions ?? [] : []
+    const assigned = read.ok ? (read.value.assignedPartitions[0]?.partitions ?? []) : []
     const revokes = this.owned.some((partition) => !assigned.includes(partition))
     this.owned = assigned
     if (revokes) await this.rejoin()
   }
 
-  heartbeat(): number { return this.#bench.groups.heartbeat(this.identity, this.#client)?.code ?? 0 }
+  heartbeat(): number {
+    return this.#bench.groups.heartbeat(this.identity, this.#client)?.code ?? 0
+  }
 
   leave(): Result<unknown> {
     return this.#bench.groups.leave('g', [{ memberId: this.id, groupInstanceId: this.#instanceId, reason: null }])
@@ -77,7 +110,9 @@ class ClassicMember {
 
 describe('a group that changes its protocol', () => {
   let bench: CoordinatorBench
-  beforeEach(async () => { bench = await newBench('bidirectional') })
+  beforeEach(async () => {
+    bench = await newBench('bidirectional')
+  })
   afterEach(() => {
     bench.expectNoErrors()
     bench.close()

@@ -8,14 +8,18 @@ import type { GroupRecord } from '../../broker/group/group-records.ts'
 import { goldenMessages, type GoldenMessage } from '../kafka/golden.ts'
 import { completed } from '../kafka/samples.ts'
 
-const bytesOf = (version: number, hex: string): Uint8Array => Uint8Array.from([version >> 8, version & 255,
-  ...Buffer.from(hex, 'hex')])
+const bytesOf = (version: number, hex: string): Uint8Array =>
+  Uint8Array.from([version >> 8, version & 255, ...Buffer.from(hex, 'hex')])
 
-const samples = goldenMessages().filter(({ part }) => part === 'key').map((key) => (
-  { key, values: goldenMessages().filter(({ name, part }) => name === key.name && part === 'value') }))
+const samples = goldenMessages()
+  .filter(({ part }) => part === 'key')
+  .map((key) => ({ key, values: goldenMessages().filter(({ name, part }) => name === key.name && part === 'value') }))
 
-const meant = (key: GoldenMessage, value: GoldenMessage): unknown => (
-  { ...key.sample, kind: key.name, value: completed(value.shape, value.version, value.sample) })
+const meant = (key: GoldenMessage, value: GoldenMessage): unknown => ({
+  ...key.sample,
+  kind: key.name,
+  value: completed(value.shape, value.version, value.sample)
+})
 
 function decoded(key: Uint8Array, value: Uint8Array | null): GroupRecord {
   const result = recordCodec.decode(key, value)
@@ -49,8 +53,20 @@ describe('records of consumer groups', () => {
   })
 
   it('keep the retention that an old client chose, in the only version that has it', () => {
-    const record: GroupRecord = { kind: 'offset', group: 'g', topic: 't', partition: 0, value: {
-      offset: 5, leaderEpoch: -1, metadata: '', commitTimestamp: 10, expireTimestamp: 20, topicId: '' } }
+    const record: GroupRecord = {
+      kind: 'offset',
+      group: 'g',
+      topic: 't',
+      partition: 0,
+      value: {
+        offset: 5,
+        leaderEpoch: -1,
+        metadata: '',
+        commitTimestamp: 10,
+        expireTimestamp: 20,
+        topicId: ''
+      }
+    }
     const { key, value } = recordCodec.encode(record)
     expect([...value!.subarray(0, 2)]).to.deep.equal([0, 1])
     expect(decoded(key, value)).to.deep.equal(record)
@@ -64,8 +80,10 @@ describe('records of consumer groups', () => {
     const { key, value } = recordCodec.encode({ kind: 'groupEpoch', group: 'g', value: { epoch: 1, metadataHash: 0 } })
     expect(recordCodec.decode(bytesOf(11, '000167'), value)).to.deep.equal({ ok: true, value: undefined })
     const codes = [
-      recordCodec.decode(key.subarray(0, 4), value), recordCodec.decode(new Uint8Array(1), value),
-      recordCodec.decode(key, value!.subarray(0, 5)), recordCodec.decode(key, bytesOf(1, '0000000100')),
+      recordCodec.decode(key.subarray(0, 4), value),
+      recordCodec.decode(new Uint8Array(1), value),
+      recordCodec.decode(key, value!.subarray(0, 5)),
+      recordCodec.decode(key, bytesOf(1, '0000000100')),
       recordCodec.decode(key, new Uint8Array(0))
     ].map((result) => (result.ok ? 'read' : result.fault.message))
     expect(codes).to.have.length(5)

@@ -16,8 +16,13 @@ describe('regex subscriptions under ACLs', () => {
   beforeEach(async () => {
     let image = () => EMPTY_IMAGE
     const authorizer = new Authorizer({
-      acls: () => image().acls, hasMetadata: () => true, superUsers: new Set(), allowsUnnamed: false, onRefused: noop,
-      onChange: noop })
+      acls: () => image().acls,
+      hasMetadata: () => true,
+      superUsers: new Set(),
+      allowsUnnamed: false,
+      onRefused: noop,
+      onChange: noop
+    })
     isEnforced = true
     bench = new CoordinatorBench({}, Object.defineProperty<Access>(authorizer, 'isEnforced', { get: () => isEnforced }))
     image = () => bench.image
@@ -32,9 +37,18 @@ describe('regex subscriptions under ACLs', () => {
   })
 
   async function change(kind: 'acl' | 'removeAcl', user: string, resourceName: string, host = '*'): Promise<void> {
-    bench.apply([{
-      kind, resourceType: resourceName === 'g' ? 'GROUP' : 'TOPIC', resourceName, patternType: 'LITERAL',
-      principal: `User:${user}`, host, operation: 'READ', permission: 'ALLOW' }])
+    bench.apply([
+      {
+        kind,
+        resourceType: resourceName === 'g' ? 'GROUP' : 'TOPIC',
+        resourceName,
+        patternType: 'LITERAL',
+        principal: `User:${user}`,
+        host,
+        operation: 'READ',
+        permission: 'ALLOW'
+      }
+    ])
     await bench.time.settle()
   }
 
@@ -47,7 +61,12 @@ describe('regex subscriptions under ACLs', () => {
 
   async function topicsOf(...members: readonly TestMember[]): Promise<string[]> {
     await settleMembers(members)
-    return members.map(({ owned }) => owned.map(({ topicId }) => bench.image.topics.get(topicId)!.name).sort().join())
+    return members.map(({ owned }) =>
+      owned
+        .map(({ topicId }) => bench.image.topics.get(topicId)!.name)
+        .sort()
+        .join()
+    )
   }
 
   it('applies the ACLs of each member, also when they share a regex', async () => {

@@ -40,16 +40,31 @@ class Coordinator {
   /** Replaces the shard by one that reads the log. `missed` changes the metadata while there is no coordinator. */
   load(...missed: readonly MetadataRecord[]): void {
     this.#applyToImage(missed)
-    this.shard = new GroupShard({
-      partition: 0, leaderEpoch: 0, clock: this.time, timers: this.time, random: seededRandom(1),
-      logger: new FakeLogger(), metrics: noMetrics, image: () => this.#image,
-      spawn: (task) => { task.catch(failOnInternalError) }, replicated: () => Promise.resolve(ok(undefined)),
-      write: (records, producer) => {
-        if (this.rejectsWrites) return Promise.resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too few replicas'))
-        for (const record of records) this.append(record, producer?.producerId)
-        return Promise.resolve(ok(undefined))
-      }
-    }, SETTINGS, compileTopicPattern, OPEN_ACCESS, () => undefined)
+    this.shard = new GroupShard(
+      {
+        partition: 0,
+        leaderEpoch: 0,
+        clock: this.time,
+        timers: this.time,
+        random: seededRandom(1),
+        logger: new FakeLogger(),
+        metrics: noMetrics,
+        image: () => this.#image,
+        spawn: (task) => {
+          task.catch(failOnInternalError)
+        },
+        replicated: () => Promise.resolve(ok(undefined)),
+        write: (records, producer) => {
+          if (this.rejectsWrites) return Promise.resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too few replicas'))
+          for (const record of records) this.append(record, producer?.producerId)
+          return Promise.resolve(ok(undefined))
+        }
+      },
+      SETTINGS,
+      compileTopicPattern,
+      OPEN_ACCESS,
+      () => undefined
+    )
     for (const replay of this.#log) replay()
     this.shard.start()
   }
@@ -65,7 +80,9 @@ class Coordinator {
   }
 
   endTransaction(isCommitted: boolean): void {
-    this.#appendEntry(() => { this.shard.endTransaction(PRODUCER.producerId, isCommitted) })
+    this.#appendEntry(() => {
+      this.shard.endTransaction(PRODUCER.producerId, isCommitted)
+    })
   }
 
   #appendEntry(replay: () => void): void {
@@ -87,16 +104,33 @@ class Coordinator {
   }
 
   async commit(offset: number, { inTransaction = false, retentionTimeMs = -1 } = {}): Promise<void> {
-    const answers = valueOf(await this.shard.commit({
-      groupId: 'g', memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs,
-      offsets: [{ ...PARTITION, offset, leaderEpoch: -1, metadata: '' }] }, inTransaction ? PRODUCER : undefined))
+    const answers = valueOf(
+      await this.shard.commit(
+        {
+          groupId: 'g',
+          memberId: '',
+          groupInstanceId: null,
+          generationIdOrMemberEpoch: -1,
+          retentionTimeMs,
+          offsets: [{ ...PARTITION, offset, leaderEpoch: -1, metadata: '' }]
+        },
+        inTransaction ? PRODUCER : undefined
+      )
+    )
     expect(answers[0]!.fault).to.equal(undefined)
   }
 
   /** The stable offset or the error. With `null`, all offsets of the group are requested. */
   async fetch(partitions: readonly (typeof PARTITION)[] | null = [PARTITION]): Promise<number | string | undefined> {
-    const [found] = valueOf(await this.shard.fetch({
-      groupId: 'g', memberId: null, memberEpoch: -1, partitions, requireStable: true }))
+    const [found] = valueOf(
+      await this.shard.fetch({
+        groupId: 'g',
+        memberId: null,
+        memberEpoch: -1,
+        partitions,
+        requireStable: true
+      })
+    )
     return found?.fault === undefined ? found?.offset : errorName(found.fault.code)
   }
 }
@@ -106,8 +140,12 @@ const RECREATIONS: Readonly<Record<string, (coordinator: Coordinator) => void>> 
     coordinator.changeMetadata(DELETE)
     coordinator.changeMetadata(...RECREATE.slice(1))
   },
-  'in one metadata delta': (coordinator) => { coordinator.changeMetadata(...RECREATE) },
-  'while there is no coordinator': (coordinator) => { coordinator.load(...RECREATE) },
+  'in one metadata delta': (coordinator) => {
+    coordinator.changeMetadata(...RECREATE)
+  },
+  'while there is no coordinator': (coordinator) => {
+    coordinator.load(...RECREATE)
+  },
   'while the coordinator cannot write': (coordinator) => {
     coordinator.rejectsWrites = true
     coordinator.changeMetadata(...RECREATE)
@@ -139,8 +177,19 @@ describe('stored offsets', () => {
 
       it('do not include one that an earlier release stored without a topic id', async () => {
         const coordinator = new Coordinator()
-        coordinator.append({ kind: 'offset', group: 'g', ...PARTITION, value: {
-          offset: 5, leaderEpoch: -1, metadata: '', commitTimestamp: 1, expireTimestamp: 2 ** 50, topicId: '' } })
+        coordinator.append({
+          kind: 'offset',
+          group: 'g',
+          ...PARTITION,
+          value: {
+            offset: 5,
+            leaderEpoch: -1,
+            metadata: '',
+            commitTimestamp: 1,
+            expireTimestamp: 2 ** 50,
+            topicId: ''
+          }
+        })
         coordinator.load()
         expect(await coordinator.fetch(), 'after the upgrade').to.equal(5)
         recreate(coordinator)
@@ -183,12 +232,23 @@ describe('an offset commit that waits for its transaction coordinator', () => {
   it('is told to find the group coordinator again when the group has moved meanwhile', async () => {
     const bench = await new CoordinatorBench().start()
     bench.admission = {
-      mustWait: () => true, ask: () => bench.failOver().then(() => undefined),
-      run: (_producer, ask, admit) => ask().then(admit) }
-    const committed = await bench.groups.commit({
-      groupId: 'g', memberId: 'm', groupInstanceId: null, generationIdOrMemberEpoch: 1, retentionTimeMs: -1,
-      isTxnOffsetCommit: true, offsets: [{ ...PARTITION, offset: 5, leaderEpoch: -1, metadata: '' }]
-    }, NODE, { ...PRODUCER, transactionalId: 'id', joins: true })
+      mustWait: () => true,
+      ask: () => bench.failOver().then(() => undefined),
+      run: (_producer, ask, admit) => ask().then(admit)
+    }
+    const committed = await bench.groups.commit(
+      {
+        groupId: 'g',
+        memberId: 'm',
+        groupInstanceId: null,
+        generationIdOrMemberEpoch: 1,
+        retentionTimeMs: -1,
+        isTxnOffsetCommit: true,
+        offsets: [{ ...PARTITION, offset: 5, leaderEpoch: -1, metadata: '' }]
+      },
+      NODE,
+      { ...PRODUCER, transactionalId: 'id', joins: true }
+    )
     bench.close()
     expect(committed.ok || errorName(committed.fault.code)).to.equal('NOT_COORDINATOR')
   })

@@ -23,11 +23,23 @@ describe('a commit right after a Join', () => {
       const member = new GroupMembership(
         { brokerId: 1, clock: time, timers: time, groups, access: OPEN_ACCESS, image: () => bench.image },
         { coordinatorOf: () => Promise.resolve(ok(1)) } as unknown as CoordinatorRouting,
-        { memberId: 'm', incoming: { send: () => true, end: noop }, hasReturned: () => false,
+        {
+          memberId: 'm',
+          incoming: { send: () => true, end: noop },
+          hasReturned: () => false,
           caller: { principal: NODE, peer: 'h:1', signal: new AbortController().signal },
           join: {
-            group: 'g', topics, partitions: [held], clientId: 'm', instanceId: '', rack: '', topicRegex: '',
-            rebalanceTimeoutMs: 0 } } as unknown as MembershipOptions)
+            group: 'g',
+            topics,
+            partitions: [held],
+            clientId: 'm',
+            instanceId: '',
+            rack: '',
+            topicRegex: '',
+            rebalanceTimeoutMs: 0
+          }
+        } as unknown as MembershipOptions
+      )
       const ended = member.run()
       const offsets = [{ ...held, offset: 5, leaderEpoch: -1, metadata: '' }]
       const committed = await time.result(member.commit({ offsets, transaction: undefined, sequence: undefined }, NODE))

@@ -6,7 +6,13 @@ import { ErrorCode, errorName } from '../../src/base/error-code.ts'
 import type { Api } from '../../src/kafka/api.ts'
 import { writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
 import {
-  describeGroups, heartbeat, joinGroup, leaveGroup, offsetCommit, offsetFetch, syncGroup
+  describeGroups,
+  heartbeat,
+  joinGroup,
+  leaveGroup,
+  offsetCommit,
+  offsetFetch,
+  syncGroup
 } from '../../src/kafka/messages/group-messages.ts'
 import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
@@ -33,7 +39,10 @@ export interface Conversation {
   readonly play: (talk: Talk) => Promise<void>
 }
 
-export interface TopicNames { readonly name: string; readonly topicId: string }
+export interface TopicNames {
+  readonly name: string
+  readonly topicId: string
+}
 
 export interface TalkOptions {
   readonly address: string
@@ -68,7 +77,9 @@ export class Talk implements Disposable {
     for (const { name, topicId } of topics) this.#names.set(topicId, `id of ${name}`)
   }
 
-  get isNewest(): boolean { return this.versions === 'newest' }
+  get isNewest(): boolean {
+    return this.versions === 'newest'
+  }
 
   async client(): Promise<KafkaClient> {
     const client = await KafkaClient.connect(this.#address)
@@ -82,11 +93,17 @@ export class Talk implements Disposable {
 
   /** An answer comes under the line of its request, whenever it comes. */
   async ask<Req extends Shape, Res extends Shape>(
-    client: KafkaClient, title: string, api: Api<Req, Res>, request: Sent<Req>): Promise<Received<Res>> {
+    client: KafkaClient,
+    title: string,
+    api: Api<Req, Res>,
+    request: Sent<Req>
+  ): Promise<Received<Res>> {
     const line = { title: `${title} ${api.name}`, answer: 'no answer' as unknown }
     this.#lines.push(line)
-    const version = this.isNewest ? api.last : OLDEST[api.name] ?? api.first
-    const late = setTimeout(() => { client.close() }, ANSWER_MS)
+    const version = this.isNewest ? api.last : (OLDEST[api.name] ?? api.first)
+    const late = setTimeout(() => {
+      client.close()
+    }, ANSWER_MS)
     try {
       const answer = await client.send(api, version, request)
       line.answer = answer
@@ -98,7 +115,10 @@ export class Talk implements Disposable {
 
   /** Asks once more on a connection of its own, without a line. */
   async observe<Req extends Shape, Res extends Shape>(
-    api: Api<Req, Res>, request: Sent<Req>, version = api.last): Promise<Received<Res>> {
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    version = api.last
+  ): Promise<Received<Res>> {
     this.#observer ??= await this.client()
     return this.#observer.send(api, version, request)
   }
@@ -106,13 +126,18 @@ export class Talk implements Disposable {
   /** Resolves when the group is in `state` with `members`. */
   async until(state: string, members: number): Promise<void> {
     await until(async () => {
-      const { groups: [found] } = await this.observe(describeGroups, { groups: [this.group] })
-      return found!.groupState === state && found!.members.length === members ? undefined
+      const {
+        groups: [found]
+      } = await this.observe(describeGroups, { groups: [this.group] })
+      return found!.groupState === state && found!.members.length === members
+        ? undefined
         : `${this.group} is ${found!.groupState} with ${found!.members.length}, not ${state} with ${members}`
     })
   }
 
-  note(remark: string): void { this.#lines.push({ title: remark, answer: undefined }) }
+  note(remark: string): void {
+    this.#lines.push({ title: remark, answer: undefined })
+  }
 
   name(id: string, name: string): void {
     if (id !== '' && !this.#names.has(id)) this.#names.set(id, name)
@@ -136,12 +161,18 @@ export class Talk implements Disposable {
     }
     if (typeof value === 'string') return this.#names.get(value) ?? JSON.stringify(value)
     if (typeof value !== 'object' || value === null) return String(value)
-    return `{${Object.entries(value).flatMap(([name, one]) => {
-      if (NOT_SHOWN.has(name)) return []
-      const shown = name === 'errorCode' ? errorName(one as number)
-        : EPOCHS.has(name) ? this.#showEpoch(one as number) : this.#show(one)
-      return [`${name}=${shown}`]
-    }).join(' ')}}`
+    return `{${Object.entries(value)
+      .flatMap(([name, one]) => {
+        if (NOT_SHOWN.has(name)) return []
+        const shown =
+          name === 'errorCode'
+            ? errorName(one as number)
+            : EPOCHS.has(name)
+              ? this.#showEpoch(one as number)
+              : this.#show(one)
+        return [`${name}=${shown}`]
+      })
+      .join(' ')}}`
   }
 
   #showEpoch(epoch: number): string {
@@ -150,7 +181,9 @@ export class Talk implements Disposable {
     return `#${this.#epochs.indexOf(epoch) + 1}`
   }
 
-  [Symbol.dispose](): void { for (const client of this.#clients) client.close() }
+  [Symbol.dispose](): void {
+    for (const client of this.#clients) client.close()
+  }
 }
 
 export interface JoinOptions {
@@ -184,8 +217,14 @@ export class Member {
   async join(options: JoinOptions = {}): Promise<Received<typeof joinGroup.response>> {
     const { metadata = text(`of ${this.name}`), protocols = ['range'] } = options
     const joined = await this.#talk.ask(this.client, this.name, joinGroup, {
-      sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 30_000, protocolType: 'consumer', ...this.#identity, reason: null,
-      ...options, protocols: protocols.map((name) => ({ name, metadata })) })
+      sessionTimeoutMs: 30_000,
+      rebalanceTimeoutMs: 30_000,
+      protocolType: 'consumer',
+      ...this.#identity,
+      reason: null,
+      ...options,
+      protocols: protocols.map((name) => ({ name, metadata }))
+    })
     if (joined.memberId !== '' && joined.memberId !== this.memberId && options.memberId === undefined) {
       this.memberId = joined.memberId
       this.#talk.name(joined.memberId, `${this.name}${++this.#ids}`)
@@ -203,8 +242,12 @@ export class Member {
   /** As the leader: with an assignment for each of `members`. */
   sync(members: readonly Member[] = [], changed: Partial<Sent<typeof syncGroup.request>> = {}): Answered {
     return this.#talk.ask(this.client, this.name, syncGroup, {
-      ...this.#identity, protocolType: 'consumer', protocolName: 'range',
-      assignments: members.map(({ memberId, name }) => ({ memberId, assignment: text(`for ${name}`) })), ...changed })
+      ...this.#identity,
+      protocolType: 'consumer',
+      protocolName: 'range',
+      assignments: members.map(({ memberId, name }) => ({ memberId, assignment: text(`for ${name}`) })),
+      ...changed
+    })
   }
 
   heartbeat(changed: Partial<Sent<typeof heartbeat.request>> = {}): Answered {
@@ -217,26 +260,37 @@ export class Member {
   }
 
   commit(
-    offset: number, changed: Partial<Sent<typeof offsetCommit.request>> = {}, of: Partial<CommitPlace> = {}
+    offset: number,
+    changed: Partial<Sent<typeof offsetCommit.request>> = {},
+    of: Partial<CommitPlace> = {}
   ): Promise<unknown> {
     const { metadata = '', partition = 0, topic = this.#talk.topics[0]! } = of
     return this.#talk.ask(this.client, this.name, offsetCommit, {
-      ...this.#identity, generationIdOrMemberEpoch: this.generationId, retentionTimeMs: -1,
-      topics: [{ ...topic, partitions: [
-        { partitionIndex: partition, committedOffset: offset, committedMetadata: metadata }] }], ...changed })
+      ...this.#identity,
+      generationIdOrMemberEpoch: this.generationId,
+      retentionTimeMs: -1,
+      topics: [
+        { ...topic, partitions: [{ partitionIndex: partition, committedOffset: offset, committedMetadata: metadata }] }
+      ],
+      ...changed
+    })
   }
 
   /** Without `partitions`: all that are committed. */
   fetch(
-    partitions: readonly number[] | null = null, topic = this.#talk.topics[0]!,
+    partitions: readonly number[] | null = null,
+    topic = this.#talk.topics[0]!,
     changed: { readonly groupId?: string; readonly memberId?: string; readonly memberEpoch?: number } = {}
   ): Promise<unknown> {
     const topics = partitions === null ? null : [{ ...topic, partitionIndexes: partitions }]
     const group = { groupId: this.#talk.group, topics, ...changed }
     // The oldest version cannot ask for all.
     return this.#talk.ask(this.client, this.name, offsetFetch, {
-      ...group, topics: topics ?? (this.#talk.isNewest ? null : [{ ...topic, partitionIndexes: [0, 1, 2] }]),
-      groups: [group], requireStable: false })
+      ...group,
+      topics: topics ?? (this.#talk.isNewest ? null : [{ ...topic, partitionIndexes: [0, 1, 2] }]),
+      groups: [group],
+      requireStable: false
+    })
   }
 
   get #identity() {
@@ -245,7 +299,11 @@ export class Member {
   }
 }
 
-export interface CommitPlace { readonly metadata: string; readonly partition: number; readonly topic: TopicNames }
+export interface CommitPlace {
+  readonly metadata: string
+  readonly partition: number
+  readonly topic: TopicNames
+}
 
 /** What a real consumer tells when it joins. */
 export function subscription(...topics: readonly string[]): Uint8Array {

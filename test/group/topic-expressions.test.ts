@@ -72,8 +72,11 @@ describe('a subscription by regular expression', () => {
   })
 
   for (const [what, expression] of [
-    ['a syntax error', 'a('], ['look-ahead', 'a(?=b)'], ['more characters than allowed', 'a'.repeat(1_001)],
-    ['more steps than allowed', '(a{0,30}){30}'], ['nested repeats without end', '((a{999}){999}){999}']
+    ['a syntax error', 'a('],
+    ['look-ahead', 'a(?=b)'],
+    ['more characters than allowed', 'a'.repeat(1_001)],
+    ['more steps than allowed', '(a{0,30}){30}'],
+    ['nested repeats without end', '((a{999}){999}){999}']
   ] as const) {
     it(`is refused with ${what}, and makes no group`, async () => {
       const answered = await subscribed('a', expression).join()
@@ -86,7 +89,9 @@ describe('a subscription by regular expression', () => {
     for (let index = 0; index < 200; index++) bench.setTopic(`a${'a'.repeat(index)}`, 1)
     const slow = subscribed('a', '(a?){200}')
     let code = -1
-    const joined = slow.join().then((answered) => { code = answered.ok ? 0 : answered.fault.code })
+    const joined = slow.join().then((answered) => {
+      code = answered.ok ? 0 : answered.fault.code
+    })
     expect(code).to.equal(-1)
     const moved = bench.failOver()
     await joined

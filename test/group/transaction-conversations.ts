@@ -4,11 +4,19 @@
 
 import { errorName } from '../../src/base/error-code.ts'
 import {
-  consumerGroupHeartbeat, deleteGroups, findCoordinator, offsetDelete, offsetFetch
+  consumerGroupHeartbeat,
+  deleteGroups,
+  findCoordinator,
+  offsetDelete,
+  offsetFetch
 } from '../../src/kafka/messages/group-messages.ts'
 import { initProducerId, produce } from '../../src/kafka/messages/record-messages.ts'
 import {
-  addOffsetsToTxn, addPartitionsToTxn, describeTransactions, endTxn, txnOffsetCommit
+  addOffsetsToTxn,
+  addPartitionsToTxn,
+  describeTransactions,
+  endTxn,
+  txnOffsetCommit
 } from '../../src/kafka/messages/transaction-messages.ts'
 import type { Sent } from '../../src/kafka/schema.ts'
 import { buildBatch } from '../../src/records/builder.ts'
@@ -21,11 +29,20 @@ const NEWEST = { init: 5, addPartitions: 3, addOffsets: 4, commit: 5, produce: 1
 
 /** Clients retry after these, and whether they occur depends on timing. */
 const TRANSIENT: ReadonlySet<string> = new Set([
-  'CONCURRENT_TRANSACTIONS', 'COORDINATOR_LOAD_IN_PROGRESS', 'COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR'])
+  'CONCURRENT_TRANSACTIONS',
+  'COORDINATOR_LOAD_IN_PROGRESS',
+  'COORDINATOR_NOT_AVAILABLE',
+  'NOT_COORDINATOR'
+])
 
-interface ProducerIdAndEpoch { readonly producerId: number; readonly producerEpoch: number }
+interface ProducerIdAndEpoch {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
 type Committer = Pick<
-  Sent<typeof txnOffsetCommit.request>, 'generationIdOrMemberEpoch' | 'memberId' | 'groupInstanceId'>
+  Sent<typeof txnOffsetCommit.request>,
+  'generationIdOrMemberEpoch' | 'memberId' | 'groupInstanceId'
+>
 
 const NO_MEMBER: Committer = { generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null }
 
@@ -54,12 +71,14 @@ class Producer {
     return producer
   }
 
-  get #identity() { return { transactionalId: this.#talk.group, ...this.ids } }
+  get #identity() {
+    return { transactionalId: this.#talk.group, ...this.ids }
+  }
 
   /** Sends the request until its error is not transient, and records that error. */
   async #record(title: string, send: () => Promise<number>): Promise<void> {
     let error = ''
-    await until(async () => (TRANSIENT.has(error = errorName(await send())) ? `${title}: ${error}` : undefined))
+    await until(async () => (TRANSIENT.has((error = errorName(await send()))) ? `${title}: ${error}` : undefined))
     this.#talk.note(`${this.#name} ${title}: ${error}`)
   }
 
@@ -71,41 +90,87 @@ class Producer {
   }
 
   init(transactionTimeoutMs = 60_000): Promise<void> {
-    return this.#record('InitProducerId', async () => this.#adopt(await this.#talk.observe(
-      initProducerId, { ...this.#identity, transactionTimeoutMs }, this.#versions.init)))
+    return this.#record('InitProducerId', async () =>
+      this.#adopt(
+        await this.#talk.observe(initProducerId, { ...this.#identity, transactionTimeoutMs }, this.#versions.init)
+      )
+    )
   }
 
   addPartition(partition = 0): Promise<void> {
     return this.#record(`AddPartitionsToTxn ${partition}`, async () => {
-      const { resultsByTopicV3AndBelow: [topic] } = await this.#talk.observe(addPartitionsToTxn, {
-        v3AndBelowTransactionalId: this.#talk.group, v3AndBelowProducerId: this.ids.producerId,
-        v3AndBelowProducerEpoch: this.ids.producerEpoch, v3AndBelowTopics: [{ name: 'other', partitions: [partition] }]
-      }, this.#versions.addPartitions)
+      const {
+        resultsByTopicV3AndBelow: [topic]
+      } = await this.#talk.observe(
+        addPartitionsToTxn,
+        {
+          v3AndBelowTransactionalId: this.#talk.group,
+          v3AndBelowProducerId: this.ids.producerId,
+          v3AndBelowProducerEpoch: this.ids.producerEpoch,
+          v3AndBelowTopics: [{ name: 'other', partitions: [partition] }]
+        },
+        this.#versions.addPartitions
+      )
       return topic!.resultsByPartition[0]!.partitionErrorCode
     })
   }
 
   addOffsets(): Promise<void> {
-    return this.#record('AddOffsetsToTxn', async () => (await this.#talk.observe(
-      addOffsetsToTxn, { ...this.#identity, groupId: this.#talk.group }, this.#versions.addOffsets)).errorCode)
+    return this.#record(
+      'AddOffsetsToTxn',
+      async () =>
+        (
+          await this.#talk.observe(
+            addOffsetsToTxn,
+            { ...this.#identity, groupId: this.#talk.group },
+            this.#versions.addOffsets
+          )
+        ).errorCode
+    )
   }
 
   produce(): Promise<void> {
     const records = buildBatch([{ key: null, value: null, headers: [], timestamp: Date.now() }], {
-      ...this.ids, baseSequence: this.#sequence++, transactional: true })
+      ...this.ids,
+      baseSequence: this.#sequence++,
+      transactional: true
+    })
     return this.#record('Produce', async () => {
-      const { responses: [topic] } = await this.#talk.observe(produce, {
-        transactionalId: this.#talk.group, acks: -1, timeoutMs: 5_000,
-        topicData: [{ name: 'other', partitionData: [{ index: 0, records }] }] }, this.#versions.produce)
+      const {
+        responses: [topic]
+      } = await this.#talk.observe(
+        produce,
+        {
+          transactionalId: this.#talk.group,
+          acks: -1,
+          timeoutMs: 5_000,
+          topicData: [{ name: 'other', partitionData: [{ index: 0, records }] }]
+        },
+        this.#versions.produce
+      )
       return topic!.partitionResponses[0]!.errorCode
     })
   }
 
   commitOffset(title: string, member: Committer, { partition = 0, metadata = '' } = {}): Promise<void> {
     return this.#record(`TxnOffsetCommit ${title}`, async () => {
-      const { topics: [topic] } = await this.#talk.observe(txnOffsetCommit, {
-        ...this.#identity, ...member, groupId: this.#talk.group, topics: [{ name: 'talk', partitions: [
-          { partitionIndex: partition, committedOffset: 5, committedMetadata: metadata }] }] }, this.#versions.commit)
+      const {
+        topics: [topic]
+      } = await this.#talk.observe(
+        txnOffsetCommit,
+        {
+          ...this.#identity,
+          ...member,
+          groupId: this.#talk.group,
+          topics: [
+            {
+              name: 'talk',
+              partitions: [{ partitionIndex: partition, committedOffset: 5, committedMetadata: metadata }]
+            }
+          ]
+        },
+        this.#versions.commit
+      )
       return topic!.partitions[0]!.errorCode
     })
   }
@@ -114,7 +179,10 @@ class Producer {
   async end(result: 'commit' | 'abort', retried?: ProducerIdAndEpoch): Promise<void> {
     await this.#record(`EndTxn ${result}${retried === undefined ? '' : ', retried'}`, async () => {
       const response = await this.#talk.observe(
-        endTxn, { ...this.#identity, ...retried, committed: result === 'commit' }, this.#versions.end)
+        endTxn,
+        { ...this.#identity, ...retried, committed: result === 'commit' },
+        this.#versions.end
+      )
       return retried === undefined ? this.#adopt(response) : response.errorCode
     })
     await untilState(this.#talk, (state) => !state.startsWith('Prepare'))
@@ -123,7 +191,9 @@ class Producer {
 
 function untilState(talk: Talk, isReached: (state: string) => boolean): Promise<void> {
   return until(async () => {
-    const { transactionStates: [found] } = await talk.observe(describeTransactions, { transactionalIds: [talk.group] })
+    const {
+      transactionStates: [found]
+    } = await talk.observe(describeTransactions, { transactionalIds: [talk.group] })
     return isReached(found!.transactionState) ? undefined : `the transaction is ${found!.transactionState}`
   })
 }
@@ -131,8 +201,18 @@ function untilState(talk: Talk, isReached: (state: string) => boolean): Promise<
 /** Records the offset of partition 0 of `talk`, once no transaction has one pending. */
 async function noteStableOffset(talk: Talk): Promise<void> {
   await until(async () => {
-    const { topics: [topic] } = await talk.observe(offsetFetch, {
-      groupId: talk.group, topics: [{ name: 'talk', partitionIndexes: [0] }], groups: [], requireStable: true }, 7)
+    const {
+      topics: [topic]
+    } = await talk.observe(
+      offsetFetch,
+      {
+        groupId: talk.group,
+        topics: [{ name: 'talk', partitionIndexes: [0] }],
+        groups: [],
+        requireStable: true
+      },
+      7
+    )
     const { committedOffset, errorCode } = topic!.partitions[0]!
     if (errorCode !== 0) return errorName(errorCode)
     talk.note(`committed offset: ${committedOffset}`)
@@ -152,7 +232,9 @@ async function tryEverything(producer: Producer, { commits = true } = {}): Promi
 
 async function deleteOffset(talk: Talk, topic: string): Promise<void> {
   await talk.ask(await talk.client(), 'admin', offsetDelete, {
-    groupId: talk.group, topics: [{ name: topic, partitions: [{ partitionIndex: 0 }] }] })
+    groupId: talk.group,
+    topics: [{ name: topic, partitions: [{ partitionIndex: 0 }] }]
+  })
 }
 
 export const TRANSACTIONS: readonly Conversation[] = [
@@ -185,8 +267,13 @@ export const TRANSACTIONS: readonly Conversation[] = [
       const p = await Producer.start(talk, 'p')
       await p.addOffsets()
       const { memberEpoch } = await talk.observe(consumerGroupHeartbeat, {
-        groupId: talk.group, memberId: 'a', memberEpoch: 0, rebalanceTimeoutMs: 30_000, subscribedTopicNames: ['talk'],
-        topicPartitions: [] })
+        groupId: talk.group,
+        memberId: 'a',
+        memberEpoch: 0,
+        rebalanceTimeoutMs: 30_000,
+        subscribedTopicNames: ['talk'],
+        topicPartitions: []
+      })
       const a = { ...NO_MEMBER, memberId: 'a', generationIdOrMemberEpoch: memberEpoch }
       await p.commitOffset('as a member', a)
       await p.commitOffset('without a member', NO_MEMBER)
@@ -200,19 +287,23 @@ export const TRANSACTIONS: readonly Conversation[] = [
       await noteStableOffset(talk)
     }
   },
-  ...(['offset', 'group'] as const).map((deleted): Conversation => ({
-    title: `the ${deleted} is deleted while a transaction has an offset pending`, only: 'newest',
-    play: async (talk) => {
-      const p = await Producer.start(talk, 'p')
-      await p.commitOffset('without a member', NO_MEMBER)
-      if (deleted === 'offset') await deleteOffset(talk, 'talk')
-      else await talk.ask(await talk.client(), 'admin', deleteGroups, { groupsNames: [talk.group] })
-      await p.end('commit')
-      await noteStableOffset(talk)
-    }
-  })),
+  ...(['offset', 'group'] as const).map(
+    (deleted): Conversation => ({
+      title: `the ${deleted} is deleted while a transaction has an offset pending`,
+      only: 'newest',
+      play: async (talk) => {
+        const p = await Producer.start(talk, 'p')
+        await p.commitOffset('without a member', NO_MEMBER)
+        if (deleted === 'offset') await deleteOffset(talk, 'talk')
+        else await talk.ask(await talk.client(), 'admin', deleteGroups, { groupsNames: [talk.group] })
+        await p.end('commit')
+        await noteStableOffset(talk)
+      }
+    })
+  ),
   {
-    title: 'offsets are deleted in a group whose subscription lacks the fields of its version', only: 'newest',
+    title: 'offsets are deleted in a group whose subscription lacks the fields of its version',
+    only: 'newest',
     play: async (talk) => {
       const a = await talk.member('a')
       // Version 1 without its last field, the owned partitions.
@@ -241,7 +332,8 @@ export const TRANSACTIONS: readonly Conversation[] = [
     }
   },
   {
-    title: 'a producer writes outside of its transaction', only: 'oldest',
+    title: 'a producer writes outside of its transaction',
+    only: 'oldest',
     play: async (talk) => {
       const p = await Producer.start(talk, 'p')
       await p.produce()
@@ -259,24 +351,26 @@ export const TRANSACTIONS: readonly Conversation[] = [
       await p.init()
     }
   },
-  ...(['idle', 'in a transaction'] as const).map((state): Conversation => ({
-    title: `a producer is replaced while it is ${state}`,
-    play: async (talk) => {
-      const p = await Producer.start(talk, 'p')
-      if (state !== 'idle') {
-        await p.addPartition()
-        await p.produce()
-        await p.addOffsets()
-        await p.commitOffset('without a member', NO_MEMBER)
+  ...(['idle', 'in a transaction'] as const).map(
+    (state): Conversation => ({
+      title: `a producer is replaced while it is ${state}`,
+      play: async (talk) => {
+        const p = await Producer.start(talk, 'p')
+        if (state !== 'idle') {
+          await p.addPartition()
+          await p.produce()
+          await p.addOffsets()
+          await p.commitOffset('without a member', NO_MEMBER)
+        }
+        const q = await Producer.start(talk, 'q')
+        await tryEverything(p)
+        await p.init()
+        await q.addPartition()
+        await p.end('commit')
+        await q.end('commit')
       }
-      const q = await Producer.start(talk, 'q')
-      await tryEverything(p)
-      await p.init()
-      await q.addPartition()
-      await p.end('commit')
-      await q.end('commit')
-    }
-  })),
+    })
+  ),
   {
     title: 'a transaction times out',
     play: async (talk) => {

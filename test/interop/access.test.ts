@@ -16,8 +16,8 @@ import { LineProcess } from './line-process.ts'
 
 const WAIT_MS = 60_000
 const PASSWORD = 'alice-password'
-const read = (resourceType: string, resourceName: string) => (
-  { principal: 'User:alice', operation: 'READ', resourceType, resourceName }) as NewAcl
+const read = (resourceType: string, resourceName: string) =>
+  ({ principal: 'User:alice', operation: 'READ', resourceType, resourceName }) as NewAcl
 
 describe('interop: ACLs and the audit log', function () {
   if (!isSelected('access')) return
@@ -41,14 +41,24 @@ describe('interop: ACLs and the audit log', function () {
     const python = await installPython('test/interop/clients/confluent-kafka/requirements.txt')
     if ('missing' in python) return skip(this, python.missing)
     const member = new LineProcess(join(python.directory, 'bin', 'python'), [
-      repoPath('test/interop/clients/confluent-kafka/regex_member.py'), cluster.kafkaBootstrap[0]!, JSON.stringify({
-        'group.id': 'g', 'security.protocol': 'SASL_SSL', 'sasl.mechanism': 'PLAIN', 'sasl.username': 'alice',
-        'sasl.password': PASSWORD, 'ssl.ca.location': readClientFile(cluster.clientFile!).tls!.ca })])
+      repoPath('test/interop/clients/confluent-kafka/regex_member.py'),
+      cluster.kafkaBootstrap[0]!,
+      JSON.stringify({
+        'group.id': 'g',
+        'security.protocol': 'SASL_SSL',
+        'sasl.mechanism': 'PLAIN',
+        'sasl.username': 'alice',
+        'sasl.password': PASSWORD,
+        'ssl.ca.location': readClientFile(cluster.clientFile!).tls!.ca
+      })
+    ])
     try {
       expect(JSON.parse(await member.ask('open', WAIT_MS))).to.deep.equal({ topics: ['open'], errors: [] })
       await weir.admin.addAcls([read('TOPIC', 'secret')])
-      expect(JSON.parse(await member.ask('open secret', WAIT_MS)))
-        .to.deep.equal({ topics: ['open', 'secret'], errors: [] })
+      expect(JSON.parse(await member.ask('open secret', WAIT_MS))).to.deep.equal({
+        topics: ['open', 'secret'],
+        errors: []
+      })
     } finally {
       await member.close()
     }
@@ -62,17 +72,26 @@ describe('interop: ACLs and the audit log', function () {
     try {
       for (const args of [[...reset, '--dry-run'], [...reset, '--execute'], ['--delete']]) {
         const ended = await tools.run('consumer.group.ConsumerGroupCommand', [
-          '--bootstrap-server', cluster.kafkaBootstrap[0]!, '--group', 'idle',
-          '--command-config', join(dirname(cluster.clientFile!), 'admin.properties'), ...args])
+          '--bootstrap-server',
+          cluster.kafkaBootstrap[0]!,
+          '--group',
+          'idle',
+          '--command-config',
+          join(dirname(cluster.clientFile!), 'admin.properties'),
+          ...args
+        ])
         expect(ended.code, tailOf(ended)).to.equal(0)
       }
     } finally {
       await tools.close()
     }
-    const lines = readFileSync(cluster.brokers[0]!.logFile, 'utf8').split('\n')
+    const lines = readFileSync(cluster.brokers[0]!.logFile, 'utf8')
+      .split('\n')
       .filter((line) => line.includes('"resource":"GROUP:idle"'))
       .map((line) => JSON.parse(line) as Record<string, string>)
     expect(lines.map(({ audit, method, user }) => [audit, method, user])).to.deep.equal([
-      ['changed', 'ResetOffsets', 'User:admin'], ['changed', 'DeleteGroups', 'User:admin']])
+      ['changed', 'ResetOffsets', 'User:admin'],
+      ['changed', 'DeleteGroups', 'User:admin']
+    ])
   })
 })

@@ -15,20 +15,35 @@ export class Application {
 
   constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
     this.#child = startChild(command, args, { env })
-    this.#closed = new Promise((resolve) => { this.#child.once('close', resolve) })
-    this.#child.once('error', (error) => { this.#said += error.message })
+    this.#closed = new Promise((resolve) => {
+      this.#child.once('close', resolve)
+    })
+    this.#child.once('error', (error) => {
+      this.#said += error.message
+    })
     for (const stream of [this.#child.stdout!, this.#child.stderr!]) {
-      stream.setEncoding('utf8').on('data', (text: string) => { this.#said = `${this.#said}${text}`.slice(-TAIL) })
+      stream.setEncoding('utf8').on('data', (text: string) => {
+        this.#said = `${this.#said}${text}`.slice(-TAIL)
+      })
     }
   }
 
   static java(classpath: string, main: string, args: readonly string[]): Application {
-    return new Application('java', ['-Xmx256m', '-XX:TieredStopAtLevel=1',
-      '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn', '-cp', classpath, main, ...args])
+    return new Application('java', [
+      '-Xmx256m',
+      '-XX:TieredStopAtLevel=1',
+      '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
+      '-cp',
+      classpath,
+      main,
+      ...args
+    ])
   }
 
   /** The end of what it printed, and whether it still runs: for the message of a failed test. */
-  get state(): string { return `${isRunning(this.#child) ? 'running' : 'ended'}: ${this.#said.trim()}` }
+  get state(): string {
+    return `${isRunning(this.#child) ? 'running' : 'ended'}: ${this.#said.trim()}`
+  }
 
   /** Resolves when it has printed this lately; fails when it ends without. */
   async says(text: string, timeoutMs: number): Promise<void> {
@@ -50,7 +65,9 @@ export class Application {
   /** Asks it to end, and kills it if it does not. */
   async end(): Promise<void> {
     if (isRunning(this.#child)) this.#child.kill('SIGTERM')
-    const timer = setTimeout(() => { killChild(this.#child) }, END_MS)
+    const timer = setTimeout(() => {
+      killChild(this.#child)
+    }, END_MS)
     await this.#closed
     clearTimeout(timer)
   }

@@ -15,8 +15,8 @@ describe('interop: clients on a bad network', function () {
   this.timeout(1_200_000)
 
   describe('the verdict', () => {
-    const runs = (count: string, ...values: readonly number[]) => (
-      values.map((value) => ({ lost: 0, duplicates: 0, rebalances: 1, restarts: 0, [count]: value })))
+    const runs = (count: string, ...values: readonly number[]) =>
+      values.map((value) => ({ lost: 0, duplicates: 0, rebalances: 1, restarts: 0, [count]: value }))
 
     it('is "worse" only if every run of Weir exceeds every run of Kafka', () => {
       for (const count of ['duplicates', 'rebalances', 'restarts']) {

@@ -3,18 +3,31 @@
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 
 const running = new Set<ChildProcess>()
-process.once('exit', () => { for (const child of running) killChild(child) })
+process.once('exit', () => {
+  for (const child of running) killChild(child)
+})
 // By default Node ends at this signal without `exit`.
-process.once('SIGTERM', () => { process.exit(143) })
+process.once('SIGTERM', () => {
+  process.exit(143)
+})
 
 export function startChild(
-  command: string, args: readonly string[], { env = {}, stdio = ['pipe', 'pipe', 'pipe'] }: {
-    readonly env?: Readonly<Record<string, string>>; readonly stdio?: SpawnOptions['stdio'] } = {}
+  command: string,
+  args: readonly string[],
+  {
+    env = {},
+    stdio = ['pipe', 'pipe', 'pipe']
+  }: {
+    readonly env?: Readonly<Record<string, string>>
+    readonly stdio?: SpawnOptions['stdio']
+  } = {}
 ): ChildProcess {
   // In a process group of its own, so that `killChild` reaches the processes that it starts, too.
   const child = spawn(command, args, { detached: true, stdio, env: { ...process.env, ...env } })
   running.add(child)
-  return child.once('close', () => { running.delete(child) })
+  return child.once('close', () => {
+    running.delete(child)
+  })
 }
 
 export function isRunning(child: ChildProcess): boolean {

@@ -38,7 +38,11 @@ const base64 = (content: string | Uint8Array) => Buffer.from(content).toString('
 /** Records with text keys and values, a second apart. */
 export function plain(count: number, label = 'v'): Rec[] {
   return Array.from({ length: count }, (_, number) => ({
-    key: base64(`k${number}`), value: base64(`${label}-${number}`), headers: [], time: TIME + number * 1_000 }))
+    key: base64(`k${number}`),
+    value: base64(`${label}-${number}`),
+    headers: [],
+    time: TIME + number * 1_000
+  }))
 }
 
 /** One record for each thing that could get lost on the way: null, empty, every byte, headers of one name. */
@@ -47,23 +51,41 @@ export const ODD: readonly Rec[] = [
   { key: base64(''), value: base64('an empty key'), headers: [], time: TIME + 1 },
   { key: base64('empty'), value: base64(''), headers: [], time: TIME + 2 },
   { key: base64('gone'), value: null, headers: [], time: TIME + 3 },
-  { key: base64(Uint8Array.of(0, 255, 10, 13)), value: base64(EVERY_BYTE), time: TIME + 4,
-    headers: [{ key: 'trace', value: base64('a') }, { key: 'trace', value: base64('b') },
-      { key: 'empty', value: '' }, { key: 'text', value: base64('grüße') }] }
+  {
+    key: base64(Uint8Array.of(0, 255, 10, 13)),
+    value: base64(EVERY_BYTE),
+    time: TIME + 4,
+    headers: [
+      { key: 'trace', value: base64('a') },
+      { key: 'trace', value: base64('b') },
+      { key: 'empty', value: '' },
+      { key: 'text', value: base64('grüße') }
+    ]
+  }
 ]
 
 /** Compares records, except for fields that the client cannot set or distinguish. */
 export function expectSame(got: readonly Rec[], sent: readonly Rec[], lacks: readonly Ability[]): void {
-  const content = (text: string | null) => text === '' && lacks.includes('tell null from empty') ? null : text
+  const content = (text: string | null) => (text === '' && lacks.includes('tell null from empty') ? null : text)
   const bare = ({ key, value, headers, time }: Rec) => ({
-    key: content(key), value: content(value), time: lacks.includes('set timestamps') ? 0 : time,
-    headers: headers.map((header) => [header.key, content(header.value)]) })
+    key: content(key),
+    value: content(value),
+    time: lacks.includes('set timestamps') ? 0 : time,
+    headers: headers.map((header) => [header.key, content(header.value)])
+  })
   expect(got.map(bare)).to.deep.equal(sent.map(bare))
 }
 
 /** Writes, reads from the start, compares; offsets must begin at 0. */
-async function roundTrip({ cluster, program, topic, lacks }: CheckContext, sent: readonly Rec[], how: {
-  readonly codec?: Codec; readonly acks?: -1 | 0 | 1; readonly idempotent?: boolean } = {}): Promise<void> {
+async function roundTrip(
+  { cluster, program, topic, lacks }: CheckContext,
+  sent: readonly Rec[],
+  how: {
+    readonly codec?: Codec
+    readonly acks?: -1 | 0 | 1
+    readonly idempotent?: boolean
+  } = {}
+): Promise<void> {
   await cluster.createTopic(topic)
   const first = await program.produce({ topic, records: sent, ...how })
   expect(first).to.equal(how.acks === 0 ? null : 0)
@@ -82,14 +104,18 @@ async function expectError(call: Promise<unknown>, code: ErrorName): Promise<voi
 
 async function administer({ cluster, program, topic }: CheckContext): Promise<void> {
   await program.create(topic, 2, cluster.replicas, { 'retention.ms': '86400000' })
-  await until(async () => (await program.metadata()).topics[topic] === 2 ? undefined : 'it does not have 2 partitions')
+  await until(async () =>
+    (await program.metadata()).topics[topic] === 2 ? undefined : 'it does not have 2 partitions'
+  )
   expect(await program.configs(topic)).to.include({ 'retention.ms': '86400000', 'cleanup.policy': 'delete' })
   await program.alter(topic, { 'retention.ms': '90000000' })
-  await until(async () => (await program.configs(topic))['retention.ms'] === '90000000' ? undefined : 'not altered')
+  await until(async () => ((await program.configs(topic))['retention.ms'] === '90000000' ? undefined : 'not altered'))
   await program.grow(topic, 5)
-  await until(async () => (await program.metadata()).topics[topic] === 5 ? undefined : 'it does not have 5 partitions')
+  await until(async () =>
+    (await program.metadata()).topics[topic] === 5 ? undefined : 'it does not have 5 partitions'
+  )
   await program.delete(topic)
-  await until(async () => topic in (await program.metadata()).topics ? 'it is still there' : undefined)
+  await until(async () => (topic in (await program.metadata()).topics ? 'it is still there' : undefined))
 }
 
 async function refusals({ cluster: { replicas }, program, topic }: CheckContext): Promise<void> {
@@ -138,7 +164,11 @@ async function places(context: CheckContext): Promise<void> {
   const values = async (from: number, count: number) =>
     (await program.read({ topic, from, count })).map(({ value }) => value)
   expect(await values(Place.START, 2)).to.deep.equal(plain(2).map(({ value }) => value))
-  expect(await values(3, 2)).to.deep.equal(plain(5).slice(3).map(({ value }) => value))
+  expect(await values(3, 2)).to.deep.equal(
+    plain(5)
+      .slice(3)
+      .map(({ value }) => value)
+  )
   await readNew(context, Place.END)
 }
 
@@ -184,29 +214,43 @@ async function transactions({ cluster, program, topic }: CheckContext): Promise<
   await program.transact({ ...part, records: records.slice(5), offset: 8, committed: true })
   const after = await cluster.committedRecords(topic)
   expect(after.map(({ value }) => value)).to.deep.equal(
-    [...records.slice(0, 3), ...records.slice(5)].map(({ value }) => value))
+    [...records.slice(0, 3), ...records.slice(5)].map(({ value }) => value)
+  )
   expect(await cluster.committed(topic, topic)).to.equal(8)
 }
 
 export const CHECKS: readonly Check[] = [
-  { name: 'metadata', needs: [], run: async ({ cluster, program, topic }) => {
-    await cluster.createTopic(topic, 3)
-    const { brokers, topics } = await program.metadata()
-    expect({ brokers, partitions: topics[topic] }).to.deep.equal({ brokers: cluster.replicas, partitions: 3 })
-  } },
+  {
+    name: 'metadata',
+    needs: [],
+    run: async ({ cluster, program, topic }) => {
+      await cluster.createTopic(topic, 3)
+      const { brokers, topics } = await program.metadata()
+      expect({ brokers, partitions: topics[topic] }).to.deep.equal({ brokers: cluster.replicas, partitions: 3 })
+    }
+  },
   { name: 'admin', needs: ['administer'], run: administer },
   { name: 'refusals', needs: ['administer'], run: refusals },
   ...CODECS.map((codec) => ({
-    name: codec, needs: [], run: (context: CheckContext) => roundTrip(context, plain(100, REPEATED), { codec }) })),
+    name: codec,
+    needs: [],
+    run: (context: CheckContext) => roundTrip(context, plain(100, REPEATED), { codec })
+  })),
   { name: 'acks=0', needs: [], run: (context) => roundTrip(context, plain(10), { acks: 0 }) },
   { name: 'acks=1', needs: [], run: (context) => roundTrip(context, plain(10), { acks: 1 }) },
   { name: 'idempotent', needs: ['write idempotently'], run: sequences },
   { name: 'transactions', needs: ['transactions'], run: transactions },
   { name: 'nulls', needs: [], run: (context) => roundTrip(context, ODD) },
-  { name: 'null header', needs: ['write null headers'], run: (context) =>
-    roundTrip(context, [{ ...plain(1)[0]!, headers: [{ key: 'none', value: null }] }]) },
-  { name: '900 KB', needs: [], run: (context) => roundTrip(context, [
-    { ...plain(1)[0]!, value: randomBytes(900 * KILOBYTE).toString('base64') }]) },
+  {
+    name: 'null header',
+    needs: ['write null headers'],
+    run: (context) => roundTrip(context, [{ ...plain(1)[0]!, headers: [{ key: 'none', value: null }] }])
+  },
+  {
+    name: '900 KB',
+    needs: [],
+    run: (context) => roundTrip(context, [{ ...plain(1)[0]!, value: randomBytes(900 * KILOBYTE).toString('base64') }])
+  },
   { name: 'too large', needs: [], run: tooLarge },
   { name: 'by time', needs: ['set timestamps'], run: byTime },
   { name: 'places', needs: [], run: places },

@@ -44,7 +44,9 @@ export class ClusterUnderTest implements AsyncDisposable {
     const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.NOTHING })
     this.#groups = kafka.admin()
     this.#producer = kafka.producer({
-      allowAutoTopicCreation: false, createPartitioner: Partitioners.DefaultPartitioner })
+      allowAutoTopicCreation: false,
+      createPartitioner: Partitioners.DefaultPartitioner
+    })
   }
 
   static async open(given = process.env['BOOTSTRAP'] ?? ''): Promise<ClusterUnderTest> {
@@ -69,8 +71,10 @@ export class ClusterUnderTest implements AsyncDisposable {
 
   /** Resolves when its leaders serve; Kafka itself answers earlier than that. */
   async createTopic(name: string, partitions = 1): Promise<void> {
-    const made = await this.#admin.send(createTopics, 4, { timeoutMs: CREATE_MS, topics: [
-      { name, numPartitions: partitions, replicationFactor: this.replicas, assignments: [], configs: [] }] })
+    const made = await this.#admin.send(createTopics, 4, {
+      timeoutMs: CREATE_MS,
+      topics: [{ name, numPartitions: partitions, replicationFactor: this.replicas, assignments: [], configs: [] }]
+    })
     if (made.topics[0]?.errorCode !== ErrorCode.NONE) throw new Error(`${name}: ${made.topics[0]?.errorMessage}`)
     for (let partition = 0; partition < partitions; partition++) await until(() => this.#whyNotServed(name, partition))
   }
@@ -101,10 +105,12 @@ export class ClusterUnderTest implements AsyncDisposable {
   async committedOffsets(groupId: string, topic: string): Promise<Readonly<Record<number, number>>> {
     let partitions: readonly PartitionOffset[] = []
     // kafkajs does not retry while the coordinator moves or loads.
-    await within(COORDINATOR_MS, () => this.#groups.fetchOffsets({ groupId, topics: [topic] }).then(([offsets]) => {
-      partitions = offsets?.partitions ?? []
-      return undefined
-    }, String))
+    await within(COORDINATOR_MS, () =>
+      this.#groups.fetchOffsets({ groupId, topics: [topic] }).then(([offsets]) => {
+        partitions = offsets?.partitions ?? []
+        return undefined
+      }, String)
+    )
     return Object.fromEntries(partitions.map(({ partition, offset }) => [partition, Number(offset)]))
   }
 
@@ -114,11 +120,15 @@ export class ClusterUnderTest implements AsyncDisposable {
     const found: { readonly value: string }[] = []
     const deadlineMs = performance.now() + OPEN_TRANSACTION_MS
     try {
-      for (let offset = 0; ;) {
-        const { responses } = await client.send(fetch, 4, { maxWaitMs: 100, minBytes: 1, isolationLevel: 1, topics: [
-          { topic, partitions: [{ partition: 0, fetchOffset: offset, partitionMaxBytes: 1 << 20 }] }] })
+      for (let offset = 0; ; ) {
+        const { responses } = await client.send(fetch, 4, {
+          maxWaitMs: 100,
+          minBytes: 1,
+          isolationLevel: 1,
+          topics: [{ topic, partitions: [{ partition: 0, fetchOffset: offset, partitionMaxBytes: 1 << 20 }] }]
+        })
         const { abortedTransactions, highWatermark, lastStableOffset, records } = responses[0]!.partitions[0]!
-        const aborted = [...abortedTransactions ?? []].sort((a, b) => a.firstOffset - b.firstOffset)
+        const aborted = [...(abortedTransactions ?? [])].sort((a, b) => a.firstOffset - b.firstOffset)
         /** Producers whose records do not count until their next marker. */
         const aborting = new Set<number>()
         const bytes = Buffer.from(records ?? [])
@@ -135,7 +145,8 @@ export class ClusterUnderTest implements AsyncDisposable {
         if (bytes.length === 0 && lastStableOffset === highWatermark) return found
         if (performance.now() > deadlineMs) {
           throw new Error(
-            `${topic} has an open transaction at offset ${lastStableOffset} after ${OPEN_TRANSACTION_MS} ms`)
+            `${topic} has an open transaction at offset ${lastStableOffset} after ${OPEN_TRANSACTION_MS} ms`
+          )
         }
       }
     } finally {
@@ -158,8 +169,11 @@ export class ClusterUnderTest implements AsyncDisposable {
   async codecOf(topic: string): Promise<number> {
     const client = await this.#connectToLeader(topic, 0)
     try {
-      const { responses } = await client!.send(fetch, 4, { maxWaitMs: 1_000, minBytes: 1, topics: [
-        { topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }] })
+      const { responses } = await client!.send(fetch, 4, {
+        maxWaitMs: 1_000,
+        minBytes: 1,
+        topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }]
+      })
       return responses[0]!.partitions[0]!.records![ATTRIBUTES_AT]! & CODEC_BITS
     } finally {
       client?.close()
@@ -178,7 +192,9 @@ export class ClusterUnderTest implements AsyncDisposable {
     if (client === undefined) return `${name}-${partition} has no leader`
     try {
       const listed = await client.send(listOffsets, 1, {
-        replicaId: -1, topics: [{ name, partitions: [{ partitionIndex: partition, timestamp: -1 }] }] })
+        replicaId: -1,
+        topics: [{ name, partitions: [{ partitionIndex: partition, timestamp: -1 }] }]
+      })
       const code = listed.topics[0]?.partitions[0]?.errorCode
       return code === ErrorCode.NONE ? undefined : `the leader of ${name}-${partition} answers ${code}`
     } finally {

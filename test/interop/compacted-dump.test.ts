@@ -18,7 +18,7 @@ const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const KEYS = 50
 const ROUNDS = 8
 
-describe('interop: Kafka\'s DumpLogSegments on a compacted log', function () {
+describe("interop: Kafka's DumpLogSegments on a compacted log", function () {
   if (!isSelected('dump')) return
   this.timeout(200_000)
   const newDir = scratch('compacted-dump')
@@ -33,20 +33,35 @@ describe('interop: Kafka\'s DumpLogSegments on a compacted log', function () {
     tools = new KafkaTools(found.classpath)
     const directory = newDir()
     await using cluster = await startCluster({
-      directory, controllers: 1, brokers: 1, brokerConfig: { 'log.cleaner.backoff.ms': '100' } })
+      directory,
+      controllers: 1,
+      brokers: 1,
+      brokerConfig: { 'log.cleaner.backoff.ms': '100' }
+    })
     const weir = await cluster.connect()
-    await weir.admin.createTopic({ name: 'state', partitions: 1, replicationFactor: 1, configs: {
-      'cleanup.policy': 'compact', 'segment.bytes': '16384', 'max.message.bytes': '8192',
-      'min.cleanable.dirty.ratio': '0.01', 'index.interval.bytes': '1024' } })
+    await weir.admin.createTopic({
+      name: 'state',
+      partitions: 1,
+      replicationFactor: 1,
+      configs: {
+        'cleanup.policy': 'compact',
+        'segment.bytes': '16384',
+        'max.message.bytes': '8192',
+        'min.cleanable.dirty.ratio': '0.01',
+        'index.interval.bytes': '1024'
+      }
+    })
     for (let round = 0; round < ROUNDS; round++) {
       for (const compression of CODECS) {
         const producer = weir.producer({ compression, batchBytes: 2_048 })
-        await Promise.all(Array.from({ length: KEYS }, async (_unset, number) => {
-          const key = `key-${number}`
-          const value = (number + round) % 9 === 0 ? null : `${round}-${compression}-${'abc'.repeat(number)}`
-          last.set(key, value)
-          await producer.send({ topic: 'state', key, value })
-        }))
+        await Promise.all(
+          Array.from({ length: KEYS }, async (_unset, number) => {
+            const key = `key-${number}`
+            const value = (number + round) % 9 === 0 ? null : `${round}-${compression}-${'abc'.repeat(number)}`
+            last.set(key, value)
+            await producer.send({ topic: 'state', key, value })
+          })
+        )
         await producer.close()
       }
     }
@@ -57,7 +72,9 @@ describe('interop: Kafka\'s DumpLogSegments on a compacted log', function () {
     })
     await cluster.brokers[0]!.stop()
     const dir = join(directory, 'broker-1', 'state-0')
-    files = readdirSync(dir).sort().map((name) => join(dir, name))
+    files = readdirSync(dir)
+      .sort()
+      .map((name) => join(dir, name))
   })
 
   after(() => tools?.close())
@@ -73,11 +90,13 @@ describe('interop: Kafka\'s DumpLogSegments on a compacted log', function () {
     const batches = ending('.log').flatMap((path) => parseDump(ended.out).get(path)!.batches)
     expect(batches.every(({ isValid }) => isValid)).to.equal(true)
     const records = batches.flatMap((batch) => batch.records)
-    expect(records.length).to.be.below(ROUNDS * CODECS.length * KEYS / 2)
-    const found = new Map(records.map(({ rest }) => {
-      const [, key, , value] = /^key: (\S+)( payload: (.*))?$/.exec(rest)!
-      return [key!, value ?? null]
-    }))
+    expect(records.length).to.be.below((ROUNDS * CODECS.length * KEYS) / 2)
+    const found = new Map(
+      records.map(({ rest }) => {
+        const [, key, , value] = /^key: (\S+)( payload: (.*))?$/.exec(rest)!
+        return [key!, value ?? null]
+      })
+    )
     expect(Object.fromEntries(found)).to.deep.equal(Object.fromEntries(last))
   })
 
@@ -88,7 +107,8 @@ describe('interop: Kafka\'s DumpLogSegments on a compacted log', function () {
     expect(remarks.filter((line) => !line.endsWith('.index is empty.'))).to.deep.equal([])
     const checked = await dumpLogSegments(tools!, ending('.index', '.timeindex'), '--index-sanity-check')
     expect(stderrTail(checked)).to.deep.equal([])
-    const unsure = [...parseDump(checked.out).values()].flatMap(({ lines }) => lines)
+    const unsure = [...parseDump(checked.out).values()]
+      .flatMap(({ lines }) => lines)
       .filter((line) => !/ (passed sanity check|is empty)\.$/.test(line))
     expect(unsure).to.deep.equal([])
   })

@@ -29,8 +29,8 @@ describe('interop: committed records of a compacted topic', function () {
     const weir = await cluster.connect()
     await weir.admin.createTopic({ name: topic, assignment: [[1, 2, 3]] })
     const producer = weir.producer({ transactionalId: 'bookkeeper' })
-    const commit = (key: string, value: string | null) => (
-      producer.transaction((transaction) => transaction.send({ topic, key, value })))
+    const commit = (key: string, value: string | null) =>
+      producer.transaction((transaction) => transaction.send({ topic, key, value }))
     for (const key of ['k0', 'deleted']) await commit(key, 'committed')
     await abortAfter(producer, async (transaction) => {
       await transaction.send({ topic, key: 'aborted', value: 'aborted' })
@@ -48,7 +48,7 @@ describe('interop: committed records of a compacted topic', function () {
     await weir.admin.movePartitions([{ topic, partition: 0, replicas: [3, 1, 2] }])
     await until(async () => {
       await weir.admin.electLeaders([{ topic, partition: 0 }])
-      return await cluster.leaderOf(topic, 0) === 3 ? undefined : 'broker 3 does not lead'
+      return (await cluster.leaderOf(topic, 0)) === 3 ? undefined : 'broker 3 does not lead'
     })
     await compact(cluster, weir, topic, 2)
   })

@@ -19,12 +19,18 @@ export class Copier {
     this.#program = newProgram()
   }
 
-  ready(): Promise<void> { return this.#program.ready() }
+  ready(): Promise<void> {
+    return this.#program.ready()
+  }
 
-  start(settings: Copy): void { void this.#supervise(settings) }
+  start(settings: Copy): void {
+    void this.#supervise(settings)
+  }
 
   /** Kills the process, as a liveness probe would. Another one takes its place. */
-  restart(): void { this.#program.kill() }
+  restart(): void {
+    this.#program.kill()
+  }
 
   stop(): void {
     this.#isStopped = true

@@ -43,8 +43,8 @@ describe('interop: copiers in transactions', function () {
     await cluster?.close()
   })
 
-  const create = (...names: readonly string[]) => (
-    weir.admin.createTopics(names.map((name) => ({ name, partitions: 1, replicationFactor: 3 }))))
+  const create = (...names: readonly string[]) =>
+    weir.admin.createTopics(names.map((name) => ({ name, partitions: 1, replicationFactor: 3 })))
 
   async function valuesOf(topic: string, isolation: 'read_committed' | 'read_uncommitted'): Promise<string[]> {
     const values: string[] = []
@@ -54,34 +54,67 @@ describe('interop: copiers in transactions', function () {
     return values
   }
 
-  const reaches = (topic: string, count: number, why = () => '') => within(STEP_MS, async () => {
-    await pause(200)
-    const { length } = await valuesOf(topic, 'read_committed')
-    return length >= count ? undefined : `${topic} has ${length} of ${count} records ${why()}`
-  })
+  const reaches = (topic: string, count: number, why = () => '') =>
+    within(STEP_MS, async () => {
+      await pause(200)
+      const { length } = await valuesOf(topic, 'read_committed')
+      return length >= count ? undefined : `${topic} has ${length} of ${count} records ${why()}`
+    })
 
   /** The name of the target topic is its group and its transactional id. `size`: records in a transaction. */
-  const javaCopier = (from: string, to: string, size: number, ...more: readonly string[]) => toolCommand(
-    classpath, 'TransactionalMessageCopier', [
-      '--broker-list', cluster.kafkaBootstrap.join(','), '--input-topic', from, '--input-partition', '0',
-      '--output-topic', to, '--consumer-group', to, '--transactional-id', to, '--transaction-size', String(size),
-      '--transaction-timeout', '15000', '--enable-random-aborts', ...more])
+  const javaCopier = (from: string, to: string, size: number, ...more: readonly string[]) =>
+    toolCommand(classpath, 'TransactionalMessageCopier', [
+      '--broker-list',
+      cluster.kafkaBootstrap.join(','),
+      '--input-topic',
+      from,
+      '--input-partition',
+      '0',
+      '--output-topic',
+      to,
+      '--consumer-group',
+      to,
+      '--transactional-id',
+      to,
+      '--transaction-size',
+      String(size),
+      '--transaction-timeout',
+      '15000',
+      '--enable-random-aborts',
+      ...more
+    ])
 
   it('Python by gRPC and Java take turns at both steps of a chain', async function () {
     const installed = await installPythonStubs()
     if ('missing' in installed) return skip(this, installed.missing)
     const turns = {
-      python: (from: string, to: string) => run(installed.python, ['-B', repoPath('test/interop/clients/python/copier.py'),
-        cluster.bootstrap.join(','), installed.stubs, to, from, to, String(PER_TURN)], { timeoutMs: STEP_MS }),
-      java: (from: string, to: string) => (
-        run('java', javaCopier(from, to, 10, '--max-messages', String(PER_TURN)), { timeoutMs: STEP_MS })) }
+      python: (from: string, to: string) =>
+        run(
+          installed.python,
+          [
+            '-B',
+            repoPath('test/interop/clients/python/copier.py'),
+            cluster.bootstrap.join(','),
+            installed.stubs,
+            to,
+            from,
+            to,
+            String(PER_TURN)
+          ],
+          { timeoutMs: STEP_MS }
+        ),
+      java: (from: string, to: string) =>
+        run('java', javaCopier(from, to, 10, '--max-messages', String(PER_TURN)), { timeoutMs: STEP_MS })
+    }
     await create('first', 'second', 'third')
     const input = numbered(TURNS * PER_TURN)
     const producer = weir.producer()
     await Promise.all(input.map((value) => producer.send({ topic: 'first', value })))
     // Each reads what the other has written and aborted, and takes over its offset and its transactional id.
     for (const [from, to, order] of [
-      ['first', 'second', [turns.python, turns.java]], ['second', 'third', [turns.java, turns.python]]] as const) {
+      ['first', 'second', [turns.python, turns.java]],
+      ['second', 'third', [turns.java, turns.python]]
+    ] as const) {
       for (let turn = 0; turn < TURNS; turn++) {
         const ended = await order[turn % 2]!(from, to)
         expect(ended.code, tailOf(ended)).to.equal(0)
@@ -90,7 +123,8 @@ describe('interop: copiers in transactions', function () {
     }
     // Python writes capital letters, and has had each record at one of the steps.
     expect(await valuesOf('second', 'read_committed')).to.deep.equal(
-      input.map((value, index) => (Math.floor(index / PER_TURN) % 2 === 0 ? value.toUpperCase() : value)))
+      input.map((value, index) => (Math.floor(index / PER_TURN) % 2 === 0 ? value.toUpperCase() : value))
+    )
     expect(await valuesOf('third', 'read_committed')).to.deep.equal(input.map((value) => value.toUpperCase()))
     const aborted = (await valuesOf('third', 'read_uncommitted')).length - input.length
     expect(aborted).to.be.above(0)
@@ -108,8 +142,11 @@ describe('interop: copiers in transactions', function () {
     await meanwhile()
     await broker.start()
     await broker.ready()
-    await within(STEP_MS, async () => (await weir.admin.describeTopic(topic)).partitions
-      .every(({ isr }) => isr.length === 3) ? undefined : `${topic} is not in sync`)
+    await within(STEP_MS, async () =>
+      (await weir.admin.describeTopic(topic)).partitions.every(({ isr }) => isr.length === 3)
+        ? undefined
+        : `${topic} is not in sync`
+    )
   }
 
   it(`Java copies each record once while coordinators, leaders and itself are killed (${KILLS} kills)`, async () => {
@@ -140,7 +177,10 @@ describe('interop: copiers in transactions', function () {
       await copier.kill()
     }
     const output = await valuesOf('bills', 'read_committed')
-    expect(output.findIndex((value, index) => value !== input[index]), 'the first wrong record').to.equal(-1)
+    expect(
+      output.findIndex((value, index) => value !== input[index]),
+      'the first wrong record'
+    ).to.equal(-1)
     const aborted = (await valuesOf('bills', 'read_uncommitted')).length - input.length
     console.log(`    ${output.length} records, each once and in order; ${aborted} aborted ones not read`)
   })

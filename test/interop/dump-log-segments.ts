@@ -36,10 +36,14 @@ export interface DumpedFile {
   readonly lines: string[]
 }
 
-const BATCH = new RegExp('^baseOffset: (\\d+) .* partitionLeaderEpoch: (-?\\d+) .* isControl: (true|false) '
-  + '.* compresscodec: (\\w+) .* isvalid: (true|false)$')
-const RECORD = new RegExp('^\\| offset: (\\d+) (\\w+): (-?\\d+) keySize: (-?\\d+) valueSize: (-?\\d+)'
-  + '(?: sequence: -?\\d+)?(?: headerKeys: (\\[[^\\]]*\\]))?(.*)$')
+const BATCH = new RegExp(
+  '^baseOffset: (\\d+) .* partitionLeaderEpoch: (-?\\d+) .* isControl: (true|false) ' +
+    '.* compresscodec: (\\w+) .* isvalid: (true|false)$'
+)
+const RECORD = new RegExp(
+  '^\\| offset: (\\d+) (\\w+): (-?\\d+) keySize: (-?\\d+) valueSize: (-?\\d+)' +
+    '(?: sequence: -?\\d+)?(?: headerKeys: (\\[[^\\]]*\\]))?(.*)$'
+)
 
 export function parseDump(out: string): ReadonlyMap<string, DumpedFile> {
   const files = new Map<string, DumpedFile>()
@@ -53,12 +57,23 @@ export function parseDump(out: string): ReadonlyMap<string, DumpedFile> {
       files.set(name, file)
     } else if (batch !== null) {
       file.batches.push({
-        baseOffset: Number(batch[1]), leaderEpoch: Number(batch[2]), isControl: batch[3] === 'true',
-        codec: batch[4]!, isValid: batch[5] === 'true', records: [] })
+        baseOffset: Number(batch[1]),
+        leaderEpoch: Number(batch[2]),
+        isControl: batch[3] === 'true',
+        codec: batch[4]!,
+        isValid: batch[5] === 'true',
+        records: []
+      })
     } else if (record !== null) {
       file.batches.at(-1)!.records.push({
-        offset: Number(record[1]), timestampType: record[2]!, timestamp: Number(record[3]), keySize: Number(record[4]),
-        valueSize: Number(record[5]), headerKeys: record[6] ?? '', rest: record[7]!.trim() })
+        offset: Number(record[1]),
+        timestampType: record[2]!,
+        timestamp: Number(record[3]),
+        keySize: Number(record[4]),
+        valueSize: Number(record[5]),
+        headerKeys: record[6] ?? '',
+        rest: record[7]!.trim()
+      })
     } else if (line !== '' && !/^Log starting offset: \d+$/.test(line)) file.lines.push(line)
   }
   return files
@@ -77,8 +92,11 @@ export function stderrTail({ code, out, err }: Ended): string[] {
     else if (line !== '' && !(base > 0 && line === `  -1 is followed by ${base}`)) found.push(line)
   }
   for (const line of out.split('\n')) {
-    if (/isvalid: false|invalid bytes|corrupt|mismatch|exception|not found|unknown|ignoring/i.test(line)
-      && !line.startsWith('| ')) found.push(line)
+    if (
+      /isvalid: false|invalid bytes|corrupt|mismatch|exception|not found|unknown|ignoring/i.test(line) &&
+      !line.startsWith('| ')
+    )
+      found.push(line)
   }
   return found
 }

@@ -12,17 +12,23 @@ export interface Ended {
 }
 
 /** Runs a program to its end, for `timeoutMs` at most, with nothing on its standard input. */
-export function run(
-  command: string, args: readonly string[], options: { readonly timeoutMs: number }
-): Promise<Ended> {
+export function run(command: string, args: readonly string[], options: { readonly timeoutMs: number }): Promise<Ended> {
   return new Promise((resolve) => {
     const child = startChild(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
-    const timer = setTimeout(() => { killChild(child) }, options.timeoutMs)
+    const timer = setTimeout(() => {
+      killChild(child)
+    }, options.timeoutMs)
     let out = ''
     let err = ''
-    child.stdout!.setEncoding('utf8').on('data', (text: string) => { out += text })
-    child.stderr!.setEncoding('utf8').on('data', (text: string) => { err += text })
-    child.on('error', (error) => { err += error.message })
+    child.stdout!.setEncoding('utf8').on('data', (text: string) => {
+      out += text
+    })
+    child.stderr!.setEncoding('utf8').on('data', (text: string) => {
+      err += text
+    })
+    child.on('error', (error) => {
+      err += error.message
+    })
     child.on('close', (code, signal) => {
       clearTimeout(timer)
       resolve({ code: code ?? -1, out, err: signal === null ? err : `${err}ended by ${signal}` })

@@ -14,7 +14,7 @@ const TEST_MS = 300_000
 /** Assignors, with the classic protocol and with KIP-848, with and without static members. */
 const VARIANTS = 6
 
-describe('interop: franz-go\'s own tests', function () {
+describe("interop: franz-go's own tests", function () {
   if (!isSelected('franz-go')) return
   this.timeout(TEST_MS)
   let program = ''
@@ -29,8 +29,18 @@ describe('interop: franz-go\'s own tests', function () {
   for (const name of ['TestGroupETL', 'TestTxnEtl']) {
     it(name, async () => {
       await using cluster = await ClusterUnderTest.open()
-      const ended = await run('env', [`KGO_SEEDS=${cluster.bootstrap}`, `KGO_TEST_RF=${cluster.replicas}`,
-        `KGO_TEST_RECORDS=${RECORDS}`, program, `-test.run=^${name}$`, '-test.v'], { timeoutMs: TEST_MS })
+      const ended = await run(
+        'env',
+        [
+          `KGO_SEEDS=${cluster.bootstrap}`,
+          `KGO_TEST_RF=${cluster.replicas}`,
+          `KGO_TEST_RECORDS=${RECORDS}`,
+          program,
+          `-test.run=^${name}$`,
+          '-test.v'
+        ],
+        { timeoutMs: TEST_MS }
+      )
       const results = ended.out.match(/^ *--- .*$/gm) ?? []
       console.log(results.join('\n'))
       const remarks = ended.out.match(/^ *\w+_test\.go:\d+: (?!deleting ).*$/gm) ?? []

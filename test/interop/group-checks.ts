@@ -68,8 +68,10 @@ export class Group {
     await within(SETTLE_MS, async () => {
       polled = await this.#poll()
       const assigned = polled.map((one) => one.assigned)
-      const isShared = assigned.every(({ length }) => length > 0) && assigned.flat().length === PARTITIONS
-        && new Set(assigned.flat()).size === PARTITIONS
+      const isShared =
+        assigned.every(({ length }) => length > 0) &&
+        assigned.flat().length === PARTITIONS &&
+        new Set(assigned.flat()).size === PARTITIONS
       return isShared ? undefined : `the partitions are not shared out: ${JSON.stringify(assigned)}`
     })
     return polled
@@ -96,14 +98,16 @@ export class Group {
       for (const { value } of polled.records) this.#read.add(textOf(value))
       return polled
     }
-    return Promise.all(this.members.map(async (member) => {
-      let polled = await pollOnce(member)
-      while (waiting.size > 0) {
-        if (performance.now() < slowMs) await sleep(10)
-        else polled = await pollOnce(member)
-      }
-      return polled
-    }))
+    return Promise.all(
+      this.members.map(async (member) => {
+        let polled = await pollOnce(member)
+        while (waiting.size > 0) {
+          if (performance.now() < slowMs) await sleep(10)
+          else polled = await pollOnce(member)
+        }
+        return polled
+      })
+    )
   }
 }
 
@@ -200,7 +204,7 @@ async function resets({ cluster, name, start }: GroupCheckContext): Promise<void
   const written: string[] = []
   // Until the member knows where the end is, new records are old ones.
   await within(SETTLE_MS, async () => {
-    written.push(...await cluster.write(name, 1, 1))
+    written.push(...(await cluster.write(name, 1, 1)))
     const { records } = await member.poll(1, POLL_MS)
     first = records.length === 0 ? undefined : textOf(records[0]!.value)
     return first === undefined ? 'no record has come' : undefined
@@ -214,9 +218,9 @@ export async function resumes({ cluster, name, start }: GroupCheckContext): Prom
   const written = await cluster.write(name, 1, PER_PARTITION)
   const member = start()
   await member.join({ group: name, topics: [name], autoCommit: true })
-  const records = [...await readBy(member, 1)]
+  const records = [...(await readBy(member, 1))]
   // A client that failed before may have left some.
-  while (textOf(records.at(-1)!.value) !== written.at(-1)) records.push(...await readBy(member, 1))
+  while (textOf(records.at(-1)!.value) !== written.at(-1)) records.push(...(await readBy(member, 1)))
   await member.leave()
   expect(records.map(({ offset }) => offset)).to.deep.equal(records.map((_, index) => from + index))
   expect(await cluster.committed(name, name)).to.equal(from + records.length)
@@ -233,15 +237,22 @@ async function transactionalLoop({ cluster, name, start }: GroupCheckContext, pr
   const copiers = [new Copier(start), new Copier(start)] as const
   const join = (index: 0 | 1) => {
     copiers[index].start({
-      group: name, topic: name, to: output, transactionalId: `${name}-${index}`, protocol, sessionMs: LOOP_SESSION_MS })
+      group: name,
+      topic: name,
+      to: output,
+      transactionalId: `${name}-${index}`,
+      protocol,
+      sessionMs: LOOP_SESSION_MS
+    })
   }
   const written: string[] = []
-  const whileWriting = (reason: () => Promise<string | undefined>) => within(SETTLE_MS, async () => {
-    written.push(...await cluster.write(name, PARTITIONS, 1))
-    await sleep(POLL_MS)
-    const unmet = await reason()
-    return unmet && `${unmet}; errors: ${copiers.flatMap(({ errors }) => errors).join('; ')}`
-  })
+  const whileWriting = (reason: () => Promise<string | undefined>) =>
+    within(SETTLE_MS, async () => {
+      written.push(...(await cluster.write(name, PARTITIONS, 1)))
+      await sleep(POLL_MS)
+      const unmet = await reason()
+      return unmet && `${unmet}; errors: ${copiers.flatMap(({ errors }) => errors).join('; ')}`
+    })
   const hasCommitted = async (records: number) => {
     const offsets = Object.values(await cluster.committedOffsets(name, name))
     return Math.min(...offsets) >= records / PARTITIONS ? undefined : `the group has committed ${offsets.join()}`
@@ -255,7 +266,7 @@ async function transactionalLoop({ cluster, name, start }: GroupCheckContext, pr
     join(0)
     await progresses()
     join(1)
-    await whileWriting(async () => (await cluster.producersOf(output) > 1 ? undefined : 'one member does all work'))
+    await whileWriting(async () => ((await cluster.producersOf(output)) > 1 ? undefined : 'one member does all work'))
     await progresses()
     copiers[0].restart()
     await progresses()
@@ -276,6 +287,9 @@ export const GROUP_CHECKS: readonly GroupCheck[] = [
   { name: 'commit', needs: ['commit by hand'], run: commits },
   { name: 'reset', needs: [], run: resets },
   { name: 'loop', needs: ['transactions'], run: (context) => transactionalLoop(context, 'classic') },
-  { name: 'loop-848', needs: ['transactions', 'new group protocol', 'transactions in the new protocol'],
-    run: (context) => transactionalLoop(context, 'consumer') }
+  {
+    name: 'loop-848',
+    needs: ['transactions', 'new group protocol', 'transactions in the new protocol'],
+    run: (context) => transactionalLoop(context, 'consumer')
+  }
 ]

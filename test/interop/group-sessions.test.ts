@@ -32,8 +32,12 @@ describe('interop: group members on an unreliable network', function () {
   async function startBroker(brokerConfig: Readonly<Record<string, string>> = {}): Promise<void> {
     proxy = await TcpProxy.start()
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', logLevel: 'error',
-      brokerConfig: { 'kafka.advertised': proxy.address, ...brokerConfig } })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      logLevel: 'error',
+      brokerConfig: { 'kafka.advertised': proxy.address, ...brokerConfig }
+    })
     proxy.target = cluster.kafkaBootstrap[0]!
     weir = await connect({ bootstrap: cluster.bootstrap })
     await weir.admin.createTopic({ name: TOPIC, partitions: PARTITIONS, replicationFactor: 1 })
@@ -60,10 +64,12 @@ describe('interop: group members on an unreliable network', function () {
       consumer = new Kafka({ brokers: [proxy.address], logLevel: logLevel.NOTHING }).consumer({ groupId: 'g' })
       await consumer.subscribe({ topics: [TOPIC], fromBeginning: true })
       const offsets: number[] = []
-      await consumer.run({ eachMessage: ({ message }) => {
-        offsets.push(Number(message.offset))
-        return handle(Number(message.offset))
-      } })
+      await consumer.run({
+        eachMessage: ({ message }) => {
+          offsets.push(Number(message.offset))
+          return handle(Number(message.offset))
+        }
+      })
       await within(SETTLE_MS, () => Promise.resolve(offsets.includes(count - 1) ? undefined : `got ${offsets.join()}`))
       return offsets
     }
@@ -80,7 +86,9 @@ describe('interop: group members on an unreliable network', function () {
         if (offset === 20 && !proxy.isDown) {
           proxy.isDown = true
           proxy.resetConnections()
-          setTimeout(() => { proxy.isDown = false }, 1_000)
+          setTimeout(() => {
+            proxy.isDown = false
+          }, 1_000)
         }
         return sleep(30)
       })
@@ -97,7 +105,9 @@ describe('interop: group members on an unreliable network', function () {
       if ('missing' in found) return skip(this, found.missing)
       start = found.start
     })
-    afterEach(() => { for (const program of programs.splice(0)) program.kill() })
+    afterEach(() => {
+      for (const program of programs.splice(0)) program.kill()
+    })
 
     async function join(settings: Partial<Join>): Promise<Program> {
       const program = start(proxy.address)
@@ -138,13 +148,16 @@ describe('interop: group members on an unreliable network', function () {
       const broker = cluster.brokers[0]!
       for (let pause = 0; pause < 3; pause++) {
         // Two groups get a second member just before each pause.
-        await Promise.all([2 * pause, 2 * pause + 1].map(async (index) => {
-          groups[index]!.push(await join({ group: names[index]!, protocol: 'consumer' }))
-          await within(SETTLE_MS, async () => ((await memberIds(names[index]!)).length === 2 ? undefined : 'no join'))
-        }))
+        await Promise.all(
+          [2 * pause, 2 * pause + 1].map(async (index) => {
+            groups[index]!.push(await join({ group: names[index]!, protocol: 'consumer' }))
+            await within(SETTLE_MS, async () => ((await memberIds(names[index]!)).length === 2 ? undefined : 'no join'))
+          })
+        )
         broker.kill('SIGSTOP')
-        await Promise.all(groups.flat().map((member) => member.poll(1, 1_200)))
-          .finally(() => { broker.kill('SIGCONT') })
+        await Promise.all(groups.flat().map((member) => member.poll(1, 1_200))).finally(() => {
+          broker.kill('SIGCONT')
+        })
       }
       await Promise.all(groups.map((members) => settled(members)))
     })
@@ -153,19 +166,26 @@ describe('interop: group members on an unreliable network', function () {
       it(`converges when each new assignment of a ${kind} member is lost once`, async () => {
         await startBroker({ 'group.consumer.heartbeat.interval.ms': '500' })
         const seen = new Set<string>()
-        proxy.newFilter = () => kafkaFilter({ onResponse: ({ apiKey, version }, frame) => {
-          if (apiKey !== consumerGroupHeartbeat.key) return true
-          const { assignment, memberEpoch, memberId } = readResponse(consumerGroupHeartbeat, version, frame).response
-          const key = JSON.stringify([memberId, memberEpoch, assignment])
-          // The first response tells the client its request timeout.
-          const isFirst = !seen.has(memberId ?? '')
-          const isLost = !isFirst && assignment !== null && !seen.has(key)
-          seen.add(key).add(memberId ?? '')
-          return !isLost
-        } })
+        proxy.newFilter = () =>
+          kafkaFilter({
+            onResponse: ({ apiKey, version }, frame) => {
+              if (apiKey !== consumerGroupHeartbeat.key) return true
+              const { assignment, memberEpoch, memberId } = readResponse(
+                consumerGroupHeartbeat,
+                version,
+                frame
+              ).response
+              const key = JSON.stringify([memberId, memberEpoch, assignment])
+              // The first response tells the client its request timeout.
+              const isFirst = !seen.has(memberId ?? '')
+              const isLost = !isFirst && assignment !== null && !seen.has(key)
+              seen.add(key).add(memberId ?? '')
+              return !isLost
+            }
+          })
         const members: Program[] = []
         for (const instance of ['a', 'b', 'c']) {
-          members.push(await join({ protocol: 'consumer', ...kind === 'static' ? { instance } : {} }))
+          members.push(await join({ protocol: 'consumer', ...(kind === 'static' ? { instance } : {}) }))
           await settled(members)
         }
         await members.pop()!.leave()

@@ -29,15 +29,25 @@ describe('interop: certificates and tokens', function () {
   before(async () => {
     keys = join(newDir(), 'keys.json')
     const settings = {
-      'sasl.enabled.mechanisms': 'OAUTHBEARER', 'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(keys).href,
-      'sasl.oauthbearer.expected.issuer': ISSUER, 'sasl.oauthbearer.expected.audience': AUDIENCE }
+      'sasl.enabled.mechanisms': 'OAUTHBEARER',
+      'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(keys).href,
+      'sasl.oauthbearer.expected.issuer': ISSUER,
+      'sasl.oauthbearer.expected.audience': AUDIENCE
+    }
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', secure: true, brokerConfig: settings, controllerConfig: settings })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      secure: true,
+      brokerConfig: settings,
+      controllerConfig: settings
+    })
     const file = readClientFile(cluster.clientFile!)
     ca = file.tls!.ca!
     await using weir = await connect(file)
     await weir.admin.addAcls([
-      { principal: 'User:alice', operation: 'READ', resourceType: 'TOPIC', resourceName: 'own' }])
+      { principal: 'User:alice', operation: 'READ', resourceType: 'TOPIC', resourceName: 'own' }
+    ])
     for (const name of ['own', 'other']) await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 1 })
   })
   after(() => cluster?.close())
@@ -45,9 +55,23 @@ describe('interop: certificates and tokens', function () {
   it('kcat is the user of the most specific common name', async function () {
     if (versionOf('kcat', '-V') === undefined) return skip(this, 'no kcat on the PATH')
     const cert = await customCertificate(dirname(ca), 'DC=com,CN=Users,CN=alice')
-    const ended = await run('kcat', ['-L', '-m', '30', '-b', cluster.kafkaBootstrap.join(','), ...[
-      'security.protocol=ssl', `ssl.ca.location=${ca}`, `ssl.certificate.location=${cert}`, `ssl.key.location=${cert}`
-    ].flatMap((setting) => ['-X', setting])], { timeoutMs: COMMAND_MS })
+    const ended = await run(
+      'kcat',
+      [
+        '-L',
+        '-m',
+        '30',
+        '-b',
+        cluster.kafkaBootstrap.join(','),
+        ...[
+          'security.protocol=ssl',
+          `ssl.ca.location=${ca}`,
+          `ssl.certificate.location=${cert}`,
+          `ssl.key.location=${cert}`
+        ].flatMap((setting) => ['-X', setting])
+      ],
+      { timeoutMs: COMMAND_MS }
+    )
     expect(ended.out, tailOf(ended)).to.include('topic "own"').and.not.include('other')
   })
 
@@ -58,18 +82,39 @@ describe('interop: certificates and tokens', function () {
     const [token, properties] = [join(dirname(keys), 'token'), join(dirname(keys), 'client.properties')]
     writeFileSync(token, await provider.token({ sub: 'alice' }))
     const oauth = 'org.apache.kafka.common.security.oauthbearer'
-    writeFileSync(properties, [
-      'security.protocol=SASL_SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${ca}`,
-      'sasl.mechanism=OAUTHBEARER', `sasl.jaas.config=${oauth}.OAuthBearerLoginModule required;`,
-      `sasl.login.callback.handler.class=${oauth}.OAuthBearerLoginCallbackHandler`,
-      `sasl.oauthbearer.token.endpoint.url=file:${token}`].join('\n'))
-    const listing = run('java', [`-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:${token}`,
-      ...toolCommand(kafka.classpath, 'TopicCommand', [
-        '--bootstrap-server', cluster.kafkaBootstrap.join(','), '--command-config', properties, '--list'])
-    ], { timeoutMs: COMMAND_MS })
-    await within(COMMAND_MS, () => Promise.resolve(
-      readFileSync(cluster.brokers[0]!.logFile, 'utf8').includes('failed to load token signing keys') ? undefined
-        : 'the client has not tried to log in'))
+    writeFileSync(
+      properties,
+      [
+        'security.protocol=SASL_SSL',
+        'ssl.truststore.type=PEM',
+        `ssl.truststore.location=${ca}`,
+        'sasl.mechanism=OAUTHBEARER',
+        `sasl.jaas.config=${oauth}.OAuthBearerLoginModule required;`,
+        `sasl.login.callback.handler.class=${oauth}.OAuthBearerLoginCallbackHandler`,
+        `sasl.oauthbearer.token.endpoint.url=file:${token}`
+      ].join('\n')
+    )
+    const listing = run(
+      'java',
+      [
+        `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:${token}`,
+        ...toolCommand(kafka.classpath, 'TopicCommand', [
+          '--bootstrap-server',
+          cluster.kafkaBootstrap.join(','),
+          '--command-config',
+          properties,
+          '--list'
+        ])
+      ],
+      { timeoutMs: COMMAND_MS }
+    )
+    await within(COMMAND_MS, () =>
+      Promise.resolve(
+        readFileSync(cluster.brokers[0]!.logFile, 'utf8').includes('failed to load token signing keys')
+          ? undefined
+          : 'the client has not tried to log in'
+      )
+    )
     provider.publish(keys)
     const ended = await listing
     expect([ended.code, ended.out.trim()], tailOf(ended)).to.deep.equal([0, 'own'])

@@ -3,7 +3,14 @@
 
 import { createHash } from 'node:crypto'
 import {
-  copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync
 } from 'node:fs'
 import { basename, join } from 'node:path'
 
@@ -51,21 +58,40 @@ export async function installPython(requirements: string): Promise<Installed> {
   const minor = Number(/Python 3\.(\d+)/.exec(version ?? '')?.[1] ?? 0)
   if (version === undefined || minor < PYTHON_MIN) return { missing: `no python3 of 3.${PYTHON_MIN} or newer` }
   if (versionOf('python3', '-m', 'pip', '--version') === undefined) return { missing: 'python3 has no pip' }
-  return installOnce({ kind: 'python', inputs: [requirements], salt: version, fill: async (directory) => {
-    const made = await install('python3', '-m', 'venv', directory)
-    return made.code !== 0 ? made : install(
-      join(directory, 'bin', 'python'), '-m', 'pip', 'install', '--quiet', '--requirement', repoPath(requirements))
-  } })
+  return installOnce({
+    kind: 'python',
+    inputs: [requirements],
+    salt: version,
+    fill: async (directory) => {
+      const made = await install('python3', '-m', 'venv', directory)
+      return made.code !== 0
+        ? made
+        : install(
+            join(directory, 'bin', 'python'),
+            '-m',
+            'pip',
+            'install',
+            '--quiet',
+            '--requirement',
+            repoPath(requirements)
+          )
+    }
+  })
 }
 
 /** The packages of a folder with a lock file, in `node_modules`. */
 export function installNode(folder: string): Promise<Installed> {
   const inputs = ['package-lock.json', 'package.json'].map((name) => `${folder}/${name}`)
-  return installOnce({ kind: 'node', inputs, salt: process.version, fill: (directory) => {
-    for (const input of inputs) copyFileSync(repoPath(input), join(directory, basename(input)))
-    // npm refuses a prefix that leads through a symbolic link.
-    return install('npm', 'ci', '--prefix', realpathSync(directory), '--no-audit', '--no-fund')
-  } })
+  return installOnce({
+    kind: 'node',
+    inputs,
+    salt: process.version,
+    fill: (directory) => {
+      for (const input of inputs) copyFileSync(repoPath(input), join(directory, basename(input)))
+      // npm refuses a prefix that leads through a symbolic link.
+      return install('npm', 'ci', '--prefix', realpathSync(directory), '--no-audit', '--no-fund')
+    }
+  })
 }
 
 /** The program of a folder that is a Go module, as `program`. */
@@ -80,10 +106,18 @@ export function buildGoTests(folder: string, name: string): Promise<Installed> {
 }
 
 async function compileGo(
-  folder: string, [command, ...flags]: readonly string[], target: string, inputs: readonly string[]
+  folder: string,
+  [command, ...flags]: readonly string[],
+  target: string,
+  inputs: readonly string[]
 ): Promise<Installed> {
   const version = versionOf('go', 'version')
   if (version === undefined) return { missing: 'no go on the PATH' }
-  return installOnce({ kind: 'go', inputs: [...inputs].sort(), salt: `${version}${command}`, fill: (directory) =>
-    install('go', command!, '-C', repoPath(folder), ...flags, '-o', join(directory, 'program'), target) })
+  return installOnce({
+    kind: 'go',
+    inputs: [...inputs].sort(),
+    salt: `${version}${command}`,
+    fill: (directory) =>
+      install('go', command!, '-C', repoPath(folder), ...flags, '-o', join(directory, 'program'), target)
+  })
 }

@@ -25,9 +25,24 @@ export async function findJars(pom: string): Promise<Found> {
   const noJava = javaMissing()
   if (noJava !== undefined) return { missing: noJava }
   if (versionOf('mvn', '--version') === undefined) return { missing: 'no mvn on the PATH: install Maven' }
-  const installed = await installOnce({ kind: 'jars', inputs: [pom], fill: (directory) =>
-    run('mvn', ['--quiet', '--batch-mode', '-Dstyle.color=never', '--file', repoPath(pom),
-      'dependency:copy-dependencies', '-DincludeScope=runtime', `-DoutputDirectory=${directory}`],
-    { timeoutMs: INSTALL_MS }) })
+  const installed = await installOnce({
+    kind: 'jars',
+    inputs: [pom],
+    fill: (directory) =>
+      run(
+        'mvn',
+        [
+          '--quiet',
+          '--batch-mode',
+          '-Dstyle.color=never',
+          '--file',
+          repoPath(pom),
+          'dependency:copy-dependencies',
+          '-DincludeScope=runtime',
+          `-DoutputDirectory=${directory}`
+        ],
+        { timeoutMs: INSTALL_MS }
+      )
+  })
   return 'missing' in installed ? installed : { classpath: `${installed.directory}/*` }
 }

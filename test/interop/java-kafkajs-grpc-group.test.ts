@@ -45,13 +45,15 @@ describe('interop: one group of Kafka and gRPC clients', function () {
         await group.processes()
         await Promise.all(group.members.map((member) => member.leave()))
         programs[victim] = starts[victim]!()
-        const seen = await Promise.all(programs.map(async (program) => {
-          const offsets: (number | null)[] = []
-          for (let partition = 0; partition < PARTITIONS; partition++) {
-            offsets.push((await program.committed(topic, topic, partition)).offset)
-          }
-          return offsets
-        }))
+        const seen = await Promise.all(
+          programs.map(async (program) => {
+            const offsets: (number | null)[] = []
+            for (let partition = 0; partition < PARTITIONS; partition++) {
+              offsets.push((await program.committed(topic, topic, partition)).offset)
+            }
+            return offsets
+          })
+        )
         const all = Array<number>(PARTITIONS).fill(group.written)
         expect(seen).to.deep.equal(NAMES.map(() => all))
       } finally {

@@ -12,7 +12,7 @@ import { findJars } from './jars.ts'
 
 const PORT = 22_100
 
-describe('interop: Kafka\'s group coordinator', function () {
+describe("interop: Kafka's group coordinator", function () {
   if (!isSelected('answers')) return
   this.timeout(600_000)
   const newDir = scratch('kafka-answers')

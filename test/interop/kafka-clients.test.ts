@@ -29,19 +29,27 @@ describe('interop: Kafka clients', function () {
 
   before(async () => {
     const found = new Map<Client, Found>()
-    await Promise.all(clients.map(async (client) => { found.set(client, await client.find()) }))
+    await Promise.all(
+      clients.map(async (client) => {
+        found.set(client, await client.find())
+      })
+    )
     cluster = await ClusterUnderTest.open()
-    sideBySide.start([...found].map(([client, what]) => {
-      const address = cluster.addressesFor(client.protocol)
-      if ('missing' in what) missing.set(client, what.missing)
-      else if (address === undefined) missing.set(client, 'BOOTSTRAP names a cluster without this protocol')
-      if ('missing' in what || address === undefined) return []
-      const second = () => what.start(address)
-      const program = second()
-      programs.set(client, program)
-      return checksOf(client).map(({ name, run: perform }, index) => ({ name: `${client.name} ${name}`, run: () =>
-        perform({ cluster, program, second, lacks: client.lacks, topic: `${client.name}-${index}-${run}` }) }))
-    }))
+    sideBySide.start(
+      [...found].map(([client, what]) => {
+        const address = cluster.addressesFor(client.protocol)
+        if ('missing' in what) missing.set(client, what.missing)
+        else if (address === undefined) missing.set(client, 'BOOTSTRAP names a cluster without this protocol')
+        if ('missing' in what || address === undefined) return []
+        const second = () => what.start(address)
+        const program = second()
+        programs.set(client, program)
+        return checksOf(client).map(({ name, run: perform }, index) => ({
+          name: `${client.name} ${name}`,
+          run: () => perform({ cluster, program, second, lacks: client.lacks, topic: `${client.name}-${index}-${run}` })
+        }))
+      })
+    )
   })
   after(async () => {
     await Promise.all([...programs.values()].map((program) => program.close()))
@@ -54,13 +62,20 @@ describe('interop: Kafka clients', function () {
       before(function () {
         if (missing.has(client)) skip(this, missing.get(client)!)
       })
-      afterEach(function () { checks.note(client.name, this.currentTest!.title, this.currentTest) })
+      afterEach(function () {
+        checks.note(client.name, this.currentTest!.title, this.currentTest)
+      })
       for (const { name } of checksOf(client)) it(name, () => sideBySide.outcomeOf(`${client.name} ${name}`))
     })
   }
-  after(() => { checks.print('client', CHECKS.map(({ name }) => name)) })
+  after(() => {
+    checks.print(
+      'client',
+      CHECKS.map(({ name }) => name)
+    )
+  })
 
-  describe('read each other\'s records', () => {
+  describe("read each other's records", () => {
     const matrix = new Results()
     const written = new Map<Client, Promise<string>>()
 
@@ -70,9 +85,16 @@ describe('interop: Kafka clients', function () {
         writing.catch(noop)
         written.set(client, writing)
       }
-      sideBySide.start([...programs].map(([reader, program]) => [...programs.keys()]
-        .filter((writer) => writer !== reader).map((writer) => ({
-          name: `${writer.name} to ${reader.name}`, run: () => read(writer, reader, program) }))))
+      sideBySide.start(
+        [...programs].map(([reader, program]) =>
+          [...programs.keys()]
+            .filter((writer) => writer !== reader)
+            .map((writer) => ({
+              name: `${writer.name} to ${reader.name}`,
+              run: () => read(writer, reader, program)
+            }))
+        )
+      )
     })
 
     /** A topic with the odd records in every codec: snappy in partition 1, all others in partition 0. */
@@ -107,6 +129,11 @@ describe('interop: Kafka clients', function () {
       const [writer, reader] = this.currentTest!.title.split(' to ')
       matrix.note(writer!, reader!, this.currentTest)
     })
-    after(() => { matrix.print('writer', clients.map(({ name }) => name)) })
+    after(() => {
+      matrix.print(
+        'writer',
+        clients.map(({ name }) => name)
+      )
+    })
   })
 })

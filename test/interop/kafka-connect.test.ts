@@ -48,10 +48,20 @@ describe('interop: Kafka Connect', function () {
       this.#to = join(directory, 'to.txt')
       writeFileSync(this.#from, '')
       const common = { 'tasks.max': '1' }
-      this.source = { ...common, 'name': 'source', 'connector.class': `${FILE}SourceConnector`, 'file': this.#from,
-        'topic': 'lines' }
-      this.sink = { ...common, 'name': 'sink', 'connector.class': `${FILE}SinkConnector`, 'file': this.#to,
-        'topics': 'lines' }
+      this.source = {
+        ...common,
+        name: 'source',
+        'connector.class': `${FILE}SourceConnector`,
+        file: this.#from,
+        topic: 'lines'
+      }
+      this.sink = {
+        ...common,
+        name: 'sink',
+        'connector.class': `${FILE}SinkConnector`,
+        file: this.#to,
+        topics: 'lines'
+      }
     }
 
     /** Writes more lines and resolves when all lines are in the other file, in their order. Some may be there twice. */
@@ -59,12 +69,19 @@ describe('interop: Kafka Connect', function () {
       const lines = Array.from({ length: LINES }, (_, index) => `line ${this.#written.length + index}`)
       this.#written.push(...lines)
       appendFileSync(this.#from, lines.map((line) => `${line}\n`).join(''))
-      await within(COPY_MS, () => Promise.resolve(this.#isCopied() ? undefined
-        : `${this.#arrived().length} of ${this.#written.length} lines have arrived; worker ${worker.state}`))
+      await within(COPY_MS, () =>
+        Promise.resolve(
+          this.#isCopied()
+            ? undefined
+            : `${this.#arrived().length} of ${this.#written.length} lines have arrived; worker ${worker.state}`
+        )
+      )
       expect(this.#arrived()).to.deep.equal(this.#written)
     }
 
-    #isCopied(): boolean { return this.#arrived().length >= this.#written.length }
+    #isCopied(): boolean {
+      return this.#arrived().length >= this.#written.length
+    }
 
     #arrived(): string[] {
       const text = existsSync(this.#to) ? readFileSync(this.#to, 'utf8') : ''
@@ -74,16 +91,24 @@ describe('interop: Kafka Connect', function () {
 
   function fileWith(directory: string, name: string, settings: Settings): string {
     const path = join(directory, name)
-    writeFileSync(path, Object.entries(settings).map(([key, value]) => `${key}=${value}\n`).join(''))
+    writeFileSync(
+      path,
+      Object.entries(settings)
+        .map(([key, value]) => `${key}=${value}\n`)
+        .join('')
+    )
     return path
   }
 
   const worker = (cluster: Cluster, listener: string): Settings => ({
-    'bootstrap.servers': cluster.kafkaBootstrap.join(','), 'listeners': listener, 'offset.flush.interval.ms': '500',
+    'bootstrap.servers': cluster.kafkaBootstrap.join(','),
+    listeners: listener,
+    'offset.flush.interval.ms': '500',
     // By default it opens every jar to look for connectors.
     'plugin.discovery': 'service_load',
     'key.converter': 'org.apache.kafka.connect.storage.StringConverter',
-    'value.converter': 'org.apache.kafka.connect.storage.StringConverter' })
+    'value.converter': 'org.apache.kafka.connect.storage.StringConverter'
+  })
 
   async function killLeader(cluster: Cluster): Promise<void> {
     await cluster.broker(await cluster.leaderOf('lines', 0)).kill()
@@ -95,8 +120,12 @@ describe('interop: Kafka Connect', function () {
     const copy = new Copy(directory)
     const app = Application.java(classpath, `${CLI}.ConnectStandalone`, [
       fileWith(directory, 'worker', {
-        ...worker(cluster, await freeAddress()), 'offset.storage.file.filename': join(directory, 'offsets') }),
-      fileWith(directory, 'source', copy.source), fileWith(directory, 'sink', copy.sink)])
+        ...worker(cluster, await freeAddress()),
+        'offset.storage.file.filename': join(directory, 'offsets')
+      }),
+      fileWith(directory, 'source', copy.source),
+      fileWith(directory, 'sink', copy.sink)
+    ])
     try {
       await copy.copies(app)
       await killLeader(cluster)
@@ -111,11 +140,20 @@ describe('interop: Kafka Connect', function () {
     const directory = newDir()
     const copy = new Copy(directory)
     const listener = await freeAddress()
-    const topics = Object.fromEntries(['config', 'offset', 'status'].flatMap((kind) => [
-      [`${kind}.storage.topic`, `connect-${kind}`], [`${kind}.storage.replication.factor`, '3']]))
-    const settings = fileWith(directory, 'worker', { ...worker(cluster, listener), ...topics, 'group.id': 'connect',
+    const topics = Object.fromEntries(
+      ['config', 'offset', 'status'].flatMap((kind) => [
+        [`${kind}.storage.topic`, `connect-${kind}`],
+        [`${kind}.storage.replication.factor`, '3']
+      ])
+    )
+    const settings = fileWith(directory, 'worker', {
+      ...worker(cluster, listener),
+      ...topics,
+      'group.id': 'connect',
       // By default tasks of a lost worker wait 5 minutes for it.
-      'scheduled.rebalance.max.delay.ms': '0', 'consumer.session.timeout.ms': '10000' })
+      'scheduled.rebalance.max.delay.ms': '0',
+      'consumer.session.timeout.ms': '10000'
+    })
     const start = () => Application.java(classpath, `${CLI}.ConnectDistributed`, [settings])
     let app = start()
     try {
@@ -140,8 +178,12 @@ describe('interop: Kafka Connect', function () {
 /** Why the worker did not take it, if so. */
 async function put(url: string, config: object): Promise<string | undefined> {
   try {
-    const response = await fetch(url, { method: 'PUT', headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(config), signal: AbortSignal.timeout(COPY_MS) })
+    const response = await fetch(url, {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(config),
+      signal: AbortSignal.timeout(COPY_MS)
+    })
     return response.ok ? undefined : `${response.status} ${await response.text()}`
   } catch (error) {
     return String(error)
@@ -151,8 +193,12 @@ async function put(url: string, config: object): Promise<string | undefined> {
 /** An address of this machine where nothing listens. */
 async function freeAddress(): Promise<string> {
   const server = createServer()
-  await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
+  await new Promise<void>((resolve) => {
+    server.listen(0, '127.0.0.1', resolve)
+  })
   const { port } = server.address() as AddressInfo
-  await new Promise((resolve) => { server.close(resolve) })
+  await new Promise((resolve) => {
+    server.close(resolve)
+  })
   return `http://127.0.0.1:${port}`
 }

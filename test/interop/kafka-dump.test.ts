@@ -21,8 +21,12 @@ const BROKERS = [1, 2, 3]
 /** One partition each, so that a record's place among those sent is its offset. */
 const TOPICS = {
   codecs: { 'segment.bytes': '65536', 'max.message.bytes': '16384', 'index.interval.bytes': '2048' },
-  stamped: { 'segment.bytes': '16384', 'max.message.bytes': '16384', 'index.interval.bytes': '2048',
-    'message.timestamp.type': 'LogAppendTime' }
+  stamped: {
+    'segment.bytes': '16384',
+    'max.message.bytes': '16384',
+    'index.interval.bytes': '2048',
+    'message.timestamp.type': 'LogAppendTime'
+  }
 } as const
 type Topic = keyof typeof TOPICS
 
@@ -36,7 +40,10 @@ interface Sent {
 /** Null, empty and real keys and values, none to two headers; values that codecs cannot shrink to nothing. */
 function record(number: number): Omit<Sent, 'timestamp'> {
   const noise = Array.from({ length: 8 }, (_, place) => (Math.imul(number * 8 + place, 0x9e3779b1) >>> 0).toString(36))
-  const headers = [{ key: 'n', value: String(number) }, { key: 'null', value: null }]
+  const headers = [
+    { key: 'n', value: String(number) },
+    { key: 'null', value: null }
+  ]
   return {
     key: [null, '', `key-${number}`, `k${number % 7}`][number % 4]!,
     value: number % 11 === 0 ? null : number % 13 === 0 ? '' : `${number}-${noise.join('-')}`,
@@ -69,7 +76,7 @@ async function fill(cluster: Cluster, weir: Weir, sent: Record<Topic, Sent[]>): 
   for (const topic of Object.keys(TOPICS)) await allInSync(weir, topic)
 }
 
-describe('interop: Kafka\'s DumpLogSegments', function () {
+describe("interop: Kafka's DumpLogSegments", function () {
   if (!isSelected('dump')) return
   this.timeout(400_000)
   const newDir = scratch('kafka-dump')
@@ -92,10 +99,15 @@ describe('interop: Kafka\'s DumpLogSegments', function () {
   const dump = (files: readonly string[], ...flags: string[]): Promise<Ended> =>
     dumpLogSegments(tools!, files, ...flags)
   const replicaDir = (broker: number, topic: Topic) => join(directory, `broker-${broker}`, `${topic}-0`)
-  const filesIn = (dir: string, ...endings: readonly string[]) => readdirSync(dir).sort()
-    .filter((name) => endings.some((ending) => name.endsWith(ending))).map((name) => join(dir, name))
-  const replicas = () => BROKERS.flatMap((broker) => (['codecs', 'stamped'] as const).map((topic) => (
-    { topic, dir: replicaDir(broker, topic) })))
+  const filesIn = (dir: string, ...endings: readonly string[]) =>
+    readdirSync(dir)
+      .sort()
+      .filter((name) => endings.some((ending) => name.endsWith(ending)))
+      .map((name) => join(dir, name))
+  const replicas = () =>
+    BROKERS.flatMap((broker) =>
+      (['codecs', 'stamped'] as const).map((topic) => ({ topic, dir: replicaDir(broker, topic) }))
+    )
   const allFiles = (...endings: readonly string[]) => replicas().flatMap(({ dir }) => filesIn(dir, ...endings))
 
   it('reads every record of every segment of every replica, as it was sent', async () => {
@@ -111,11 +123,17 @@ describe('interop: Kafka\'s DumpLogSegments', function () {
       const timestampType = topic === 'stamped' ? 'LogAppendTime' : 'CreateTime'
       const records = batches.flatMap((batch) => batch.records)
       expect(records.length, dir).to.equal(sent[topic].length)
-      expect(records).to.deep.equal(sent[topic].map(({ key, value, headers, timestamp }, offset) => ({
-        offset, timestampType, timestamp, keySize: key?.length ?? -1, valueSize: value?.length ?? -1,
-        headerKeys: `[${headers.map((header) => header.key).join(',')}]`,
-        rest: `${key === null ? '' : `key: ${key} `}${value === null ? '' : `payload: ${value}`}`.trim()
-      })))
+      expect(records).to.deep.equal(
+        sent[topic].map(({ key, value, headers, timestamp }, offset) => ({
+          offset,
+          timestampType,
+          timestamp,
+          keySize: key?.length ?? -1,
+          valueSize: value?.length ?? -1,
+          headerKeys: `[${headers.map((header) => header.key).join(',')}]`,
+          rest: `${key === null ? '' : `key: ${key} `}${value === null ? '' : `payload: ${value}`}`.trim()
+        }))
+      )
       if (topic === 'codecs') expect(new Set(batches.map(({ leaderEpoch }) => leaderEpoch)).size).to.be.above(1)
     }
   })
@@ -169,20 +187,35 @@ describe('interop: Kafka\'s DumpLogSegments', function () {
 
   it('reads the markers that end transactions', async () => {
     const marker = {
-      producerId: 7, producerEpoch: 2, coordinatorEpoch: 3, timestamp: 1_700_000_000_000, leaderEpoch: 5 }
+      producerId: 7,
+      producerEpoch: 2,
+      coordinatorEpoch: 3,
+      timestamp: 1_700_000_000_000,
+      leaderEpoch: 5
+    }
     const path = join(newDir(), `${'0'.repeat(20)}.log`)
-    writeFileSync(path, Buffer.concat([
-      buildBatch([{ key: null, value: Buffer.from('data'), headers: [], timestamp: marker.timestamp }],
-        { producerId: 7, producerEpoch: 2, baseSequence: 0, transactional: true, leaderEpoch: 5 }),
-      buildControlBatch({ ...marker, type: 'COMMIT', baseOffset: 1 }),
-      buildControlBatch({ ...marker, type: 'ABORT', baseOffset: 2 })]))
+    writeFileSync(
+      path,
+      Buffer.concat([
+        buildBatch([{ key: null, value: Buffer.from('data'), headers: [], timestamp: marker.timestamp }], {
+          producerId: 7,
+          producerEpoch: 2,
+          baseSequence: 0,
+          transactional: true,
+          leaderEpoch: 5
+        }),
+        buildControlBatch({ ...marker, type: 'COMMIT', baseOffset: 1 }),
+        buildControlBatch({ ...marker, type: 'ABORT', baseOffset: 2 })
+      ])
+    )
     const ended = await dump([path], '--print-data-log')
     expect(stderrTail(ended)).to.deep.equal([])
     const { batches } = parseDump(ended.out).get(path)!
     expect(batches.map(({ isControl, isValid, records }) => [isControl, isValid, records[0]?.rest])).to.deep.equal([
       [false, true, 'payload: data'],
       [true, true, 'endTxnMarker: COMMIT coordinatorEpoch: 3'],
-      [true, true, 'endTxnMarker: ABORT coordinatorEpoch: 3']])
+      [true, true, 'endTxnMarker: ABORT coordinatorEpoch: 3']
+    ])
   })
 
   describe('on damaged copies', () => {
@@ -212,7 +245,10 @@ describe('interop: Kafka\'s DumpLogSegments', function () {
 
     it('finds fault with an index entry, and with a torn index', async () => {
       const dir = copy()
-      for (const [ending, at] of [['.index', 11], ['.timeindex', 7]] as const) {
+      for (const [ending, at] of [
+        ['.index', 11],
+        ['.timeindex', 7]
+      ] as const) {
         const path = filesIn(dir, ending)[1]!
         flip(path, at)
         expect(stderrTail(await dump([path], '--verify-index-only')), ending).to.not.deep.equal([])

@@ -43,7 +43,14 @@ class ClientRun {
       for (const program of used) program.kill()
       throw error
     }
-    await Promise.all(used.map((program) => program.leave().then(() => this.#idle.push(program), () => program.kill())))
+    await Promise.all(
+      used.map((program) =>
+        program.leave().then(
+          () => this.#idle.push(program),
+          () => program.kill()
+        )
+      )
+    )
   }
 
   async close(): Promise<void> {
@@ -61,7 +68,11 @@ describe('interop: consumer groups of Kafka clients', function () {
 
   before(async () => {
     const found = new Map<Client, Found>()
-    await Promise.all(SELECTED.map(async (client) => { found.set(client, await client.find()) }))
+    await Promise.all(
+      SELECTED.map(async (client) => {
+        found.set(client, await client.find())
+      })
+    )
     cluster = await ClusterUnderTest.open()
     for (const [client, what] of found) {
       const address = cluster.addressesFor(client.protocol)
@@ -69,8 +80,14 @@ describe('interop: consumer groups of Kafka clients', function () {
       else if (address === undefined) missing.set(client, 'BOOTSTRAP names a cluster without this protocol')
       else runs.set(client, new ClientRun(client, cluster, () => what.start(address)))
     }
-    sideBySide.start([...runs].map(([client, clientRun]) => checksOf(client).map(({ name, run: perform }) => ({
-      name: `${client.name} ${name}`, run: () => clientRun.check(`group-${client.name}-${name}-${run}`, perform) }))))
+    sideBySide.start(
+      [...runs].map(([client, clientRun]) =>
+        checksOf(client).map(({ name, run: perform }) => ({
+          name: `${client.name} ${name}`,
+          run: () => clientRun.check(`group-${client.name}-${name}-${run}`, perform)
+        }))
+      )
+    )
   })
   after(async () => {
     await Promise.all([...runs.values()].map((one) => one.close()))
@@ -85,7 +102,9 @@ describe('interop: consumer groups of Kafka clients', function () {
           await sideBySide.outcomeOf(`${client.name} ${name}`)
         })
       }
-      afterEach(function () { results.note(client.name, this.currentTest!.title, this.currentTest) })
+      afterEach(function () {
+        results.note(client.name, this.currentTest!.title, this.currentTest)
+      })
     })
   }
 
@@ -104,7 +123,9 @@ describe('interop: consumer groups of Kafka clients', function () {
         await clientRun.check(`resumes-${run}`, resumes)
       })
     }
-    afterEach(function () { results.note(this.currentTest!.title, RESUMES, this.currentTest) })
+    afterEach(function () {
+      results.note(this.currentTest!.title, RESUMES, this.currentTest)
+    })
   })
 
   after(() => {

@@ -25,11 +25,13 @@ function asJson(type: Type, version: number, value: unknown): unknown {
 }
 
 function fieldsAsJson(shape: Shape, version: number, value: Readonly<Record<string, unknown>>): unknown {
-  return Object.fromEntries(Object.entries(shape).flatMap(([name, { traits }]) => {
-    if (value[name] === undefined) return []
-    // Kafka does not show records. That they are the same bytes is checked apart.
-    return [[name, name === 'records' && value[name] !== null ? '' : asJson(traits.type, version, value[name])]]
-  }))
+  return Object.fromEntries(
+    Object.entries(shape).flatMap(([name, { traits }]) => {
+      if (value[name] === undefined) return []
+      // Kafka does not show records. That they are the same bytes is checked apart.
+      return [[name, name === 'records' && value[name] !== null ? '' : asJson(traits.type, version, value[name])]]
+    })
+  )
 }
 
 /** Why Kafka did not understand what was meant, if so. */
@@ -43,15 +45,16 @@ function misunderstood(message: GoldenMessage, line: string): string | undefined
   const meant = fieldsAsJson(shape, version, sample)
   try {
     // Some keys of records call the group id `group`, as ours all do.
-    expect(group === undefined ? json : { ['groupId' in shape ? 'groupId' : 'group']: group, ...json })
-      .to.deep.equal(meant)
+    expect(group === undefined ? json : { ['groupId' in shape ? 'groupId' : 'group']: group, ...json }).to.deep.equal(
+      meant
+    )
     return undefined
   } catch (error) {
     return `${title}: ${(error as Error).message}: ${JSON.stringify(json)} for ${JSON.stringify(meant)}`
   }
 }
 
-describe('interop: Kafka\'s message classes', function () {
+describe("interop: Kafka's message classes", function () {
   if (!isSelected('messages')) return
   this.timeout(400_000)
   const newDir = scratch('kafka-messages')
@@ -61,8 +64,7 @@ describe('interop: Kafka\'s message classes', function () {
     if ('missing' in kafka) return skip(this, kafka.missing)
     const messages = goldenMessages()
     const file = join(newDir(), 'messages')
-    writeFileSync(file, messages.map(({ key, part, version, hex }) => (
-      `${key} ${part} ${version} ${hex}\n`)).join(''))
+    writeFileSync(file, messages.map(({ key, part, version, hex }) => `${key} ${part} ${version} ${hex}\n`).join(''))
     const source = repoPath('test/interop/clients/java-tools/Messages.java')
     const ended = await run('java', ['-Xmx256m', '-cp', kafka.classpath, source, file], { timeoutMs: JAVA_MS })
     expect(ended.code, tailOf(ended)).to.equal(0)

@@ -28,8 +28,12 @@ describe('interop: Kafka Streams', function () {
     this.timeout(400_000)
     const jars = await findJars(APPS_POM)
     if ('missing' in jars) return skip(this, jars.missing)
-    const compiled = await installOnce({ kind: 'java', inputs: [APPS_POM, SOURCE], fill: (directory) =>
-      run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(SOURCE)], { timeoutMs: COMPILE_MS }) })
+    const compiled = await installOnce({
+      kind: 'java',
+      inputs: [APPS_POM, SOURCE],
+      fill: (directory) =>
+        run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(SOURCE)], { timeoutMs: COMPILE_MS })
+    })
     if ('missing' in compiled) return skip(this, compiled.missing)
     classpath = `${jars.classpath}:${compiled.directory}`
   })
@@ -38,8 +42,9 @@ describe('interop: Kafka Streams', function () {
     it(`counts words (${guarantee}), while a broker dies and the program starts anew on an empty disk`, async () => {
       await using cluster = await startCluster()
       const weir = await cluster.connect()
-      await weir.admin.createTopics(['lines', 'counts'].map((name) => (
-        { name, partitions: PARTITIONS, replicationFactor: 3 })))
+      await weir.admin.createTopics(
+        ['lines', 'counts'].map((name) => ({ name, partitions: PARTITIONS, replicationFactor: 3 }))
+      )
       const lines = weir.producer()
       const bootstrap = cluster.kafkaBootstrap.join(',')
       const start = () => Application.java(classpath, 'WordCount', [bootstrap, 'lines', 'counts', newDir(), guarantee])
@@ -49,11 +54,12 @@ describe('interop: Kafka Streams', function () {
         for (const word of line.split(' ')) expected.set(word, (expected.get(word) ?? 0) + 1)
       }
       let app = start()
-      const counted = () => within(COUNT_MS, async () => {
-        const counts = await latestCounts(cluster)
-        const missing = [...expected].filter(([word, count]) => (counts.get(word) ?? 0) < count)
-        return missing.length === 0 ? undefined : `${JSON.stringify({ missing, counts: [...counts] })}; ${app.state}`
-      })
+      const counted = () =>
+        within(COUNT_MS, async () => {
+          const counts = await latestCounts(cluster)
+          const missing = [...expected].filter(([word, count]) => (counts.get(word) ?? 0) < count)
+          return missing.length === 0 ? undefined : `${JSON.stringify({ missing, counts: [...counts] })}; ${app.state}`
+        })
       try {
         for (const line of ['to be or not to be', 'that is the question']) await write(line)
         await counted()
@@ -82,7 +88,11 @@ async function latestCounts(cluster: Cluster): Promise<Map<string, number>> {
   const weir = await cluster.connect()
   const counts = new Map<string, number>()
   for await (const { key, value } of weir.consumer({
-    topics: ['counts'], from: 'start', until: 'end', isolation: 'read_committed' })) {
+    topics: ['counts'],
+    from: 'start',
+    until: 'end',
+    isolation: 'read_committed'
+  })) {
     counts.set(textOf(key), Number(textOf(value)))
   }
   return counts

@@ -18,7 +18,7 @@ const RECORDS = 50
 const TOOL_MS = 60_000
 const run = randomBytes(4).toString('hex')
 
-describe('interop: Kafka\'s tools', () => {
+describe("interop: Kafka's tools", () => {
   if (!isSelected('tools')) return
   const newDir = scratch('kafka-tools')
   let classpath = ''
@@ -61,11 +61,22 @@ describe('interop: Kafka\'s tools', () => {
 
   it('TopicCommand', async () => {
     const named = ['--topic', `topics-${run}`]
-    await tool('TopicCommand', '--create', ...named, '--partitions', '2', '--replication-factor',
-      String(cluster.replicas), '--config', 'retention.ms=86400000')
+    await tool(
+      'TopicCommand',
+      '--create',
+      ...named,
+      '--partitions',
+      '2',
+      '--replication-factor',
+      String(cluster.replicas),
+      '--config',
+      'retention.ms=86400000'
+    )
     await tool('TopicCommand', '--alter', ...named, '--partitions', '3')
     const described = await tool('TopicCommand', '--describe', ...named)
-    expect(described).to.match(/PartitionCount: 3\s/).and.include(`ReplicationFactor: ${cluster.replicas}`)
+    expect(described)
+      .to.match(/PartitionCount: 3\s/)
+      .and.include(`ReplicationFactor: ${cluster.replicas}`)
       .and.include('retention.ms=86400000')
     expect(described.match(/Leader: \d/g)).to.have.length(3)
     await tool('TopicCommand', '--delete', ...named)
@@ -79,7 +90,8 @@ describe('interop: Kafka\'s tools', () => {
     await tool('ConfigCommand', '--alter', ...entity, '--add-config', 'retention.ms=5000000,segment.bytes=1048576')
     await tool('ConfigCommand', '--alter', ...entity, '--delete-config', 'segment.bytes')
     expect(await tool('ConfigCommand', '--describe', ...entity))
-      .to.include('retention.ms=5000000').and.not.include('segment.bytes=')
+      .to.include('retention.ms=5000000')
+      .and.not.include('segment.bytes=')
     expect(await tool('ConfigCommand', '--describe', '--all', ...entity)).to.include('segment.bytes=1073741824')
   })
 
@@ -87,28 +99,73 @@ describe('interop: Kafka\'s tools', () => {
     const topic = `verified-${run}`
     await cluster.createTopic(topic)
     // It prints its result while its process ends.
-    const ended = await runProgram('java', toolCommand(classpath, 'VerifiableProducer', ['--bootstrap-server',
-      cluster.bootstrap, '--topic', topic, '--max-messages', String(RECORDS), '--acks', '-1']), { timeoutMs: TOOL_MS })
+    const ended = await runProgram(
+      'java',
+      toolCommand(classpath, 'VerifiableProducer', [
+        '--bootstrap-server',
+        cluster.bootstrap,
+        '--topic',
+        topic,
+        '--max-messages',
+        String(RECORDS),
+        '--acks',
+        '-1'
+      ]),
+      { timeoutMs: TOOL_MS }
+    )
     expect(ended.code, tailOf(ended)).to.equal(0)
     expect(ended.out).to.include(`"sent":${RECORDS},"acked":${RECORDS}`)
-    const read = await tool('consumer.ConsoleConsumer', '--topic', topic, '--partition', '0', '--offset', 'earliest',
-      '--max-messages', String(RECORDS))
+    const read = await tool(
+      'consumer.ConsoleConsumer',
+      '--topic',
+      topic,
+      '--partition',
+      '0',
+      '--offset',
+      'earliest',
+      '--max-messages',
+      String(RECORDS)
+    )
     expect(read.trim().split('\n')).to.deep.equal(Array.from({ length: RECORDS }, (_, number) => String(number)))
   })
 
   it('ConsoleConsumer with the formatters of __consumer_offsets', async () => {
     const topic = await filled('formatted')
     const group = `group-${run}`
-    await tool('consumer.ConsoleConsumer', '--topic', topic, '--group', group, '--from-beginning',
-      '--max-messages', String(RECORDS))
+    await tool(
+      'consumer.ConsoleConsumer',
+      '--topic',
+      topic,
+      '--group',
+      group,
+      '--from-beginning',
+      '--max-messages',
+      String(RECORDS)
+    )
     const printed = async (formatter: string) => {
       const ends = (await tool('GetOffsetShell', '--topic', '__consumer_offsets')).trim().split('\n')
       const written = ends.reduce((sum, line) => sum + Number(line.split(':')[2]), 0)
-      const out = await tool('consumer.ConsoleConsumer', '--topic', '__consumer_offsets', '--from-beginning',
-        '--max-messages', String(written), '--formatter', `org.apache.kafka.tools.consumer.${formatter}`)
+      const out = await tool(
+        'consumer.ConsoleConsumer',
+        '--topic',
+        '__consumer_offsets',
+        '--from-beginning',
+        '--max-messages',
+        String(written),
+        '--formatter',
+        `org.apache.kafka.tools.consumer.${formatter}`
+      )
       // The formatters print no newlines.
-      return out.trim().split(/(?<=\})(?=\{"key")/).map((line) => JSON.parse(line) as {
-        key: { data: { group: string } }; value: { data: Record<string, unknown> } })
+      return out
+        .trim()
+        .split(/(?<=\})(?=\{"key")/)
+        .map(
+          (line) =>
+            JSON.parse(line) as {
+              key: { data: { group: string } }
+              value: { data: Record<string, unknown> }
+            }
+        )
         .filter(({ key }) => key.data.group === group)
     }
     const offset = (await printed('OffsetsMessageFormatter')).at(-1)
@@ -139,8 +196,11 @@ describe('interop: Kafka\'s tools', () => {
     await tool('consumer.ConsoleConsumer', '--topic', topic, ...group, '--from-beginning', '--max-messages', '20')
     expect((await command('--list')).split('\n')).to.include(topic)
     /** Committed offset, end and lag of the partition. */
-    const described = async () => new RegExp(`^${topic} +${topic} +0 +(\\d+) +(\\d+) +(\\d+) `, 'm')
-      .exec(await command('--describe', ...group))?.slice(1).map(Number)
+    const described = async () =>
+      new RegExp(`^${topic} +${topic} +0 +(\\d+) +(\\d+) +(\\d+) `, 'm')
+        .exec(await command('--describe', ...group))
+        ?.slice(1)
+        .map(Number)
     expect(await described()).to.deep.equal([20, RECORDS, RECORDS - 20])
     const reset = ['--reset-offsets', ...group, '--topic', topic, '--shift-by', '-5']
     expect(await command(...reset, '--dry-run')).to.match(/ 15\s*$/)
@@ -154,7 +214,10 @@ describe('interop: Kafka\'s tools', () => {
     const topic = await filled('transactions')
     const transactionalId = `open-${run}`
     const producer = new Kafka({ brokers: cluster.bootstrap.split(','), logLevel: logLevel.NOTHING }).producer({
-      transactionalId, idempotent: true, maxInFlightRequests: 1 })
+      transactionalId,
+      idempotent: true,
+      maxInFlightRequests: 1
+    })
     await producer.connect()
     const transaction = await producer.transaction()
     await transaction.send({ topic, messages: [{ value: 'undecided' }] })
@@ -174,15 +237,17 @@ describe('interop: Kafka\'s tools', () => {
   it('LeaderElectionCommand', async () => {
     const topic = `elections-${run}`
     await cluster.createTopic(topic)
-    expect(await tool('LeaderElectionCommand', '--election-type', 'preferred', '--topic', topic, '--partition', '0'))
-      .to.include(`Valid replica already elected for partitions ${topic}-0`)
+    expect(
+      await tool('LeaderElectionCommand', '--election-type', 'preferred', '--topic', topic, '--partition', '0')
+    ).to.include(`Valid replica already elected for partitions ${topic}-0`)
   })
 
   it('LogDirsCommand', async () => {
     const topic = await filled('dirs')
     const said = await tool('LogDirsCommand', '--describe', '--topic-list', topic)
     const { brokers } = JSON.parse(said.split('\n').find((line) => line.startsWith('{'))!) as {
-      brokers: { logDirs: { error: string | null; partitions: { partition: string; size: number }[] }[] }[] }
+      brokers: { logDirs: { error: string | null; partitions: { partition: string; size: number }[] }[] }[]
+    }
     const replicas = brokers.flatMap(({ logDirs }) => logDirs.flatMap(({ partitions }) => partitions))
     expect(replicas.map(({ partition }) => partition)).to.deep.equal(Array(cluster.replicas).fill(`${topic}-0`))
     for (const { size } of replicas) expect(size).to.be.greaterThan(RECORDS)
@@ -204,7 +269,9 @@ describe('interop: Kafka\'s tools', () => {
 
   it('MetadataQuorumCommand, ClusterTool, BrokerApiVersionsCommand', async () => {
     const status = await tool('MetadataQuorumCommand', 'describe', '--status')
-    expect(status).to.match(/LeaderId: +\d/).and.match(/MaxFollowerLag: +\d/)
+    expect(status)
+      .to.match(/LeaderId: +\d/)
+      .and.match(/MaxFollowerLag: +\d/)
     const versions = await tool('BrokerApiVersionsCommand')
     expect(versions.match(/^\S+ \(id: \d+ .*\) -> \($/gm)).to.have.length(cluster.replicas)
     expect(versions).to.match(/Produce\(0\): .* \[usable: \d+\]/)
@@ -212,8 +279,17 @@ describe('interop: Kafka\'s tools', () => {
 
   it('ReplicaVerificationTool', async () => {
     const topic = await filled('replicas')
-    const running = new Application('java', toolCommand(classpath, 'ReplicaVerificationTool', [
-      '--broker-list', cluster.bootstrap, '--topics-include', topic, '--report-interval-ms', '500']))
+    const running = new Application(
+      'java',
+      toolCommand(classpath, 'ReplicaVerificationTool', [
+        '--broker-list',
+        cluster.bootstrap,
+        '--topics-include',
+        topic,
+        '--report-interval-ms',
+        '500'
+      ])
+    )
     try {
       await running.says(`max lag is 0 for partition ${topic}-0 at offset ${RECORDS}`, TOOL_MS)
     } finally {

@@ -18,8 +18,12 @@ const PACKAGE = 'org.apache.kafka.tools'
 export async function findKafka(): Promise<Found> {
   const jars = await findJars(POM)
   if ('missing' in jars) return jars
-  const compiled = await installOnce({ kind: 'java', inputs: [POM, SOURCE], fill: (directory) =>
-    run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(SOURCE)], { timeoutMs: COMPILE_MS }) })
+  const compiled = await installOnce({
+    kind: 'java',
+    inputs: [POM, SOURCE],
+    fill: (directory) =>
+      run('javac', ['-cp', jars.classpath, '-d', directory, repoPath(SOURCE)], { timeoutMs: COMPILE_MS })
+  })
   return 'missing' in compiled ? compiled : { classpath: [jars.classpath, compiled.directory].join(delimiter) }
 }
 
@@ -42,5 +46,7 @@ export class KafkaTools {
     return JSON.parse(await this.#process.ask(JSON.stringify([`${PACKAGE}.${name}`, ...args]), TOOL_MS)) as Ended
   }
 
-  close(): Promise<void> { return this.#process.close() }
+  close(): Promise<void> {
+    return this.#process.close()
+  }
 }

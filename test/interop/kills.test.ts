@@ -33,7 +33,12 @@ const SENT_AFTER_CLOSING = 'Cannot perform operation after producer has been clo
 /** A record as ConsoleConsumer prints it. */
 const PRINTED = /^Offset:(\d+)\t(\d+)$/
 
-interface Event { readonly name: string; readonly partition: number; readonly offset: number; readonly value: string }
+interface Event {
+  readonly name: string
+  readonly partition: number
+  readonly offset: number
+  readonly value: string
+}
 
 class SteadyProducer {
   readonly acked: Event[] = []
@@ -43,11 +48,27 @@ class SteadyProducer {
   #lastMs = 0
 
   constructor(classpath: string, bootstrap: string, settings: string) {
-    this.#child = startChild('java', toolCommand(classpath, 'VerifiableProducer', ['--bootstrap-server', bootstrap,
-      '--topic', TOPIC, '--throughput', String(PER_SECOND), '--acks', '-1', '--repeating-keys', String(KEYS),
-      '--command-config', settings]),
-    { stdio: ['ignore', 'pipe', 'ignore'] })
-    createInterface({ input: this.#child.stdout! }).on('line', (line) => { this.#take(line) })
+    this.#child = startChild(
+      'java',
+      toolCommand(classpath, 'VerifiableProducer', [
+        '--bootstrap-server',
+        bootstrap,
+        '--topic',
+        TOPIC,
+        '--throughput',
+        String(PER_SECOND),
+        '--acks',
+        '-1',
+        '--repeating-keys',
+        String(KEYS),
+        '--command-config',
+        settings
+      ]),
+      { stdio: ['ignore', 'pipe', 'ignore'] }
+    )
+    createInterface({ input: this.#child.stdout! }).on('line', (line) => {
+      this.#take(line)
+    })
   }
 
   #take(line: string): void {
@@ -63,8 +84,13 @@ class SteadyProducer {
   /** Resolves when that many more are acknowledged. */
   progress(count: number): Promise<void> {
     const goal = this.acked.length + count
-    return until(() => Promise.resolve(
-      this.acked.length >= goal ? undefined : `${goal - this.acked.length} records are not acknowledged`), PATIENCE_MS)
+    return until(
+      () =>
+        Promise.resolve(
+          this.acked.length >= goal ? undefined : `${goal - this.acked.length} records are not acknowledged`
+        ),
+      PATIENCE_MS
+    )
   }
 
   /** It waits for what is under way, but not for ever. */
@@ -72,12 +98,16 @@ class SteadyProducer {
     if (!isRunning(this.#child)) return
     const closed = once(this.#child, 'close')
     this.#child.kill('SIGTERM')
-    const timer = setTimeout(() => { this.kill() }, PATIENCE_MS)
+    const timer = setTimeout(() => {
+      this.kill()
+    }, PATIENCE_MS)
     await closed
     clearTimeout(timer)
   }
 
-  kill(): void { killChild(this.#child) }
+  kill(): void {
+    killChild(this.#child)
+  }
 }
 
 describe(`interop: ${kills} kills under VerifiableProducer`, function () {
@@ -123,17 +153,30 @@ describe(`interop: ${kills} kills under VerifiableProducer`, function () {
       for (const line of await tool('GetOffsetShell')) {
         const [, partition, end] = line.split(':').map(Number)
         expect(end, `end of partition ${partition}`).to.be.above(0)
-        const lines = await tool('consumer.ConsoleConsumer', '--partition', String(partition), '--offset', 'earliest',
-          '--max-messages', String(end), '--formatter-property', 'print.offset=true')
-        read.push(...lines.map((text) => {
-          expect(text).to.match(PRINTED)
-          const [, offset, value] = PRINTED.exec(text)!
-          return { name: 'read', partition: partition!, offset: Number(offset), value: value! }
-        }))
+        const lines = await tool(
+          'consumer.ConsoleConsumer',
+          '--partition',
+          String(partition),
+          '--offset',
+          'earliest',
+          '--max-messages',
+          String(end),
+          '--formatter-property',
+          'print.offset=true'
+        )
+        read.push(
+          ...lines.map((text) => {
+            expect(text).to.match(PRINTED)
+            const [, offset, value] = PRINTED.exec(text)!
+            return { name: 'read', partition: partition!, offset: Number(offset), value: value! }
+          })
+        )
       }
       check(producer, read)
-      console.log(`    ${producer.acked.length} acknowledged, ${read.length} read, `
-        + `longest gap ${Math.round(producer.longestGapMs)} ms`)
+      console.log(
+        `    ${producer.acked.length} acknowledged, ${read.length} read, ` +
+          `longest gap ${Math.round(producer.longestGapMs)} ms`
+      )
     } finally {
       producer?.kill()
       await tools.close()
@@ -146,9 +189,14 @@ function check({ acked, failed }: SteadyProducer, read: readonly Event[]): void 
   expect(failed).to.deep.equal([])
   const place = ({ partition, offset, value }: Event) => `${partition}:${offset}:${value}`
   const places = new Set(read.map(place))
-  expect(acked.map(place).filter((one) => !places.has(one)), 'acknowledged, but not read').to.deep.equal([])
+  expect(
+    acked.map(place).filter((one) => !places.has(one)),
+    'acknowledged, but not read'
+  ).to.deep.equal([])
   expect(new Set(read.map(({ value }) => value)).size, 'values read, each once').to.equal(read.length)
-  const disordered = read.filter(({ partition, value }, index) =>
-    index > 0 && read[index - 1]!.partition === partition && Number(read[index - 1]!.value) > Number(value))
+  const disordered = read.filter(
+    ({ partition, value }, index) =>
+      index > 0 && read[index - 1]!.partition === partition && Number(read[index - 1]!.value) > Number(value)
+  )
   expect(disordered, 'out of order').to.deep.equal([])
 }

@@ -13,18 +13,31 @@ describe('interop: limits of the coordinators', function () {
   if (!isSelected('limits')) return
   this.timeout(600_000)
 
-  const outcomeOf = (call: Promise<unknown>) => (
-    call.then(() => 'ok', (error: Error) => `${error.name} ${error.message}`))
+  const outcomeOf = (call: Promise<unknown>) =>
+    call.then(
+      () => 'ok',
+      (error: Error) => `${error.name} ${error.message}`
+    )
 
   for (const name of ['java', 'confluent-kafka', 'franz-go', 'kafkajs']) {
     it(`${name} reports a rejected group and a rejected transactional id`, async function () {
       const found = await CLIENTS.find((client) => client.name === name)!.find()
       if ('missing' in found) return skip(this, found.missing)
       await using cluster = await startCluster({
-        brokers: 1, topics: [{ name: TOPIC }], brokerConfig: { 'max.groups': '1', 'max.transactional.ids': '1' } })
+        brokers: 1,
+        topics: [{ name: TOPIC }],
+        brokerConfig: { 'max.groups': '1', 'max.transactional.ids': '1' }
+      })
       const program = found.start(cluster.kafkaBootstrap.join(','))
-      const transact = (transactionalId: string) => program.transact({
-        transactionalId, topic: TOPIC, records: RECORDS, group: 'first', offset: 1, committed: true })
+      const transact = (transactionalId: string) =>
+        program.transact({
+          transactionalId,
+          topic: TOPIC,
+          records: RECORDS,
+          group: 'first',
+          offset: 1,
+          committed: true
+        })
       const consume = async (group: string) => {
         await program.join({ group, topics: [TOPIC] })
         await program.poll(1, 10_000)

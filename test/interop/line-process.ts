@@ -16,8 +16,12 @@ export class LineProcess {
 
   constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
     this.#child = startChild(command, args, { env })
-    this.#child.on('error', (error) => { this.#stderrTail += error.message })
-    this.#child.stdin!.on('error', () => { /* reported by the missing answer */ })
+    this.#child.on('error', (error) => {
+      this.#stderrTail += error.message
+    })
+    this.#child.stdin!.on('error', () => {
+      /* reported by the missing answer */
+    })
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => {
       this.#stderrTail = `${this.#stderrTail}${text}`.slice(-STDERR_TAIL)
     })
@@ -38,14 +42,18 @@ export class LineProcess {
   }
 
   /** Ends it at once, with all that it started. */
-  kill(): void { killChild(this.#child) }
+  kill(): void {
+    killChild(this.#child)
+  }
 
   /** Ends it by closing its input. */
   async close(): Promise<void> {
     if (!isRunning(this.#child)) return
     const ended = once(this.#child, 'close')
     this.#child.stdin!.end()
-    const timer = setTimeout(() => { this.kill() }, END_MS)
+    const timer = setTimeout(() => {
+      this.kill()
+    }, END_MS)
     await ended
     clearTimeout(timer)
   }

@@ -46,17 +46,22 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
 
   async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<number> {
     const startMs = performance.now()
-    while (!await holds()) {
+    while (!(await holds())) {
       if (performance.now() - startMs > WAIT_MS) throw new Error(`it is not so that ${what}`)
-      await new Promise((resolve) => { setTimeout(resolve, POLL_MS) })
+      await new Promise((resolve) => {
+        setTimeout(resolve, POLL_MS)
+      })
     }
     return performance.now() - startMs
   }
 
   async function produce(from: number, to: number): Promise<void> {
     const producer = weir.producer()
-    await Promise.all(Array.from({ length: to - from }, (_, index) => (
-      producer.send({ topic: TOPIC, partition: index % PARTITIONS, value: String(from + index) }))))
+    await Promise.all(
+      Array.from({ length: to - from }, (_, index) =>
+        producer.send({ topic: TOPIC, partition: index % PARTITIONS, value: String(from + index) })
+      )
+    )
     await producer.close()
   }
 
@@ -70,11 +75,17 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
 
   it('share the partitions; when one is killed the others take over, and no record is left out', async () => {
     const seen = new Map<string, number>()
-    const take = (value: string, by: string) => { seen.set(value, (seen.get(value) ?? 0) + 1); counts[by]!++ }
+    const take = (value: string, by: string) => {
+      seen.set(value, (seen.get(value) ?? 0) + 1)
+      counts[by]!++
+    }
     const counts: Record<string, number> = { python: 0, kafkajs: 0, weir: 0 }
 
-    const member = python = startChild(installed.python,
-      [repoPath(MEMBER), cluster.bootstrap[0]!, installed.stubs, GROUP, TOPIC], { stdio: ['pipe', 'pipe', 'inherit'] })
+    const member = (python = startChild(
+      installed.python,
+      [repoPath(MEMBER), cluster.bootstrap[0]!, installed.stubs, GROUP, TOPIC],
+      { stdio: ['pipe', 'pipe', 'inherit'] }
+    ))
     let rest = ''
     member.stdout!.setEncoding('utf8').on('data', (text: string) => {
       const lines = (rest + text).split('\n')
@@ -90,10 +101,13 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
     theirs = kafka.consumer({ groupId: GROUP })
     await theirs.connect()
     await theirs.subscribe({ topics: [TOPIC], fromBeginning: true })
-    await theirs.run({ autoCommitInterval: 100, eachMessage: ({ message }) => {
-      take(message.value!.toString(), 'kafkajs')
-      return Promise.resolve()
-    } })
+    await theirs.run({
+      autoCommitInterval: 100,
+      eachMessage: ({ message }) => {
+        take(message.value!.toString(), 'kafkajs')
+        return Promise.resolve()
+      }
+    })
     await until('three members share', async () => Object.values(await shares()).join() === '2,2,2')
     await produce(0, 600)
     await until('all is read', () => seen.size === 600)
@@ -107,12 +121,15 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
     })
     await produce(600, 1_200)
     await until('the rest is read', () => seen.size === 1_200)
-    await until('all is committed', async () => (
-      (await weir.admin.describeGroup(GROUP)).partitions.every(({ offset }) => offset === 200)))
+    await until('all is committed', async () =>
+      (await weir.admin.describeGroup(GROUP)).partitions.every(({ offset }) => offset === 200)
+    )
     const [committed] = await kafka.admin().fetchOffsets({ groupId: GROUP, topics: [TOPIC] })
     expect(committed!.partitions.map(({ offset }) => offset)).to.deep.equal(Array(PARTITIONS).fill('200'))
-    console.log(`    records: ${JSON.stringify(counts)}; others had the partitions of the killed member after `
-      + `${gapMs.toFixed(0)} ms`)
+    console.log(
+      `    records: ${JSON.stringify(counts)}; others had the partitions of the killed member after ` +
+        `${gapMs.toFixed(0)} ms`
+    )
     await Promise.all([ours.close(), theirs.disconnect()])
     await reading
   })

@@ -30,7 +30,13 @@ describe('interop: old clients', function () {
       try {
         await program.create(topic, 1, cluster.replicas)
         await program.transact({
-          transactionalId: topic, topic, records: RECORDS, group: `${topic}-input`, offset: 1, committed: true })
+          transactionalId: topic,
+          topic,
+          records: RECORDS,
+          group: `${topic}-input`,
+          offset: 1,
+          committed: true
+        })
         await program.join({ group: topic, topics: [topic] })
         expect((await program.poll(1, 30_000)).records.map(({ value }) => value)).to.deep.equal([btoa('one')])
         expect(await cluster.committed(`${topic}-input`, topic)).to.equal(1)
@@ -44,17 +50,41 @@ describe('interop: old clients', function () {
     const installed = await installPython(`${PYTHON}/requirements.txt`)
     if ('missing' in installed) return skip(this, installed.missing)
     const cluster = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', secure: true, logLevel: 'error', onNote: console.log })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      secure: true,
+      logLevel: 'error',
+      onNote: console.log
+    })
     try {
       const options = readClientFile(cluster.clientFile!)
       await using weir = await connect(options)
       await weir.admin.setUser('alice', PASSWORD)
-      await weir.admin.addAcls((['TOPIC', 'GROUP'] as const).map((resourceType) => (
-        { resourceType, resourceName: '*', principal: 'User:alice', operation: 'ALL' })))
+      await weir.admin.addAcls(
+        (['TOPIC', 'GROUP'] as const).map((resourceType) => ({
+          resourceType,
+          resourceName: '*',
+          principal: 'User:alice',
+          operation: 'ALL'
+        }))
+      )
       for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']) {
         await weir.admin.createTopic({ name: mechanism, partitions: 1, replicationFactor: 1 })
-        const ended = await run(join(installed.directory, 'bin', 'python'), ['-B', repoPath(PYTHON, 'login.py'),
-          cluster.kafkaBootstrap[0]!, options.tls!.ca!, mechanism, 'alice', PASSWORD, mechanism], { timeoutMs: 60_000 })
+        const ended = await run(
+          join(installed.directory, 'bin', 'python'),
+          [
+            '-B',
+            repoPath(PYTHON, 'login.py'),
+            cluster.kafkaBootstrap[0]!,
+            options.tls!.ca!,
+            mechanism,
+            'alice',
+            PASSWORD,
+            mechanism
+          ],
+          { timeoutMs: 60_000 }
+        )
         expect(ended.out.trim(), tailOf(ended)).to.equal(mechanism)
       }
     } finally {

@@ -17,7 +17,7 @@ import { within } from './within.ts'
 
 const WAIT_MS = 60_000
 /** gzip needs more than a second for 7 MB of random letters from an alphabet of four. */
-const SLOW_TO_COMPRESS = Buffer.from(randomBytes(7_000_000).map((byte) => 97 + byte % 4)).toString()
+const SLOW_TO_COMPRESS = Buffer.from(randomBytes(7_000_000).map((byte) => 97 + (byte % 4))).toString()
 
 const find = (name: string) => CLIENTS.find((client) => client.name === name)!.find()
 
@@ -29,7 +29,10 @@ describe('interop: the old transaction protocol', function () {
 
   // These send TxnOffsetCommit without a member id. None has the new group protocol, so another client is the member.
   for (const name of ['kafkajs', 'sarama', 'aiokafka']) {
-    for (const [protocol, memberName] of [['classic', name], ['consumer', 'confluent-kafka']] as const) {
+    for (const [protocol, memberName] of [
+      ['classic', name],
+      ['consumer', 'confluent-kafka']
+    ] as const) {
       it(`${name} consumes, transforms and produces in a ${protocol} group with members`, async function () {
         const [producing, consuming] = [await find(name), await find(memberName)]
         if ('missing' in producing) return skip(this, producing.missing)
@@ -51,12 +54,22 @@ describe('interop: the old transaction protocol', function () {
     const cluster = await LocalCluster.start({ controllers: 1, brokers: 2, port: 'free', logLevel: 'error' })
     local = cluster
     await using weir = await connect({ bootstrap: cluster.bootstrap })
-    await weir.admin.createTopic({ name: 't', partitions: 2, replicationFactor: 1, configs: {
-      'compression.type': 'gzip', 'max.message.bytes': '8000000' } })
+    await weir.admin.createTopic({
+      name: 't',
+      partitions: 2,
+      replicationFactor: 1,
+      configs: {
+        'compression.type': 'gzip',
+        'max.message.bytes': '8000000'
+      }
+    })
     const { partitions } = await weir.admin.waitForTopic('t', WAIT_MS)
     const kafka = new Kafka({ brokers: [...cluster.kafkaBootstrap], logLevel: logLevel.NOTHING })
     const producer = kafka.producer({
-      transactionalId: 'late', maxInFlightRequests: 1, createPartitioner: Partitioners.DefaultPartitioner })
+      transactionalId: 'late',
+      maxInFlightRequests: 1,
+      createPartitioner: Partitioners.DefaultPartitioner
+    })
     await producer.connect()
     try {
       // On one connection, EndTxn would wait for the Produce request before it.
@@ -65,14 +78,19 @@ describe('interop: the old transaction protocol', function () {
       client.close()
       const { partition } = partitions.find(({ leader }) => leader !== nodeId)!
       // kafkajs asks a random broker for the coordinator, so the abort does not always overtake the batch.
-      await within(WAIT_MS, async () => (
-        await abortDuringRecompression(producer, partition) ? undefined : 'the batch was written first'))
+      await within(WAIT_MS, async () =>
+        (await abortDuringRecompression(producer, partition)) ? undefined : 'the batch was written first'
+      )
       await weir.producer().send({ topic: 't', partition, value: 'after' })
       const open = await weir.admin.describeProducers({ topic: 't', partition })
       expect(open.filter(({ transactionOffset }) => transactionOffset !== undefined)).to.deep.equal([])
       const values: string[] = []
       for await (const { value } of weir.consumer({
-        topics: ['t'], from: 'start', until: 'end', isolation: 'read_committed' })) {
+        topics: ['t'],
+        from: 'start',
+        until: 'end',
+        isolation: 'read_committed'
+      })) {
         values.push(Buffer.from(value!).toString('utf8', 0, 10))
       }
       expect(values).to.deep.equal(['after'])
@@ -87,7 +105,10 @@ async function abortDuringRecompression(producer: Producer, partition: number): 
   const transaction = await producer.transaction()
   const send = (value: string) => transaction.send({ topic: 't', messages: [{ partition, value }] })
   await send('aborted')
-  const late = send(SLOW_TO_COMPRESS).then(() => false, () => false)
+  const late = send(SLOW_TO_COMPRESS).then(
+    () => false,
+    () => false
+  )
   await sleep(400)
   const aborting = transaction.abort()
   const hasOvertaken = await Promise.race([late, aborting.then(() => true)])
@@ -96,8 +117,18 @@ async function abortDuringRecompression(producer: Producer, partition: number): 
 }
 
 /** Reads a record as a member, and writes a copy of it in the transaction that commits its offset. */
-async function transform(cluster: ClusterUnderTest, { member, producer, protocol }: {
-  readonly producer: Program; readonly member: Program; readonly protocol: 'classic' | 'consumer' }): Promise<void> {
+async function transform(
+  cluster: ClusterUnderTest,
+  {
+    member,
+    producer,
+    protocol
+  }: {
+    readonly producer: Program
+    readonly member: Program
+    readonly protocol: 'classic' | 'consumer'
+  }
+): Promise<void> {
   const topic = `transform-${randomBytes(4).toString('hex')}`
   await cluster.createTopic(topic)
   await cluster.write(topic, 1, 1)
@@ -106,7 +137,13 @@ async function transform(cluster: ClusterUnderTest, { member, producer, protocol
   expect(records).to.have.length(1)
   const value = btoa(`copy of ${atob(records[0]!.value!)}`)
   await producer.transact({
-    transactionalId: topic, topic, records: [{ ...records[0]!, value }], group: topic, offset: 1, committed: true })
-  await within(WAIT_MS, async () => (await cluster.committed(topic, topic) === 1 ? undefined : 'no offset yet'))
+    transactionalId: topic,
+    topic,
+    records: [{ ...records[0]!, value }],
+    group: topic,
+    offset: 1,
+    committed: true
+  })
+  await within(WAIT_MS, async () => ((await cluster.committed(topic, topic)) === 1 ? undefined : 'no offset yet'))
   expect((await cluster.committedRecords(topic)).slice(1)).to.deep.equal([{ value }])
 }

@@ -13,7 +13,10 @@ const SESSION_MS = 6_000
 /** Places to read from, beside offsets, and times to ask offsets for, beside milliseconds. */
 export const Place = { START, END } as const
 
-export interface Header { readonly key: string; readonly value: string | null }
+export interface Header {
+  readonly key: string
+  readonly value: string | null
+}
 
 /** Keys and values are bytes in base64. */
 export interface Rec {
@@ -88,7 +91,10 @@ export interface Copy {
   readonly sessionMs: number
 }
 
-export interface Committed { readonly offset: number | null; readonly metadata?: string }
+export interface Committed {
+  readonly offset: number | null
+  readonly metadata?: string
+}
 
 /** What a client says went wrong, by Kafka's name for it. */
 export class ClientError extends Error {
@@ -110,21 +116,27 @@ export class Program {
   }
 
   /** Resolves when it has started: it answers a command that it does not know, with an error. */
-  async ready(): Promise<void> { await this.#process.ask(JSON.stringify({ op: 'unknown' }), ANSWER_MS) }
+  async ready(): Promise<void> {
+    await this.#process.ask(JSON.stringify({ op: 'unknown' }), ANSWER_MS)
+  }
 
   create(topic: string, partitions: number, replicas: number, configs: Readonly<Record<string, string>> = {}) {
     return this.#ask({ op: 'create', topic, partitions, replicas, configs })
   }
 
-  delete(topic: string) { return this.#ask({ op: 'delete', topic }) }
-  grow(topic: string, partitions: number) { return this.#ask({ op: 'grow', topic, partitions }) }
+  delete(topic: string) {
+    return this.#ask({ op: 'delete', topic })
+  }
+  grow(topic: string, partitions: number) {
+    return this.#ask({ op: 'grow', topic, partitions })
+  }
 
   alter(topic: string, configs: Readonly<Record<string, string>>) {
     return this.#ask({ op: 'alter', topic, configs })
   }
 
   async configs(topic: string) {
-    return (await this.#ask({ op: 'configs', topic }) as { configs: Readonly<Record<string, string>> }).configs
+    return ((await this.#ask({ op: 'configs', topic })) as { configs: Readonly<Record<string, string>> }).configs
   }
 
   /** How many brokers there are, and how many partitions each topic has. */
@@ -135,31 +147,43 @@ export class Program {
   /** The offset of the first record, or null if the client was told none. */
   async produce(wanted: Produce) {
     const defaults = { op: 'produce', partition: 0, acks: -1, codec: 'none', idempotent: false }
-    return (await this.#ask({ ...defaults, ...wanted }) as { offset: number | null }).offset
+    return ((await this.#ask({ ...defaults, ...wanted })) as { offset: number | null }).offset
   }
 
   /** Writes records and an offset in one transaction, and ends it. */
-  async transact(wanted: Transact): Promise<void> { await this.#ask({ op: 'transact', partition: 0, ...wanted }) }
+  async transact(wanted: Transact): Promise<void> {
+    await this.#ask({ op: 'transact', partition: 0, ...wanted })
+  }
 
   /** Up to `count` records; fewer when `waitMs` were not enough. */
   async read(wanted: Read) {
     const defaults = { op: 'read', partition: 0, reset: 'none', waitMs: 40_000 }
-    return (await this.#ask({ ...defaults, ...wanted }) as { records: readonly Rec[] }).records
+    return ((await this.#ask({ ...defaults, ...wanted })) as { records: readonly Rec[] }).records
   }
 
   /** The first offset at or after a time, or at a Place. */
   async offset(topic: string, at: number, partition = 0) {
-    return (await this.#ask({ op: 'offset', topic, partition, at }) as { offset: number | null }).offset
+    return ((await this.#ask({ op: 'offset', topic, partition, at })) as { offset: number | null }).offset
   }
 
   /** Makes it a member of a group. It may get its partitions later, while it polls. */
   async join(wanted: Join): Promise<void> {
-    await this.#ask({ op: 'join', reset: 'earliest', autoCommit: false, cooperative: false, protocol: 'classic',
-      instance: null, sessionMs: SESSION_MS, ...wanted })
+    await this.#ask({
+      op: 'join',
+      reset: 'earliest',
+      autoCommit: false,
+      cooperative: false,
+      protocol: 'classic',
+      instance: null,
+      sessionMs: SESSION_MS,
+      ...wanted
+    })
   }
 
   /** Up to `count` records; fewer when `waitMs` were not enough. */
-  poll(count: number, waitMs: number) { return this.#ask({ op: 'poll', count, waitMs }) as Promise<Polled> }
+  poll(count: number, waitMs: number) {
+    return this.#ask({ op: 'poll', count, waitMs }) as Promise<Polled>
+  }
 
   commit(group: string, topic: string, partition: number, offset: number, metadata: string) {
     return this.#ask({ op: 'commit', group, topic, partition, offset, metadata })
@@ -170,15 +194,23 @@ export class Program {
   }
 
   /** Copies records as a member of a group, and rejects with the first error that the client does not recover from. */
-  copy(settings: Copy) { return this.#ask({ op: 'copy', ...settings }, COPY_MS) }
+  copy(settings: Copy) {
+    return this.#ask({ op: 'copy', ...settings }, COPY_MS)
+  }
 
-  leave() { return this.#ask({ op: 'leave' }) }
+  leave() {
+    return this.#ask({ op: 'leave' })
+  }
 
   /** Ends it at once, with all that it started. */
-  kill(): void { this.#process.kill() }
+  kill(): void {
+    this.#process.kill()
+  }
 
   /** Ends the program by closing its input. */
-  close(): Promise<void> { return this.#process.close() }
+  close(): Promise<void> {
+    return this.#process.close()
+  }
 
   async #ask(command: object, timeoutMs = ANSWER_MS): Promise<unknown> {
     const answer = JSON.parse(await this.#process.ask(JSON.stringify(command), timeoutMs)) as Answer

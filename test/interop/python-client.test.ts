@@ -28,8 +28,7 @@ describe('interop: a Python client made from proto/', function () {
   it('creates a topic, writes 10,000 records, reads them back, and follows the hint of a wrong leader', async () => {
     await using cluster = await startCluster()
     const addresses = cluster.brokers.map(({ address }) => address)
-    const ended = await run(python, [repoPath(CLIENT), cluster.bootstrap.join(','), stubs],
-      { timeoutMs: CLIENT_MS })
+    const ended = await run(python, [repoPath(CLIENT), cluster.bootstrap.join(','), stubs], { timeoutMs: CLIENT_MS })
     expect(ended.code, tailOf(ended)).to.equal(0)
     const report: unknown = JSON.parse(ended.out)
     expect(report).to.include({ produced: 10_001, fetchedEqual: 10_001, wrongLeader: 'NOT_LEADER_OR_FOLLOWER' })

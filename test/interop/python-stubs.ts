@@ -15,10 +15,26 @@ export async function installPythonStubs(): Promise<PythonStubs> {
   const environment = await installPython('test/interop/clients/python/requirements.txt')
   if ('missing' in environment) return environment
   const python = join(environment.directory, 'bin', 'python')
-  const protos = readdirSync(repoPath('proto')).filter((name) => name.endsWith('.proto')).sort()
+  const protos = readdirSync(repoPath('proto'))
+    .filter((name) => name.endsWith('.proto'))
+    .sort()
   const inputs = protos.map((name) => `proto/${name}`)
-  const stubs = await installOnce({ kind: 'python-stubs', inputs, fill: (directory) =>
-    run(python, ['-m', 'grpc_tools.protoc', `--proto_path=${repoPath('proto')}`, `--python_out=${directory}`,
-      `--grpc_python_out=${directory}`, ...protos], { timeoutMs: COMPILE_MS }) })
+  const stubs = await installOnce({
+    kind: 'python-stubs',
+    inputs,
+    fill: (directory) =>
+      run(
+        python,
+        [
+          '-m',
+          'grpc_tools.protoc',
+          `--proto_path=${repoPath('proto')}`,
+          `--python_out=${directory}`,
+          `--grpc_python_out=${directory}`,
+          ...protos
+        ],
+        { timeoutMs: COMPILE_MS }
+      )
+  })
   return 'missing' in stubs ? stubs : { python, stubs: stubs.directory }
 }

@@ -38,8 +38,11 @@ describe('interop: quick starts with `weir up`', function () {
 
   /** The group, as `weir group list` shows it to a person. */
   async function listed(group: string): Promise<string | undefined> {
-    const { out } = await run(process.execPath,
-      [MAIN, 'group', 'list', '--bootstrap', `127.0.0.1:${BASE_PORT + 101}`], { timeoutMs: RUN_MS })
+    const { out } = await run(
+      process.execPath,
+      [MAIN, 'group', 'list', '--bootstrap', `127.0.0.1:${BASE_PORT + 101}`],
+      { timeoutMs: RUN_MS }
+    )
     return out.split('\n').find((line) => line.startsWith(`${group} `))
   }
 
@@ -57,22 +60,35 @@ describe('interop: quick starts with `weir up`', function () {
     const example = /^```javascript\n(.*?)^```/ms.exec(readme)![1]!
     const file = join(newDir(), 'example.cjs')
     writeFileSync(file, example.replace(/brokers: \[.*\]/, `brokers: ${JSON.stringify(BROKERS)}`))
-    await receives('Hello KafkaJS user!', 'test-group',
-      new Application(process.execPath, [file], { NODE_PATH: repoPath('node_modules') }))
+    await receives(
+      'Hello KafkaJS user!',
+      'test-group',
+      new Application(process.execPath, [file], { NODE_PATH: repoPath('node_modules') })
+    )
   })
 
   it('Spring Boot: the first application of the manual', async function () {
     const [pom, source] = [`${SPRING}/pom.xml`, `${SPRING}/Application.java`]
     const jars = await findJars(pom)
     if ('missing' in jars) return skip(this, jars.missing)
-    const compiled = await installOnce({ kind: 'java', inputs: [pom, source], fill: (directory) =>
-      run('javac', ['-parameters', '-cp', jars.classpath, '-d', directory, repoPath(source)],
-        { timeoutMs: COMPILE_MS }) })
+    const compiled = await installOnce({
+      kind: 'java',
+      inputs: [pom, source],
+      fill: (directory) =>
+        run('javac', ['-parameters', '-cp', jars.classpath, '-d', directory, repoPath(source)], {
+          timeoutMs: COMPILE_MS
+        })
+    })
     if ('missing' in compiled) return skip(this, compiled.missing)
-    await receives('received: test', 'myId', Application.java([jars.classpath, compiled.directory].join(delimiter),
-      'quickstart.Application', [`--spring.kafka.bootstrap-servers=${BROKERS.join(',')}`,
+    await receives(
+      'received: test',
+      'myId',
+      Application.java([jars.classpath, compiled.directory].join(delimiter), 'quickstart.Application', [
+        `--spring.kafka.bootstrap-servers=${BROKERS.join(',')}`,
         // As in the manual, since the record may be written before the listener has its partitions.
-        '--spring.kafka.consumer.auto-offset-reset=earliest']))
+        '--spring.kafka.consumer.auto-offset-reset=earliest'
+      ])
+    )
   })
 
   it('kcat -G', async function () {

@@ -15,7 +15,10 @@ const CONTROLLER_DISTANCE = 10
 export const findRealKafka = (): Promise<Found> => findJars('test/bench/peers/kafka/pom.xml')
 
 export async function startRealKafka(
-  classpath: string, dir: string, settings: Readonly<Record<string, string>> = {}): Promise<KafkaCluster> {
+  classpath: string,
+  dir: string,
+  settings: Readonly<Record<string, string>> = {}
+): Promise<KafkaCluster> {
   const kafka = new KafkaCluster(classpath, dir, await freePort(), { nodes: 1, settings, isMeasured: false })
   await kafka.start().catch(async (error: unknown) => {
     await kafka.close()
@@ -29,15 +32,21 @@ async function freePort(): Promise<number> {
   const count = LAST_PORT - FIRST_PORT + 1
   const start = randomInt(count)
   for (let tried = 0; tried < count; tried++) {
-    const port = FIRST_PORT + (start + tried) % count
-    if (await isFree(port) && await isFree(port + CONTROLLER_DISTANCE)) return port
+    const port = FIRST_PORT + ((start + tried) % count)
+    if ((await isFree(port)) && (await isFree(port + CONTROLLER_DISTANCE))) return port
   }
   throw new Error(`no free port for Kafka from ${FIRST_PORT} to ${LAST_PORT}`)
 }
 
 async function isFree(port: number): Promise<boolean> {
   const server = createServer().listen(port, '127.0.0.1')
-  if (!await once(server, 'listening').then(() => true, () => false)) return false
+  if (
+    !(await once(server, 'listening').then(
+      () => true,
+      () => false
+    ))
+  )
+    return false
   await once(server.close(), 'close')
   return true
 }

@@ -23,10 +23,20 @@ const POLL_MS = 1_000
 const GROUP_MS = 60_000
 const USER = 'alice'
 /** What a client shows, and the name of its files. */
-const WAYS = [['a certificate', 'admin'], ['a password', USER]] as const
+const WAYS = [
+  ['a certificate', 'admin'],
+  ['a password', USER]
+] as const
 const transactionsWith = (way: string) => `transactions with ${way}`
-const RECORDS = Array.from({ length: 20 }, (_, number): Rec => ({
-  key: null, value: Buffer.from(String(number)).toString('base64'), headers: [], time: 1_700_000_000_000 + number }))
+const RECORDS = Array.from(
+  { length: 20 },
+  (_, number): Rec => ({
+    key: null,
+    value: Buffer.from(String(number)).toString('base64'),
+    headers: [],
+    time: 1_700_000_000_000 + number
+  })
+)
 
 describe('interop: a secure cluster', function () {
   this.timeout(INSTALL_MS)
@@ -36,9 +46,19 @@ describe('interop: a secure cluster', function () {
   let files: string
 
   before(async () => {
-    await Promise.all(clients.map(async (client) => { found.set(client, await client.find()) }))
+    await Promise.all(
+      clients.map(async (client) => {
+        found.set(client, await client.find())
+      })
+    )
     cluster = await LocalCluster.start({
-      controllers: 1, brokers: 3, port: 'free', secure: true, logLevel: 'warn', onNote: console.log })
+      controllers: 1,
+      brokers: 3,
+      port: 'free',
+      secure: true,
+      logLevel: 'warn',
+      onNote: console.log
+    })
     files = dirname(cluster.clientFile!)
     weir = await connect(readClientFile(cluster.clientFile!))
     await command('user', 'set', USER, '--files', files)
@@ -52,8 +72,11 @@ describe('interop: a secure cluster', function () {
   })
 
   async function command(...args: readonly string[]): Promise<void> {
-    const ended = await run(process.execPath, [
-      builtPath('src/cli/main.ts'), ...args, '--client', cluster.clientFile!], { timeoutMs: COMMAND_MS })
+    const ended = await run(
+      process.execPath,
+      [builtPath('src/cli/main.ts'), ...args, '--client', cluster.clientFile!],
+      { timeoutMs: COMMAND_MS }
+    )
     expect(ended.code, tailOf(ended)).to.equal(0)
   }
 
@@ -65,7 +88,11 @@ describe('interop: a secure cluster', function () {
     })
     const values: string[] = []
     for await (const { value } of weir.consumer({
-      topics: [name], from: 'start', until: 'end', isolation: 'read_committed' })) {
+      topics: [name],
+      from: 'start',
+      until: 'end',
+      isolation: 'read_committed'
+    })) {
       values.push(Buffer.from(value!).toString('base64'))
     }
     return values
@@ -78,8 +105,25 @@ describe('interop: a secure cluster', function () {
       const [name, input] = [`${user}-kcat-transaction`, join(files, 'input.txt')]
       writeFileSync(input, 'one\ntwo\n')
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
-      const ended = await run('kcat', ['-F', join(files, `${user}.conf`), '-b', cluster.kafkaBootstrap.join(','),
-        '-P', '-t', name, '-m', '30', '-X', `transactional.id=${name}`, '-l', input], { timeoutMs: COMMAND_MS })
+      const ended = await run(
+        'kcat',
+        [
+          '-F',
+          join(files, `${user}.conf`),
+          '-b',
+          cluster.kafkaBootstrap.join(','),
+          '-P',
+          '-t',
+          name,
+          '-m',
+          '30',
+          '-X',
+          `transactional.id=${name}`,
+          '-l',
+          input
+        ],
+        { timeoutMs: COMMAND_MS }
+      )
       expect(ended.code, tailOf(ended)).to.equal(0)
       expect((await committedIn(name)).map(atob)).to.deep.equal(['one', 'two'])
     })
@@ -91,29 +135,47 @@ describe('interop: a secure cluster', function () {
     const programs: Program[] = []
 
     before(() => {
-      sideBySide.start(clients.flatMap((client) => {
-        const what = found.get(client)!
-        return 'missing' in what ? [] : [WAYS.flatMap(([way, user]) => {
-          const name = `${user}-${client.name}`
-          let started: Program | undefined
-          const program = () => (started ??= start(client, what, user))
-          const plain = { name: `${client.name}: ${way}`, run: () => use(client, program(), name) }
-          return client.lacks.includes('transactions') ? [plain] : [plain,
-            { name: `${client.name}: ${transactionsWith(way)}`, run: () => transact(program(), `${name}-bills`) }]
-        })]
-      }))
+      sideBySide.start(
+        clients.flatMap((client) => {
+          const what = found.get(client)!
+          return 'missing' in what
+            ? []
+            : [
+                WAYS.flatMap(([way, user]) => {
+                  const name = `${user}-${client.name}`
+                  let started: Program | undefined
+                  const program = () => (started ??= start(client, what, user))
+                  const plain = { name: `${client.name}: ${way}`, run: () => use(client, program(), name) }
+                  return client.lacks.includes('transactions')
+                    ? [plain]
+                    : [
+                        plain,
+                        {
+                          name: `${client.name}: ${transactionsWith(way)}`,
+                          run: () => transact(program(), `${name}-bills`)
+                        }
+                      ]
+                })
+              ]
+        })
+      )
     })
     after(async () => {
       await Promise.all(programs.map((program) => program.close()))
-      results.print('client', WAYS.flatMap(([way]) => [way, transactionsWith(way)]))
+      results.print(
+        'client',
+        WAYS.flatMap(([way]) => [way, transactionsWith(way)])
+      )
     })
 
     function start(client: Client, { start: startProgram }: Extract<Found, { start: unknown }>, name: string): Program {
       const path = (extension: string) => join(files, `${name}.${extension}`)
       const addresses = client.protocol === 'kafka' ? cluster.kafkaBootstrap : cluster.bootstrap
       const program = startProgram(addresses.join(','), {
-        ...parseEnv(readFileSync(path('env'), 'utf8')) as Readonly<Record<string, string>>,
-        KAFKA_PROPERTIES: path('properties'), KAFKA_CONF: path('conf') })
+        ...(parseEnv(readFileSync(path('env'), 'utf8')) as Readonly<Record<string, string>>),
+        KAFKA_PROPERTIES: path('properties'),
+        KAFKA_CONF: path('conf')
+      })
       programs.push(program)
       return program
     }
@@ -139,9 +201,19 @@ describe('interop: a secure cluster', function () {
     /** Commits a transaction, aborts one, and commits another. Each has records and an offset of a group. */
     async function transact(program: Program, name: string): Promise<void> {
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
-      for (const [from, offset, committed] of [[0, 5, true], [5, 10, false], [10, RECORDS.length, true]] as const) {
+      for (const [from, offset, committed] of [
+        [0, 5, true],
+        [5, 10, false],
+        [10, RECORDS.length, true]
+      ] as const) {
         await program.transact({
-          transactionalId: name, topic: name, group: name, records: RECORDS.slice(from, offset), offset, committed })
+          transactionalId: name,
+          topic: name,
+          group: name,
+          records: RECORDS.slice(from, offset),
+          offset,
+          committed
+        })
       }
       expect(await committedIn(name)).to.deep.equal(RECORDS.toSpliced(5, 5).map(({ value }) => value))
       const { partitions } = await weir.admin.describeGroup(name)
@@ -154,7 +226,9 @@ describe('interop: a secure cluster', function () {
           const what = found.get(client)!
           if ('missing' in what) skip(this, what.missing)
         })
-        afterEach(function () { results.note(client.name, this.currentTest!.title, this.currentTest) })
+        afterEach(function () {
+          results.note(client.name, this.currentTest!.title, this.currentTest)
+        })
         for (const [way] of WAYS) {
           for (const title of client.lacks.includes('transactions') ? [way] : [way, transactionsWith(way)]) {
             it(title, () => sideBySide.outcomeOf(`${client.name}: ${title}`))
@@ -164,7 +238,7 @@ describe('interop: a secure cluster', function () {
     }
   })
 
-  describe('works with Kafka\'s tools', () => {
+  describe("works with Kafka's tools", () => {
     if (!isSelected('tools')) return
     let tools: KafkaTools | undefined
 
@@ -176,33 +250,61 @@ describe('interop: a secure cluster', function () {
     after(() => tools?.close())
 
     async function tool(name: string, ...args: readonly string[]): Promise<string> {
-      const ended = await tools!.run(name, ['--bootstrap-server', cluster.kafkaBootstrap.join(','),
-        '--command-config', join(files, 'admin.properties'), ...args])
+      const ended = await tools!.run(name, [
+        '--bootstrap-server',
+        cluster.kafkaBootstrap.join(','),
+        '--command-config',
+        join(files, 'admin.properties'),
+        ...args
+      ])
       expect(ended.code, `${name}: ${tailOf(ended)}`).to.equal(0)
       return ended.out
     }
 
     it('AclCommand', async () => {
-      const rule = ['--allow-principal', 'User:carol', '--operation', 'Read', '--topic', 'orders',
-        '--resource-pattern-type', 'prefixed']
+      const rule = [
+        '--allow-principal',
+        'User:carol',
+        '--operation',
+        'Read',
+        '--topic',
+        'orders',
+        '--resource-pattern-type',
+        'prefixed'
+      ]
       const listed = () => tool('AclCommand', '--list', '--principal', 'User:carol')
       await tool('AclCommand', '--add', ...rule)
       expect(await listed()).to.include('principal=User:carol, host=*, operation=READ, permissionType=ALLOW')
-      expect(await weir.admin.explainAccess({
-        principal: 'User:carol', operation: 'READ', resourceType: 'TOPIC', resourceName: 'orders-1', host: '' }))
-        .to.include({ allowed: true })
+      expect(
+        await weir.admin.explainAccess({
+          principal: 'User:carol',
+          operation: 'READ',
+          resourceType: 'TOPIC',
+          resourceName: 'orders-1',
+          host: ''
+        })
+      ).to.include({ allowed: true })
       await tool('AclCommand', '--remove', '--force', ...rule)
       expect(await listed()).not.to.include('operation=')
     })
 
     it('ConfigCommand for users who log in with SCRAM', async () => {
       const carol = ['--entity-type', 'users', '--entity-name', 'carol']
-      await tool('ConfigCommand', '--alter', ...carol,
-        '--add-config', 'SCRAM-SHA-256=[iterations=8192,password=secret]')
+      await tool(
+        'ConfigCommand',
+        '--alter',
+        ...carol,
+        '--add-config',
+        'SCRAM-SHA-256=[iterations=8192,password=secret]'
+      )
       expect(await tool('ConfigCommand', '--describe', ...carol)).to.include('SCRAM-SHA-256=iterations=8192')
       const { tls } = readClientFile(cluster.clientFile!)
       const asCarol = await connect({
-        bootstrap: cluster.bootstrap, tls: { ca: tls!.ca! }, user: 'carol', password: 'secret' })
+        bootstrap: cluster.bootstrap,
+        tls: { ca: tls!.ca! },
+        user: 'carol',
+        password: 'secret'
+      })
       await asCarol.close()
       await tool('ConfigCommand', '--alter', ...carol, '--delete-config', 'SCRAM-SHA-256')
       expect((await weir.admin.listUsers()).map(({ name }) => name)).to.deep.equal([USER])
@@ -210,12 +312,16 @@ describe('interop: a secure cluster', function () {
 
     it('ConfigCommand for quotas of users and client ids', async () => {
       for (const [entity, names] of [
-        [{ user: USER }, ['users', USER]], [{ clientId: 'app' }, ['clients', 'app']],
-        [{ user: null }, ['users']]] as const) {
+        [{ user: USER }, ['users', USER]],
+        [{ clientId: 'app' }, ['clients', 'app']],
+        [{ user: null }, ['users']]
+      ] as const) {
         const [type, name] = names
-        const named = ['--entity-type', type, ...name === undefined ? ['--entity-default'] : ['--entity-name', name]]
-        const quota = async () => (await weir.admin.listQuotas()).filter((one) => (
-          JSON.stringify(one.entity) === JSON.stringify(entity))).map(({ limits }) => limits)
+        const named = ['--entity-type', type, ...(name === undefined ? ['--entity-default'] : ['--entity-name', name])]
+        const quota = async () =>
+          (await weir.admin.listQuotas())
+            .filter((one) => JSON.stringify(one.entity) === JSON.stringify(entity))
+            .map(({ limits }) => limits)
         await tool('ConfigCommand', '--alter', ...named, '--add-config', 'producer_byte_rate=1048576')
         expect(await tool('ConfigCommand', '--describe', ...named)).to.include('producer_byte_rate=1048576')
         expect(await quota()).to.deep.equal([{ producer_byte_rate: 1048576 }])

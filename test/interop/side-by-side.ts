@@ -20,14 +20,23 @@ export class SideBySide {
   }
 
   /** Settles as the task does. */
-  outcomeOf(name: string): Promise<void> { return this.#outcome(name).promise }
+  outcomeOf(name: string): Promise<void> {
+    return this.#outcome(name).promise
+  }
 
   async #work(waiting: (readonly Task[])[]): Promise<void> {
     for (let tasks = waiting.shift(); tasks !== undefined; tasks = waiting.shift()) {
       for (const { name, run } of tasks) {
         const outcome = this.#outcome(name)
         outcome.promise.catch(noop)
-        await run().then(() => { outcome.resolve() }, (error: unknown) => { outcome.reject(error) })
+        await run().then(
+          () => {
+            outcome.resolve()
+          },
+          (error: unknown) => {
+            outcome.reject(error)
+          }
+        )
       }
     }
   }

@@ -26,20 +26,56 @@ const recent = (records: readonly Rec[]) => records.map((record) => ({ ...record
 
 /** The topics in Kafka. Only `archive` keeps records as old as those of `plain` and `ODD`. */
 const TOPICS = {
-  archive: { records: () => [...ODD, ...plain(100)], settings: {
-    'retention.ms': '-1', 'retention.bytes': '-1', 'segment.jitter.ms': '60000', 'flush.ms': '1000',
-    'flush.messages': '1', 'preallocate': 'true', 'segment.bytes': '16777216' } },
-  documents: { records: () => [recordOf(randomBytes(9_000_000))], settings: {
-    'max.message.bytes': '10485760', 'retention.ms': '2592000000', 'index.interval.bytes': '8192' } },
-  changelog: { records: () => recent(ODD.filter(({ key }) => key !== null)), settings: {
-    'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0.0001', 'delete.retention.ms': '3600000',
-    'min.compaction.lag.ms': '600000', 'max.compaction.lag.ms': '86400000', 'segment.ms': '600000' } },
-  sessions: { records: () => recent(plain(20)), settings: {
-    'cleanup.policy': 'compact,delete', 'retention.ms': '86400000', 'compression.type': 'lz4',
-    'segment.index.bytes': '1048576', 'file.delete.delay.ms': '1000' } },
-  logs: { records: () => recent(plain(500)), settings: {
-    'compression.type': 'zstd', 'compression.zstd.level': '6', 'retention.bytes': '1073741824',
-    'message.timestamp.after.max.ms': '600000' } }
+  archive: {
+    records: () => [...ODD, ...plain(100)],
+    settings: {
+      'retention.ms': '-1',
+      'retention.bytes': '-1',
+      'segment.jitter.ms': '60000',
+      'flush.ms': '1000',
+      'flush.messages': '1',
+      preallocate: 'true',
+      'segment.bytes': '16777216'
+    }
+  },
+  documents: {
+    records: () => [recordOf(randomBytes(9_000_000))],
+    settings: {
+      'max.message.bytes': '10485760',
+      'retention.ms': '2592000000',
+      'index.interval.bytes': '8192'
+    }
+  },
+  changelog: {
+    records: () => recent(ODD.filter(({ key }) => key !== null)),
+    settings: {
+      'cleanup.policy': 'compact',
+      'min.cleanable.dirty.ratio': '0.0001',
+      'delete.retention.ms': '3600000',
+      'min.compaction.lag.ms': '600000',
+      'max.compaction.lag.ms': '86400000',
+      'segment.ms': '600000'
+    }
+  },
+  sessions: {
+    records: () => recent(plain(20)),
+    settings: {
+      'cleanup.policy': 'compact,delete',
+      'retention.ms': '86400000',
+      'compression.type': 'lz4',
+      'segment.index.bytes': '1048576',
+      'file.delete.delay.ms': '1000'
+    }
+  },
+  logs: {
+    records: () => recent(plain(500)),
+    settings: {
+      'compression.type': 'zstd',
+      'compression.zstd.level': '6',
+      'retention.bytes': '1073741824',
+      'message.timestamp.after.max.ms': '600000'
+    }
+  }
 } as const
 
 async function startClient(context: Mocha.Context, name: string, bootstrap: string): Promise<Program> {
@@ -60,7 +96,10 @@ describe('interop: topic settings', function () {
       await cluster.createTopic(topic)
       await kafkajs.produce({ topic, codec: 'gzip', records: [record] })
       const records = await kafkajs.read({ topic, from: Place.START, count: 1 })
-      expect(records.map(({ value }) => value === record.value), 'the record that was sent').to.deep.equal([true])
+      expect(
+        records.map(({ value }) => value === record.value),
+        'the record that was sent'
+      ).to.deep.equal([true])
     } finally {
       await kafkajs.close()
     }
@@ -69,20 +108,31 @@ describe('interop: topic settings', function () {
 
 function mirrorProperties(source: string, target: string): string {
   return [
-    'clusters=a,b', `a.bootstrap.servers=${source}`, `b.bootstrap.servers=${target}`, 'a->b.enabled=true',
-    'b.producer.max.request.size=10485760', 'plugin.discovery=service_load', 'emit.heartbeats.enabled=false',
-    'sync.group.offsets.enabled=true', 'offset.lag.max=0', 'replication.factor=1',
+    'clusters=a,b',
+    `a.bootstrap.servers=${source}`,
+    `b.bootstrap.servers=${target}`,
+    'a->b.enabled=true',
+    'b.producer.max.request.size=10485760',
+    'plugin.discovery=service_load',
+    'emit.heartbeats.enabled=false',
+    'sync.group.offsets.enabled=true',
+    'offset.lag.max=0',
+    'replication.factor=1',
     ...['refresh.topics', 'refresh.groups', 'sync.topic.configs', 'sync.group.offsets', 'emit.checkpoints'].map(
-      (task) => `${task}.interval.seconds=2`),
+      (task) => `${task}.interval.seconds=2`
+    ),
     ...['offset-syncs', 'heartbeats', 'checkpoints'].map((kind) => `${kind}.topic.replication.factor=1`),
-    ...['config', 'offset', 'status'].map((kind) => `${kind}.storage.replication.factor=1`)].join('\n')
+    ...['config', 'offset', 'status'].map((kind) => `${kind}.storage.replication.factor=1`)
+  ].join('\n')
 }
 
 describe('interop: MirrorMaker 2 from a real Kafka', function () {
   if (!isSelected('topic-settings')) return
   this.timeout(3 * MIRROR_MS)
   const closers: (() => Promise<unknown>)[] = []
-  after(async () => { for (const close of closers.toReversed()) await close() })
+  after(async () => {
+    for (const close of closers.toReversed()) await close()
+  })
   const newDir = scratch('mirror-maker')
   const written = new Map<string, readonly Rec[]>()
   let source: Program
@@ -99,7 +149,10 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
     closers.push(() => weir.close())
     source = await startClient(this, 'java', kafka.bootstrap)
     target = await startClient(this, 'java', weir.kafkaBootstrap.join())
-    closers.push(() => source.close(), () => target.close())
+    closers.push(
+      () => source.close(),
+      () => target.close()
+    )
     for (const [topic, { settings, records }] of Object.entries(TOPICS)) {
       written.set(topic, records())
       await source.create(topic, 1, 1, settings)
@@ -118,13 +171,14 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
   function becomes(expected: unknown, read: () => Promise<unknown>): Promise<void> {
     return within(MIRROR_MS, async () => {
       const found = await read()
-      return isDeepStrictEqual(found, expected) ? undefined
+      return isDeepStrictEqual(found, expected)
+        ? undefined
         : `${JSON.stringify(found)}, not ${JSON.stringify(expected)}; MirrorMaker is ${mirror.state}`
     })
   }
 
-  const hasPartitions = (topic: string, count: number) => (
-    becomes(count, async () => (await target.metadata()).topics[topic]))
+  const hasPartitions = (topic: string, count: number) =>
+    becomes(count, async () => (await target.metadata()).topics[topic])
 
   for (const [topic, { settings }] of Object.entries(TOPICS)) {
     it(`copies the settings and records of "${topic}"`, async () => {
@@ -136,8 +190,8 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
     })
   }
 
-  it('translates the committed offset of a group', () => (
-    becomes(written.get('logs')!.length, async () => (await target.committed('readers', 'a.logs', 0)).offset)))
+  it('translates the committed offset of a group', () =>
+    becomes(written.get('logs')!.length, async () => (await target.committed('readers', 'a.logs', 0)).offset))
 
   it('follows a changed setting and an added partition', async () => {
     await source.alter('logs', { 'retention.ms': '-1' })

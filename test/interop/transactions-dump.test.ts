@@ -21,20 +21,24 @@ const ID = 'billing'
 async function write(weir: Weir): Promise<number> {
   const producer = weir.producer({ transactionalId: ID })
   await producer.transaction((transaction) => transaction.send({ topic: TOPIC, value: 'kept' }))
-  await producer.transaction(async (transaction) => {
-    for (const value of ['lost', 'gone']) await transaction.send({ topic: TOPIC, value })
-    throw new Error('given up')
-  }).catch(noop)
+  await producer
+    .transaction(async (transaction) => {
+      for (const value of ['lost', 'gone']) await transaction.send({ topic: TOPIC, value })
+      throw new Error('given up')
+    })
+    .catch(noop)
   await new Promise((resolve, reject) => {
-    producer.transaction(async (transaction) => {
-      resolve(await transaction.send({ topic: TOPIC, value: 'open' }))
-      await new Promise(noop)
-    }).catch(reject)
+    producer
+      .transaction(async (transaction) => {
+        resolve(await transaction.send({ topic: TOPIC, value: 'open' }))
+        await new Promise(noop)
+      })
+      .catch(reject)
   })
   return (await weir.admin.listTransactions())[0]!.producerId
 }
 
-describe('interop: Kafka\'s DumpLogSegments on transactions', function () {
+describe("interop: Kafka's DumpLogSegments on transactions", function () {
   if (!isSelected('dump')) return
   this.timeout(200_000)
   const newDir = scratch('transactions-dump')
@@ -50,8 +54,12 @@ describe('interop: Kafka\'s DumpLogSegments on transactions', function () {
     tools = new KafkaTools(found.classpath)
     directory = newDir()
     await using cluster = await startCluster({
-      directory, controllers: 1, brokers: 1, topics: [{ name: TOPIC, partitions: 1 }],
-      brokerConfig: { 'transaction.state.log.num.partitions': '1' } })
+      directory,
+      controllers: 1,
+      brokers: 1,
+      topics: [{ name: TOPIC, partitions: 1 }],
+      brokerConfig: { 'transaction.state.log.num.partitions': '1' }
+    })
     const weir = await cluster.connect()
     producerId = await write(weir)
     const { partitions } = await weir.admin.describeTopic('__transaction_state')
@@ -63,7 +71,12 @@ describe('interop: Kafka\'s DumpLogSegments on transactions', function () {
   /** Dumps the newest file with this ending in partition 0. */
   async function dump(topic: string, ending: string, ...flags: string[]): Promise<DumpedFile> {
     const dir = join(directory, 'broker-1', `${topic}-0`)
-    const file = join(dir, readdirSync(dir).sort().findLast((name) => name.endsWith(ending))!)
+    const file = join(
+      dir,
+      readdirSync(dir)
+        .sort()
+        .findLast((name) => name.endsWith(ending))!
+    )
     const ended = await dumpLogSegments(tools!, [file], ...flags)
     expect(stderrTail(ended)).to.deep.equal([])
     return parseDump(ended.out).get(file)!
@@ -73,34 +86,50 @@ describe('interop: Kafka\'s DumpLogSegments on transactions', function () {
 
   it('reads the markers', async () => {
     expect(textsOf(await dump(TOPIC, '.log', '--print-data-log'))).to.deep.equal([
-      'payload: kept', `endTxnMarker: COMMIT ${coordinator}`, 'payload: lost', 'payload: gone',
-      `endTxnMarker: ABORT ${coordinator}`, 'payload: open'])
+      'payload: kept',
+      `endTxnMarker: COMMIT ${coordinator}`,
+      'payload: lost',
+      'payload: gone',
+      `endTxnMarker: ABORT ${coordinator}`,
+      'payload: open'
+    ])
   })
 
   it('finds the aborted one in .txnindex', async () => {
     expect((await dump(TOPIC, '.txnindex')).lines).to.deep.equal([
-      `version: 0 producerId: ${producerId} firstOffset: 2 lastOffset: 4 lastStableOffset: 5`])
+      `version: 0 producerId: ${producerId} firstOffset: 2 lastOffset: 4 lastStableOffset: 5`
+    ])
   })
 
   it('finds the open one in .snapshot', async () => {
     const { lines } = await dump(TOPIC, '.snapshot')
     expect(lines).to.have.length(1)
     expect(lines[0]).to.include(
-      `producerId: ${producerId} producerEpoch: 2 ${coordinator} currentTxnFirstOffset: OptionalLong[5] `)
+      `producerId: ${producerId} producerEpoch: 2 ${coordinator} currentTxnFirstOffset: OptionalLong[5] `
+    )
   })
 
   it('decodes every state in the log of the coordinator', async () => {
     const states = textsOf(await dump('__transaction_state', '.log', '--transaction-log-decoder')).map((text) => {
-      const [key, value] = /^key: (.*) payload: (.*)$/.exec(text)!.slice(1)
+      const [key, value] = /^key: (.*) payload: (.*)$/
+        .exec(text)!
+        .slice(1)
         .map((json) => (JSON.parse(json) as { readonly data: Readonly<Record<string, unknown>> }).data)
       expect({ ...key, ...value }).to.include({ transactionalId: ID, producerId, transactionTimeoutMs: 60_000 })
       return [value!['transactionStatus'], value!['producerEpoch'], value!['transactionPartitions']]
     })
     const partitions = [{ topic: TOPIC, partitionIds: [0] }]
     expect(states).to.deep.equal([
-      ['Empty', 0, null], ['Ongoing', 0, partitions], ['PrepareCommit', 1, partitions], ['CompleteCommit', 1, []],
-      ['Ongoing', 1, partitions], ['PrepareAbort', 2, partitions], ['CompleteAbort', 2, []],
+      ['Empty', 0, null],
+      ['Ongoing', 0, partitions],
+      ['PrepareCommit', 1, partitions],
+      ['CompleteCommit', 1, []],
+      ['Ongoing', 1, partitions],
+      ['PrepareAbort', 2, partitions],
+      ['CompleteAbort', 2, []],
       // The SDK initializes its producer again after an abort.
-      ['Empty', 2, null], ['Ongoing', 2, partitions]])
+      ['Empty', 2, null],
+      ['Ongoing', 2, partitions]
+    ])
   })
 })

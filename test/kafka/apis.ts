@@ -10,5 +10,11 @@ import * as topics from '../../src/kafka/messages/topic-messages.ts'
 import * as transactions from '../../src/kafka/messages/transaction-messages.ts'
 
 export const APIS: readonly Api[] = Object.values({
-  ...data, ...cluster, ...topics, ...configs, ...groups, ...access, ...transactions
+  ...data,
+  ...cluster,
+  ...topics,
+  ...configs,
+  ...groups,
+  ...access,
+  ...transactions
 }).sort((a, b) => a.key - b.key)

@@ -22,14 +22,27 @@ describe('Kafka requests while a broker is down', () => {
   before(async () => {
     cluster = await startCluster({ controllers: 1, brokers: 2 })
     ;[one, two] = cluster.kafkaBootstrap.map((address, index) => `${index + 1}:${address.split(':')[1]}`) as [
-      string, string]
+      string,
+      string
+    ]
     client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
-    await client.send(createTopics, 5, { timeoutMs: 5_000, topics: [{ name: 'thin', numPartitions: 1,
-      replicationFactor: -1, assignments: [{ partitionIndex: 0, brokerIds: [1, 2] }],
-      configs: minInsyncReplicas('2') }] })
+    await client.send(createTopics, 5, {
+      timeoutMs: 5_000,
+      topics: [
+        {
+          name: 'thin',
+          numPartitions: 1,
+          replicationFactor: -1,
+          assignments: [{ partitionIndex: 0, brokerIds: [1, 2] }],
+          configs: minInsyncReplicas('2')
+        }
+      ]
+    })
     expect(await brokers(true)).to.have.members([one, two])
     await cluster.broker(2).kill()
-    while ((await brokers(false)).length > 1) { /* its session has yet to end */ }
+    while ((await brokers(false)).length > 1) {
+      /* its session has yet to end */
+    }
   })
   after(async () => {
     client.close()
@@ -38,7 +51,9 @@ describe('Kafka requests while a broker is down', () => {
 
   async function brokers(includeFencedBrokers: boolean): Promise<string[]> {
     const answer = await client.send(describeCluster, 2, {
-      includeClusterAuthorizedOperations: false, includeFencedBrokers })
+      includeClusterAuthorizedOperations: false,
+      includeFencedBrokers
+    })
     return answer.brokers.map(({ brokerId, port, isFenced }) => `${brokerId}:${port}${isFenced ? ' fenced' : ''}`)
   }
 
@@ -49,17 +64,28 @@ describe('Kafka requests while a broker is down', () => {
 
   it('a new producer must repeat its first batch after a retriable error, before others are accepted', async () => {
     const { producerId, producerEpoch } = await client.send(initProducerId, 4, {
-      transactionalId: null, transactionTimeoutMs: 0 })
+      transactionalId: null,
+      transactionTimeoutMs: 0
+    })
     const send = async (baseSequence: number) => {
       const records = buildBatch([{ key: null, value: null, headers: [], timestamp: Date.now() }], {
-        producerId, producerEpoch, baseSequence })
-      const { responses } = await client.send(produce, 8, { transactionalId: null, acks: -1, timeoutMs: 5_000,
-        topicData: [{ name: 'thin', partitionData: [{ index: 0, records }] }] })
+        producerId,
+        producerEpoch,
+        baseSequence
+      })
+      const { responses } = await client.send(produce, 8, {
+        transactionalId: null,
+        acks: -1,
+        timeoutMs: 5_000,
+        topicData: [{ name: 'thin', partitionData: [{ index: 0, records }] }]
+      })
       return responses[0]!.partitionResponses[0]!.errorCode
     }
     expect(await send(0)).to.equal(ErrorCode.NOT_ENOUGH_REPLICAS)
-    const { responses } = await client.send(alterConfigs, 1, { validateOnly: false, resources: [
-      { resourceType: 2, resourceName: 'thin', configs: minInsyncReplicas('1') }] })
+    const { responses } = await client.send(alterConfigs, 1, {
+      validateOnly: false,
+      resources: [{ resourceType: 2, resourceName: 'thin', configs: minInsyncReplicas('1') }]
+    })
     expect(responses[0]!.errorCode).to.equal(0)
     expect(await send(1)).to.equal(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
     for (const sequence of [0, 1]) expect(await send(sequence)).to.equal(0)

@@ -31,9 +31,15 @@ describe('committed offsets of Kafka clients', () => {
   let topicId = ''
 
   before(async () => {
-    cluster = await startCluster({ controllers: 1, brokers: 1, brokerConfig: {
-      'offsets.topic.num.partitions': '1', 'offsets.topic.segment.bytes': String(SEGMENT_BYTES),
-      'log.cleaner.backoff.ms': '20' } })
+    cluster = await startCluster({
+      controllers: 1,
+      brokers: 1,
+      brokerConfig: {
+        'offsets.topic.num.partitions': '1',
+        'offsets.topic.segment.bytes': String(SEGMENT_BYTES),
+        'log.cleaner.backoff.ms': '20'
+      }
+    })
     client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
     await (await cluster.connect()).admin.createTopic({ name: TOPIC, partitions: 2, replicationFactor: 1 })
     const { topics } = await client.send(metadata, metadata.last, { topics: [{ name: TOPIC }] })
@@ -49,16 +55,26 @@ describe('committed offsets of Kafka clients', () => {
   })
 
   const commit = async (groupId: string, version: number, committedOffset: number, id = topicId) => {
-    const { topics } = await client.send(offsetCommit, version, { groupId, generationIdOrMemberEpoch: -1, memberId: '',
-      topics: [{ name: TOPIC, topicId: id, partitions: [
-        { partitionIndex: 1, committedOffset, committedMetadata: 'note' }] }] })
+    const { topics } = await client.send(offsetCommit, version, {
+      groupId,
+      generationIdOrMemberEpoch: -1,
+      memberId: '',
+      topics: [
+        { name: TOPIC, topicId: id, partitions: [{ partitionIndex: 1, committedOffset, committedMetadata: 'note' }] }
+      ]
+    })
     return topics[0]!.partitions[0]!.errorCode
   }
 
   const fetch = async (groupId: string, version: number, id = topicId) => {
     const topics = [{ name: TOPIC, topicId: id, partitionIndexes: [1] }]
-    const answer = await client.send(offsetFetch, version, version < GROUPS_FROM
-      ? { groupId, topics, groups: [] } : { topics: [], groups: [{ groupId, memberId: null, topics }] })
+    const answer = await client.send(
+      offsetFetch,
+      version,
+      version < GROUPS_FROM
+        ? { groupId, topics, groups: [] }
+        : { topics: [], groups: [{ groupId, memberId: null, topics }] }
+    )
     const found = version < GROUPS_FROM ? { ...answer.topics[0]!, topicId: NO_UUID } : answer.groups[0]!.topics[0]!
     expect(version < IDS_FROM ? found.name : found.topicId).to.equal(version < IDS_FROM ? TOPIC : id)
     return found.partitions[0]!
@@ -68,16 +84,22 @@ describe('committed offsets of Kafka clients', () => {
     for (let version = offsetCommit.first; version <= offsetCommit.last; version++) {
       expect(await commit('group', version, version), `version ${version}`).to.equal(0)
       for (let asked = offsetFetch.first; asked <= offsetFetch.last; asked++) {
-        expect(await fetch('group', asked), `version ${asked}`).to.deep.include(
-          { partitionIndex: 1, committedOffset: version, metadata: 'note', errorCode: 0 })
+        expect(await fetch('group', asked), `version ${asked}`).to.deep.include({
+          partitionIndex: 1,
+          committedOffset: version,
+          metadata: 'note',
+          errorCode: 0
+        })
       }
     }
   })
 
   it('are refused for the id of an unknown topic', async () => {
     expect(await commit('group', IDS_FROM, 1, UNKNOWN_ID)).to.equal(ErrorCode.UNKNOWN_TOPIC_ID)
-    expect(await fetch('group', IDS_FROM, UNKNOWN_ID)).to.deep.include(
-      { committedOffset: -1, errorCode: ErrorCode.UNKNOWN_TOPIC_ID })
+    expect(await fetch('group', IDS_FROM, UNKNOWN_ID)).to.deep.include({
+      committedOffset: -1,
+      errorCode: ErrorCode.UNKNOWN_TOPIC_ID
+    })
   })
 
   it('leave few records behind for the next coordinator to read', async () => {
@@ -103,13 +125,22 @@ describe('an OffsetCommit by topic id', () => {
     const [imageOnArrival, topicId] = [bench.image, bench.topicId(TOPIC)]
     bench.deleteTopic(TOPIC)
     bench.setTopic(TOPIC, 1)
-    const { run } = offsetHandlers(
-      { access: OPEN_ACCESS, groups: bench.groups, image: () => imageOnArrival })
-      .find(({ api }) => api.key === offsetCommit.key)!
-    const response = await run({
-      groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null, retentionTimeMs: -1,
-      topics: [{ name: '', topicId, partitions: [{ partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1 }] }]
-    } as never, { version: IDS_FROM, client: { principal: NODE } } as Call)
+    const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: bench.groups, image: () => imageOnArrival }).find(
+      ({ api }) => api.key === offsetCommit.key
+    )!
+    const response = await run(
+      {
+        groupId: 'g',
+        generationIdOrMemberEpoch: -1,
+        memberId: '',
+        groupInstanceId: null,
+        retentionTimeMs: -1,
+        topics: [
+          { name: '', topicId, partitions: [{ partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1 }] }
+        ]
+      } as never,
+      { version: IDS_FROM, client: { principal: NODE } } as Call
+    )
     bench.close()
     expect(response).to.have.nested.property('topics[0].partitions[0].errorCode', ErrorCode.UNKNOWN_TOPIC_ID)
   })
@@ -124,28 +155,44 @@ describe('an OffsetFetch by topic id', () => {
       bench.deleteTopic(TOPIC)
       if (isRecreated) bench.setTopic(TOPIC, 1)
       const image = () => images.shift() ?? bench.image
-      const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: bench.groups, image })
-        .find(({ api }) => api.key === offsetFetch.key)!
-      const response = await run({
-        groups: [{
-          groupId: 'g', memberId: null, memberEpoch: -1, topics: [{ name: '', topicId, partitionIndexes: [0] }] }],
-        requireStable: false
-      } as never, { version: IDS_FROM, client: { principal: NODE } } as Call)
+      const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: bench.groups, image }).find(
+        ({ api }) => api.key === offsetFetch.key
+      )!
+      const response = await run(
+        {
+          groups: [
+            {
+              groupId: 'g',
+              memberId: null,
+              memberEpoch: -1,
+              topics: [{ name: '', topicId, partitionIndexes: [0] }]
+            }
+          ],
+          requireStable: false
+        } as never,
+        { version: IDS_FROM, client: { principal: NODE } } as Call
+      )
       bench.close()
       expect(response).to.have.nested.property('groups[0].topics').with.length(1)
       expect(response).to.nested.include({
         'groups[0].topics[0].topicId': topicId,
-        'groups[0].topics[0].partitions[0].errorCode': ErrorCode.UNKNOWN_TOPIC_ID })
+        'groups[0].topics[0].partitions[0].errorCode': ErrorCode.UNKNOWN_TOPIC_ID
+      })
     })
   }
 })
 
 describe('an OffsetFetch of more than 1,000 partitions', () => {
   it('does not compare the whole names of topics that are too long to exist', async () => {
-    const entries = Array.from({ length: 1_001 }, (_, partition) => (
-      { topic: String(partition % 10).padStart(20_000, 'a'), partition }))
+    const entries = Array.from({ length: 1_001 }, (_, partition) => ({
+      topic: String(partition % 10).padStart(20_000, 'a'),
+      partition
+    }))
     const { partitions } = await reducePartitions(
-      entries, () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, pacer({ soon: setImmediate }))
+      entries,
+      () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      pacer({ soon: setImmediate })
+    )
     expect(partitions.length).to.equal(1)
   })
 
@@ -162,15 +209,24 @@ describe('an OffsetFetch of more than 1,000 partitions', () => {
       }
     }
     const bench = await new CoordinatorBench({}, access).start()
-    const { run } = offsetHandlers({ access, groups: bench.groups, image: () => bench.image })
-      .find(({ api }) => api.key === offsetFetch.key)!
+    const { run } = offsetHandlers({ access, groups: bench.groups, image: () => bench.image }).find(
+      ({ api }) => api.key === offsetFetch.key
+    )!
     const partitionIndexes = Array.from({ length: 400 }, (_, index) => index)
-    const timers = { soon: (next: () => void) => { setImmediate(next) } }
-    const response = await run({ groupId: 'g', topics: names.map((name) => ({ name, partitionIndexes })) } as never,
-      { version: 5, client: { principal: NODE }, timers } as Call)
+    const timers = {
+      soon: (next: () => void) => {
+        setImmediate(next)
+      }
+    }
+    const response = await run(
+      { groupId: 'g', topics: names.map((name) => ({ name, partitionIndexes })) } as never,
+      { version: 5, client: { principal: NODE }, timers } as Call
+    )
     bench.close()
     expect(response).to.have.nested.property(
-      'topics[2].partitions[399].errorCode', ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+      'topics[2].partitions[399].errorCode',
+      ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    )
     expect([...logged]).to.deep.equal(names)
   })
 })

@@ -18,7 +18,12 @@ import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-port
 import { FakeTime } from '../support/fake-time.ts'
 
 const LIMITS: KafkaLimits = {
-  requestBytes: 10_000, saslBytes: 1_000, connections: 3, connectionsPerAddress: 2, idleMs: 60_000 }
+  requestBytes: 10_000,
+  saslBytes: 1_000,
+  connections: 3,
+  connectionsPerAddress: 2,
+  idleMs: 60_000
+}
 
 /** The connection of one client, without a socket. */
 class Peer implements Connection {
@@ -43,22 +48,36 @@ class Peer implements Connection {
     this.written.push(Buffer.concat(parts))
     return this.takes
   }
-  pause(): void { this.reads = false }
-  resume(): void { this.reads = true }
-  end(): void { this.state = 'ended' }
-  destroy(): void { this.state = 'cut' }
+  pause(): void {
+    this.reads = false
+  }
+  resume(): void {
+    this.reads = true
+  }
+  end(): void {
+    this.state = 'ended'
+  }
+  destroy(): void {
+    this.state = 'cut'
+  }
 
   drain(): void {
     this.takes = true
     this.#handlers.drain()
   }
-  disconnect(): void { this.#handlers.close() }
-  bytes(bytes: Uint8Array): void { this.#handlers.data(bytes) }
+  disconnect(): void {
+    this.#handlers.close()
+  }
+  bytes(bytes: Uint8Array): void {
+    this.#handlers.data(bytes)
+  }
   send<Req extends Shape>(api: Api<Req>, correlationId: number, request: Sent<Req>): void {
     this.bytes(Buffer.concat(writeRequest(api, { version: api.last, correlationId, clientId: null }, request)))
   }
   /** Correlation ids of the responses so far. */
-  get answers(): number[] { return this.written.map((frame) => Buffer.from(frame).readInt32BE(4)) }
+  get answers(): number[] {
+    return this.written.map((frame) => Buffer.from(frame).readInt32BE(4))
+  }
 }
 
 interface Bench {
@@ -71,7 +90,8 @@ interface Bench {
 }
 
 async function bench(
-  limits: Partial<KafkaLimits> = {}, quotaValues: ReadonlyMap<string, ReadonlyMap<string, string>> = new Map(),
+  limits: Partial<KafkaLimits> = {},
+  quotaValues: ReadonlyMap<string, ReadonlyMap<string, string>> = new Map(),
   place?: ListenerPlace
 ): Promise<Bench> {
   const time = new FakeTime()
@@ -84,8 +104,9 @@ async function bench(
     return answer
   }
   const handlers: readonly Handler[] = [
-    handler(produce, ({ acks }) => hold(
-      acks === 0 ? NO_RESPONSE : acks === 7 ? new CloseConnection('it asked for 7') : { responses: [] })),
+    handler(produce, ({ acks }) =>
+      hold(acks === 0 ? NO_RESPONSE : acks === 7 ? new CloseConnection('it asked for 7') : { responses: [] })
+    ),
     handler(metadata, () => hold({ brokers: [], topics: [] })),
     handler(initProducerId, () => ({ errorCode: 0, producerEpoch: 0 }))
   ]
@@ -99,9 +120,17 @@ async function bench(
   const quotas = new Quotas(time, () => quotaValues)
   const onInternalError = failOnInternalError
   const server = new KafkaListener({
-    onInternalError, tcp, clock: time, timers: time, logger, metrics: noMetrics, limits: { ...LIMITS, ...limits },
-    dispatch: new Dispatch(handlers, { onInternalError, clock: time, timers: time, quotas }), quotas,
-    isRevoked: () => false })
+    onInternalError,
+    tcp,
+    clock: time,
+    timers: time,
+    logger,
+    metrics: noMetrics,
+    limits: { ...LIMITS, ...limits },
+    dispatch: new Dispatch(handlers, { onInternalError, clock: time, timers: time, quotas }),
+    quotas,
+    isRevoked: () => false
+  })
   await server.listen('127.0.0.1:9092', place)
   server.serve()
   return { time, logger, server, held, connect: (peer = '10.0.0.1') => new Peer(accept!, peer) }
@@ -232,7 +261,12 @@ describe('Kafka connections', () => {
   it('closes a connection after the earlier requests are answered', async () => {
     const { time, logger, held, connect } = await bench()
     const client = connect()
-    for (const [id, acks] of [[1, -1], [2, 7], [3, -1]] as const) client.send(produce, id, { ...PRODUCE, acks })
+    for (const [id, acks] of [
+      [1, -1],
+      [2, 7],
+      [3, -1]
+    ] as const)
+      client.send(produce, id, { ...PRODUCE, acks })
     await time.settle()
     held[1]!.resolve()
     await time.settle()
@@ -278,8 +312,11 @@ describe('Kafka connections', () => {
     client.bytes(Uint8Array.of(0, 0, 0, 13, 0, 18, 0, 9, 0, 0, 0, 5, 0xff, 0xff, 1, 2, 3))
     await time.settle()
     const { correlationId, response } = readResponse(apiVersions, 0, client.written[0]!.subarray(4))
-    expect([correlationId, response.errorCode, response.apiKeys])
-      .to.deep.equal([5, 35, [{ apiKey: 18, minVersion: 0, maxVersion: 4 }]])
+    expect([correlationId, response.errorCode, response.apiKeys]).to.deep.equal([
+      5,
+      35,
+      [{ apiKey: 18, minVersion: 0, maxVersion: 4 }]
+    ])
   })
 
   it('lists the versions served, Produce from 0 on', async () => {
@@ -289,8 +326,11 @@ describe('Kafka connections', () => {
     await time.settle()
     const { response } = readResponse(apiVersions, 4, client.written[0]!.subarray(4))
     expect(response.apiKeys).to.deep.equal([
-      { apiKey: 0, minVersion: 0, maxVersion: 12 }, { apiKey: 3, minVersion: 0, maxVersion: 12 },
-      { apiKey: 18, minVersion: 0, maxVersion: 4 }, { apiKey: 22, minVersion: 0, maxVersion: 5 }])
+      { apiKey: 0, minVersion: 0, maxVersion: 12 },
+      { apiKey: 3, minVersion: 0, maxVersion: 12 },
+      { apiKey: 18, minVersion: 0, maxVersion: 4 },
+      { apiKey: 22, minVersion: 0, maxVersion: 5 }
+    ])
   })
 
   describe('aborts, with one log line,', () => {

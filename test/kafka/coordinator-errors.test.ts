@@ -10,18 +10,24 @@ import { KafkaClient } from '../support/kafka-client.ts'
 
 describe('an unavailable group coordinator', () => {
   it('accepts heartbeats while it loads, and has SyncGroup start the rebalance again', () => {
-    const codes = [heartbeat, syncGroup, joinGroup].map((api) => (
-      errorName(clientErrorCode(api, api.last, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))))
+    const codes = [heartbeat, syncGroup, joinGroup].map((api) =>
+      errorName(clientErrorCode(api, api.last, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))
+    )
     expect(codes).to.deep.equal(['NONE', 'REBALANCE_IN_PROGRESS', 'COORDINATOR_LOAD_IN_PROGRESS'])
   })
 
   it('reports its error on each partition in OffsetFetch v1, which has no other place for it', async () => {
     await using cluster = await startCluster({ controllers: 1, brokers: 1 })
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
-    const { topics } = await client.send(
-      offsetFetch, 1, { groupId: 'g', topics: [{ name: 't', partitionIndexes: [0, 1] }], groups: [] })
+    const { topics } = await client.send(offsetFetch, 1, {
+      groupId: 'g',
+      topics: [{ name: 't', partitionIndexes: [0, 1] }],
+      groups: []
+    })
     client.close()
-    expect(topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorName(errorCode))))
-      .to.deep.equal(['COORDINATOR_NOT_AVAILABLE', 'COORDINATOR_NOT_AVAILABLE'])
+    expect(topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorName(errorCode)))).to.deep.equal([
+      'COORDINATOR_NOT_AVAILABLE',
+      'COORDINATOR_NOT_AVAILABLE'
+    ])
   })
 })

@@ -14,11 +14,26 @@ const DIALLED = '10.2.0.5'
 async function hosts(grpcAddresses: readonly string[], kafka = '0.0.0.0:9092', fencedId = -1): Promise<string[]> {
   const brokers = new Map<number, BrokerImage>()
   for (const [id, grpc] of grpcAddresses.entries()) {
-    const registered = await advertisedAddresses({ grpc, http: '', kafka: new Map([['', kafka]]) }, {
-      controllers: ['c1:7101'], logger: new FakeLogger(), findLocalHost: () => Promise.resolve('10.1.0.5') })
+    const registered = await advertisedAddresses(
+      { grpc, http: '', kafka: new Map([['', kafka]]) },
+      {
+        controllers: ['c1:7101'],
+        logger: new FakeLogger(),
+        findLocalHost: () => Promise.resolve('10.1.0.5')
+      }
+    )
     brokers.set(id, {
-      id, epoch: 1, incarnationId: 'i', address: registered.grpc, httpAddress: '', rack: '', directoryId: 'd',
-      kafkaAddress: writeListeners(registered.kafka), fenced: id === fencedId, draining: false })
+      id,
+      epoch: 1,
+      incarnationId: 'i',
+      address: registered.grpc,
+      httpAddress: '',
+      rack: '',
+      directoryId: 'd',
+      kafkaAddress: writeListeners(registered.kafka),
+      fenced: id === fencedId,
+      draining: false
+    })
   }
   return brokerEndpoints({ ...EMPTY_IMAGE, brokers }, { dialled: DIALLED, listener: '' }).map(({ host }) => host)
 }

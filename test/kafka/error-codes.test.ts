@@ -9,7 +9,13 @@ import type { Api } from '../../src/kafka/api.ts'
 import { describeCluster, metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../src/kafka/messages/config-messages.ts'
 import {
-  deleteRecords, describeProducers, fetch, initProducerId, listOffsets, offsetForLeaderEpoch, produce
+  deleteRecords,
+  describeProducers,
+  fetch,
+  initProducerId,
+  listOffsets,
+  offsetForLeaderEpoch,
+  produce
 } from '../../src/kafka/messages/record-messages.ts'
 import { createTopics, deleteTopics, electLeaders } from '../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID } from '../../src/kafka/schema.ts'
@@ -21,7 +27,11 @@ import { until } from '../support/ledger.ts'
 
 const record = { key: null, value: Buffer.from('x'), headers: [], timestamp: 1_700_000_000_000 }
 
-interface Where { readonly topic: string; readonly partition?: number; readonly epoch?: number }
+interface Where {
+  readonly topic: string
+  readonly partition?: number
+  readonly epoch?: number
+}
 
 /** Asks each API about one partition, and returns the name of the error. */
 class Asker {
@@ -30,51 +40,78 @@ class Asker {
     this.client = client
   }
 
-  async produce(version: number, { topic, partition = 0 }: Where, how: {
-    readonly acks?: number; readonly records?: Uint8Array; readonly timeoutMs?: number } = {}): Promise<ErrorName> {
+  async produce(
+    version: number,
+    { topic, partition = 0 }: Where,
+    how: {
+      readonly acks?: number
+      readonly records?: Uint8Array
+      readonly timeoutMs?: number
+    } = {}
+  ): Promise<ErrorName> {
     const { acks = -1, records = buildBatch([record]), timeoutMs = 1_000 } = how
     const { responses } = await this.client.send(produce, version, {
-      transactionalId: null, acks, timeoutMs,
-      topicData: [{ name: topic, partitionData: [{ index: partition, records }] }] })
+      transactionalId: null,
+      acks,
+      timeoutMs,
+      topicData: [{ name: topic, partitionData: [{ index: partition, records }] }]
+    })
     return errorName(responses[0]!.partitionResponses[0]!.errorCode)
   }
 
   async listOffsets(version: number, { topic, partition = 0, epoch = -1 }: Where): Promise<ErrorName> {
-    const { topics } = await this.client.send(listOffsets, version, { replicaId: -1, topics: [
-      { name: topic, partitions: [{ partitionIndex: partition, currentLeaderEpoch: epoch, timestamp: -1 }] }] })
+    const { topics } = await this.client.send(listOffsets, version, {
+      replicaId: -1,
+      topics: [{ name: topic, partitions: [{ partitionIndex: partition, currentLeaderEpoch: epoch, timestamp: -1 }] }]
+    })
     return errorName(topics[0]!.partitions[0]!.errorCode)
   }
 
   async endOfEpoch(version: number, { topic, partition = 0, epoch = -1 }: Where): Promise<ErrorName> {
-    const { topics } = await this.client.send(offsetForLeaderEpoch, version, { topics: [
-      { topic, partitions: [{ partition, currentLeaderEpoch: epoch, leaderEpoch: 0 }] }] })
+    const { topics } = await this.client.send(offsetForLeaderEpoch, version, {
+      topics: [{ topic, partitions: [{ partition, currentLeaderEpoch: epoch, leaderEpoch: 0 }] }]
+    })
     return errorName(topics[0]!.partitions[0]!.errorCode)
   }
 
   async deleteRecords(version: number, { topic, partition = 0 }: Where): Promise<ErrorName> {
     const { topics } = await this.client.send(deleteRecords, version, {
-      timeoutMs: 1_000, topics: [{ name: topic, partitions: [{ partitionIndex: partition, offset: -1 }] }] })
+      timeoutMs: 1_000,
+      topics: [{ name: topic, partitions: [{ partitionIndex: partition, offset: -1 }] }]
+    })
     return errorName(topics[0]!.partitions[0]!.errorCode)
   }
 
   async describeProducers(version: number, { topic, partition = 0 }: Where): Promise<ErrorName> {
     const { topics } = await this.client.send(describeProducers, version, {
-      topics: [{ name: topic, partitionIndexes: [partition] }] })
+      topics: [{ name: topic, partitionIndexes: [partition] }]
+    })
     return errorName(topics[0]!.partitions[0]!.errorCode)
   }
 
   async metadata(version: number, { topic }: Where): Promise<ErrorName> {
-    const { topics: [found] } = await this.client.send(metadata, version, {
-      topics: [{ name: topic }], allowAutoTopicCreation: false })
+    const {
+      topics: [found]
+    } = await this.client.send(metadata, version, {
+      topics: [{ name: topic }],
+      allowAutoTopicCreation: false
+    })
     return errorName(found!.errorCode === 0 ? found!.partitions[0]!.errorCode : found!.errorCode)
   }
 }
 
-type Question = { [Name in keyof Asker]: Asker[Name] extends (version: number, where: Where) => Promise<ErrorName>
-  ? Name : never }[keyof Asker]
+type Question = {
+  [Name in keyof Asker]: Asker[Name] extends (version: number, where: Where) => Promise<ErrorName> ? Name : never
+}[keyof Asker]
 
 const APIS: { readonly [Name in Question]: Api } = {
-  produce, listOffsets, endOfEpoch: offsetForLeaderEpoch, deleteRecords, describeProducers, metadata }
+  produce,
+  listOffsets,
+  endOfEpoch: offsetForLeaderEpoch,
+  deleteRecords,
+  describeProducers,
+  metadata
+}
 
 describe('Kafka error codes', () => {
   let cluster: Cluster
@@ -84,17 +121,30 @@ describe('Kafka error codes', () => {
     cluster = await startCluster({ controllers: 1, brokerConfig: { 'auto.create.topics.enable': 'false' } })
     asker = new Asker(await KafkaClient.connect(cluster.kafkaBootstrap[0]!))
     const topic = (name: string, brokerIds: readonly number[], configs = {}) => ({
-      name, numPartitions: -1, replicationFactor: -1, assignments: [{ partitionIndex: 0, brokerIds }],
-      configs: Object.entries<string>(configs).map(([key, value]) => ({ name: key, value })) })
-    const { topics } = await asker.client.send(createTopics, 7, { timeoutMs: 5_000, topics: [
-      topic('here', [1]), topic('elsewhere', [2]), topic('leaderless', [3]),
-      topic('thin', [3, 1], { 'min.insync.replicas': '2' })] })
+      name,
+      numPartitions: -1,
+      replicationFactor: -1,
+      assignments: [{ partitionIndex: 0, brokerIds }],
+      configs: Object.entries<string>(configs).map(([key, value]) => ({ name: key, value }))
+    })
+    const { topics } = await asker.client.send(createTopics, 7, {
+      timeoutMs: 5_000,
+      topics: [
+        topic('here', [1]),
+        topic('elsewhere', [2]),
+        topic('leaderless', [3]),
+        topic('thin', [3, 1], { 'min.insync.replicas': '2' })
+      ]
+    })
     expect(topics.map(({ errorCode }) => errorCode)).to.deep.equal([0, 0, 0, 0])
     await cluster.broker(3).kill()
     await until(async () => {
       const [leaderless, thin] = [
-        await asker.metadata(9, { topic: 'leaderless' }), await asker.produce(9, { topic: 'thin' })]
-      return leaderless === 'LEADER_NOT_AVAILABLE' && thin === 'NOT_ENOUGH_REPLICAS' ? undefined
+        await asker.metadata(9, { topic: 'leaderless' }),
+        await asker.produce(9, { topic: 'thin' })
+      ]
+      return leaderless === 'LEADER_NOT_AVAILABLE' && thin === 'NOT_ENOUGH_REPLICAS'
+        ? undefined
         : `${leaderless}, ${thin}`
     })
   })
@@ -104,30 +154,86 @@ describe('Kafka error codes', () => {
   })
 
   const rows: readonly (readonly [situation: string, Where, Partial<Record<Question, ErrorName>>])[] = [
-    ['all is well', { topic: 'here' }, {
-      produce: 'NONE', listOffsets: 'NONE', endOfEpoch: 'NONE', deleteRecords: 'NONE', describeProducers: 'NONE',
-      metadata: 'NONE' }],
-    ['another broker leads', { topic: 'elsewhere' }, {
-      produce: 'NOT_LEADER_OR_FOLLOWER', listOffsets: 'NOT_LEADER_OR_FOLLOWER', endOfEpoch: 'NOT_LEADER_OR_FOLLOWER',
-      deleteRecords: 'NOT_LEADER_OR_FOLLOWER', describeProducers: 'NOT_LEADER_OR_FOLLOWER', metadata: 'NONE' }],
-    ['nobody leads', { topic: 'leaderless' }, {
-      produce: 'NOT_LEADER_OR_FOLLOWER', listOffsets: 'NOT_LEADER_OR_FOLLOWER', endOfEpoch: 'NOT_LEADER_OR_FOLLOWER',
-      deleteRecords: 'NOT_LEADER_OR_FOLLOWER', describeProducers: 'NOT_LEADER_OR_FOLLOWER',
-      metadata: 'LEADER_NOT_AVAILABLE' }],
-    ['no such topic', { topic: 'nowhere' }, {
-      produce: 'UNKNOWN_TOPIC_OR_PARTITION', listOffsets: 'UNKNOWN_TOPIC_OR_PARTITION',
-      endOfEpoch: 'UNKNOWN_TOPIC_OR_PARTITION', deleteRecords: 'UNKNOWN_TOPIC_OR_PARTITION',
-      describeProducers: 'UNKNOWN_TOPIC_OR_PARTITION', metadata: 'UNKNOWN_TOPIC_OR_PARTITION' }],
-    ['no such partition', { topic: 'here', partition: 7 }, {
-      produce: 'UNKNOWN_TOPIC_OR_PARTITION', listOffsets: 'UNKNOWN_TOPIC_OR_PARTITION',
-      endOfEpoch: 'UNKNOWN_TOPIC_OR_PARTITION', deleteRecords: 'UNKNOWN_TOPIC_OR_PARTITION',
-      describeProducers: 'UNKNOWN_TOPIC_OR_PARTITION' }],
-    ['a name that no topic can have', { topic: 'a b' }, {
-      produce: 'UNKNOWN_TOPIC_OR_PARTITION', listOffsets: 'UNKNOWN_TOPIC_OR_PARTITION',
-      endOfEpoch: 'UNKNOWN_TOPIC_OR_PARTITION', deleteRecords: 'UNKNOWN_TOPIC_OR_PARTITION',
-      describeProducers: 'INVALID_TOPIC_EXCEPTION', metadata: 'INVALID_TOPIC_EXCEPTION' }],
-    ['too few replicas in sync', { topic: 'thin' }, {
-      produce: 'NOT_ENOUGH_REPLICAS', listOffsets: 'NONE', endOfEpoch: 'NONE' }]
+    [
+      'all is well',
+      { topic: 'here' },
+      {
+        produce: 'NONE',
+        listOffsets: 'NONE',
+        endOfEpoch: 'NONE',
+        deleteRecords: 'NONE',
+        describeProducers: 'NONE',
+        metadata: 'NONE'
+      }
+    ],
+    [
+      'another broker leads',
+      { topic: 'elsewhere' },
+      {
+        produce: 'NOT_LEADER_OR_FOLLOWER',
+        listOffsets: 'NOT_LEADER_OR_FOLLOWER',
+        endOfEpoch: 'NOT_LEADER_OR_FOLLOWER',
+        deleteRecords: 'NOT_LEADER_OR_FOLLOWER',
+        describeProducers: 'NOT_LEADER_OR_FOLLOWER',
+        metadata: 'NONE'
+      }
+    ],
+    [
+      'nobody leads',
+      { topic: 'leaderless' },
+      {
+        produce: 'NOT_LEADER_OR_FOLLOWER',
+        listOffsets: 'NOT_LEADER_OR_FOLLOWER',
+        endOfEpoch: 'NOT_LEADER_OR_FOLLOWER',
+        deleteRecords: 'NOT_LEADER_OR_FOLLOWER',
+        describeProducers: 'NOT_LEADER_OR_FOLLOWER',
+        metadata: 'LEADER_NOT_AVAILABLE'
+      }
+    ],
+    [
+      'no such topic',
+      { topic: 'nowhere' },
+      {
+        produce: 'UNKNOWN_TOPIC_OR_PARTITION',
+        listOffsets: 'UNKNOWN_TOPIC_OR_PARTITION',
+        endOfEpoch: 'UNKNOWN_TOPIC_OR_PARTITION',
+        deleteRecords: 'UNKNOWN_TOPIC_OR_PARTITION',
+        describeProducers: 'UNKNOWN_TOPIC_OR_PARTITION',
+        metadata: 'UNKNOWN_TOPIC_OR_PARTITION'
+      }
+    ],
+    [
+      'no such partition',
+      { topic: 'here', partition: 7 },
+      {
+        produce: 'UNKNOWN_TOPIC_OR_PARTITION',
+        listOffsets: 'UNKNOWN_TOPIC_OR_PARTITION',
+        endOfEpoch: 'UNKNOWN_TOPIC_OR_PARTITION',
+        deleteRecords: 'UNKNOWN_TOPIC_OR_PARTITION',
+        describeProducers: 'UNKNOWN_TOPIC_OR_PARTITION'
+      }
+    ],
+    [
+      'a name that no topic can have',
+      { topic: 'a b' },
+      {
+        produce: 'UNKNOWN_TOPIC_OR_PARTITION',
+        listOffsets: 'UNKNOWN_TOPIC_OR_PARTITION',
+        endOfEpoch: 'UNKNOWN_TOPIC_OR_PARTITION',
+        deleteRecords: 'UNKNOWN_TOPIC_OR_PARTITION',
+        describeProducers: 'INVALID_TOPIC_EXCEPTION',
+        metadata: 'INVALID_TOPIC_EXCEPTION'
+      }
+    ],
+    [
+      'too few replicas in sync',
+      { topic: 'thin' },
+      {
+        produce: 'NOT_ENOUGH_REPLICAS',
+        listOffsets: 'NONE',
+        endOfEpoch: 'NONE'
+      }
+    ]
   ]
   for (const [situation, where, told] of rows) {
     it(`${situation}, in every version`, async () => {
@@ -145,24 +251,47 @@ describe('Kafka error codes', () => {
     const { leaderEpoch } = topics[0]!.partitions[0]!
     for (const version of [9, 10]) {
       const { responses, nodeEndpoints } = await asker.client.send(produce, version, {
-        transactionalId: null, acks: -1, timeoutMs: 1_000,
-        topicData: [{ name: 'elsewhere', partitionData: [{ index: 0, records: buildBatch([record]) }] }] })
-      const told = [responses[0]!.partitionResponses[0]!.currentLeader, nodeEndpoints?.map(({ nodeId, host, port }) => (
-        [nodeId, `${host}:${port}`]))]
-      expect(told).to.deep.equal(version < 10 ? [undefined, undefined]
-        : [{ leaderId: 2, leaderEpoch }, [[2, cluster.kafkaBootstrap[1]]]])
+        transactionalId: null,
+        acks: -1,
+        timeoutMs: 1_000,
+        topicData: [{ name: 'elsewhere', partitionData: [{ index: 0, records: buildBatch([record]) }] }]
+      })
+      const told = [
+        responses[0]!.partitionResponses[0]!.currentLeader,
+        nodeEndpoints?.map(({ nodeId, host, port }) => [nodeId, `${host}:${port}`])
+      ]
+      expect(told).to.deep.equal(
+        version < 10 ? [undefined, undefined] : [{ leaderId: 2, leaderEpoch }, [[2, cluster.kafkaBootstrap[1]]]]
+      )
     }
     const { responses, nodeEndpoints } = await asker.client.send(fetch, 16, {
-      maxWaitMs: 0, minBytes: 1, sessionId: 0, sessionEpoch: -1, forgottenTopicsData: [], rackId: '', topics: [{
-        topicId: topics[0]!.topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }] })
-    expect([responses[0]!.partitions[0]!.currentLeader, nodeEndpoints?.map(({ nodeId }) => nodeId)])
-      .to.deep.equal([{ leaderId: 2, leaderEpoch }, [2]])
+      maxWaitMs: 0,
+      minBytes: 1,
+      sessionId: 0,
+      sessionEpoch: -1,
+      forgottenTopicsData: [],
+      rackId: '',
+      topics: [
+        {
+          topicId: topics[0]!.topicId,
+          partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }]
+        }
+      ]
+    })
+    expect([responses[0]!.partitions[0]!.currentLeader, nodeEndpoints?.map(({ nodeId }) => nodeId)]).to.deep.equal([
+      { leaderId: 2, leaderEpoch },
+      [2]
+    ])
   })
 
   it('leader epochs, in versions that have them', async () => {
     const { topics } = await asker.client.send(metadata, 9, { topics: [{ name: 'thin' }] })
     const { leaderEpoch } = topics[0]!.partitions[0]!
-    for (const [change, name] of [[-1, 'FENCED_LEADER_EPOCH'], [0, 'NONE'], [1, 'UNKNOWN_LEADER_EPOCH']] as const) {
+    for (const [change, name] of [
+      [-1, 'FENCED_LEADER_EPOCH'],
+      [0, 'NONE'],
+      [1, 'UNKNOWN_LEADER_EPOCH']
+    ] as const) {
       const where = { topic: 'thin', epoch: leaderEpoch + change }
       for (let version = 4; version <= listOffsets.last; version++) {
         expect(await asker.listOffsets(version, where)).to.equal(name)
@@ -196,13 +325,31 @@ describe('Kafka error codes', () => {
   it('invalid values in requests', async () => {
     const { client } = asker
     const elected = await client.send(electLeaders, 2, {
-      electionType: 5, topicPartitions: [{ topic: 'here', partitions: [0] }] })
+      electionType: 5,
+      topicPartitions: [{ topic: 'here', partitions: [0] }]
+    })
     const { results } = await client.send(describeConfigs, 4, { resources: [{ resourceType: 4, resourceName: '99' }] })
-    const ids = await Promise.all([[5, -1], [-1, 3], [5, 0]].map(([producerId, producerEpoch]) => (
-      client.send(initProducerId, 5, { transactionalId: null, transactionTimeoutMs: 0, producerId, producerEpoch }))))
-    expect([elected, elected.replicaElectionResults[0]!.partitionResult[0]!, results[0]!, ...ids]
-      .map(({ errorCode }) => errorName(errorCode))).to.deep.equal([
-      'INVALID_REQUEST', 'INVALID_REQUEST', 'INVALID_REQUEST', 'INVALID_REQUEST', 'INVALID_REQUEST', 'NONE'])
+    const ids = await Promise.all(
+      [
+        [5, -1],
+        [-1, 3],
+        [5, 0]
+      ].map(([producerId, producerEpoch]) =>
+        client.send(initProducerId, 5, { transactionalId: null, transactionTimeoutMs: 0, producerId, producerEpoch })
+      )
+    )
+    expect(
+      [elected, elected.replicaElectionResults[0]!.partitionResult[0]!, results[0]!, ...ids].map(({ errorCode }) =>
+        errorName(errorCode)
+      )
+    ).to.deep.equal([
+      'INVALID_REQUEST',
+      'INVALID_REQUEST',
+      'INVALID_REQUEST',
+      'INVALID_REQUEST',
+      'INVALID_REQUEST',
+      'NONE'
+    ])
   })
 
   it('topics that a request names twice, or not at all, are not deleted', async () => {
@@ -210,16 +357,33 @@ describe('Kafka error codes', () => {
     const { topicId } = found.topics[0]!
     const name = 'here'
     const requests: readonly (readonly { name: string | null; topicId: string }[])[] = [
-      [{ name, topicId: NO_UUID }, { name, topicId: NO_UUID }], [{ name: null, topicId }, { name: null, topicId }],
-      [{ name, topicId: NO_UUID }, { name: null, topicId }], [{ name, topicId }], [{ name: null, topicId: NO_UUID }]]
+      [
+        { name, topicId: NO_UUID },
+        { name, topicId: NO_UUID }
+      ],
+      [
+        { name: null, topicId },
+        { name: null, topicId }
+      ],
+      [
+        { name, topicId: NO_UUID },
+        { name: null, topicId }
+      ],
+      [{ name, topicId }],
+      [{ name: null, topicId: NO_UUID }]
+    ]
     const told = []
     for (const topics of requests) {
       const { responses } = await asker.client.send(deleteTopics, 6, { timeoutMs: 5_000, topics })
       told.push(responses.map((one) => [one.name, one.topicId, errorName(one.errorCode)]))
     }
     expect(told).to.deep.equal([
-      [[name, NO_UUID, 'INVALID_REQUEST']], [[null, topicId, 'INVALID_REQUEST']], [[name, topicId, 'INVALID_REQUEST']],
-      [[name, topicId, 'INVALID_REQUEST']], [[null, NO_UUID, 'INVALID_REQUEST']]])
+      [[name, NO_UUID, 'INVALID_REQUEST']],
+      [[null, topicId, 'INVALID_REQUEST']],
+      [[name, topicId, 'INVALID_REQUEST']],
+      [[name, topicId, 'INVALID_REQUEST']],
+      [[null, NO_UUID, 'INVALID_REQUEST']]
+    ])
     const { responses } = await asker.client.send(deleteTopics, 5, { timeoutMs: 5_000, topicNames: [name, name] })
     expect(responses.map(({ errorCode }) => errorName(errorCode))).to.deep.equal(['INVALID_REQUEST'])
     expect(await asker.metadata(12, { topic: name })).to.equal('NONE')
@@ -228,25 +392,38 @@ describe('Kafka error codes', () => {
   it('settings of topics with an invalid name, and of unknown topics', async () => {
     const { client } = asker
     for (const [resourceName, name, whenAltered = name] of [
-      ['a b', 'INVALID_TOPIC_EXCEPTION'], ['nowhere', 'UNKNOWN_TOPIC_OR_PARTITION'],
-      ['', 'INVALID_TOPIC_EXCEPTION', 'INVALID_REQUEST']] as const) {
+      ['a b', 'INVALID_TOPIC_EXCEPTION'],
+      ['nowhere', 'UNKNOWN_TOPIC_OR_PARTITION'],
+      ['', 'INVALID_TOPIC_EXCEPTION', 'INVALID_REQUEST']
+    ] as const) {
       const resource = { resourceType: 2, resourceName, configs: [] }
       const described = await client.send(describeConfigs, 4, { resources: [resource] })
       const replaced = await client.send(alterConfigs, 2, { resources: [resource], validateOnly: false })
       const altered = await client.send(incrementalAlterConfigs, 1, { resources: [resource], validateOnly: false })
-      expect([...described.results, ...replaced.responses, ...altered.responses]
-        .map(({ errorCode }) => errorName(errorCode))).to.deep.equal([name, whenAltered, whenAltered])
+      expect(
+        [...described.results, ...replaced.responses, ...altered.responses].map(({ errorCode }) => errorName(errorCode))
+      ).to.deep.equal([name, whenAltered, whenAltered])
     }
   })
 
   it('an unknown setting cannot be set, but it can be deleted', async () => {
     for (const [resourceType, resourceName, name] of [
-      [2, 'here', 'no.such'], [4, '1', 'no.such'], [4, '', 'node.id']] as const) {
+      [2, 'here', 'no.such'],
+      [4, '1', 'no.such'],
+      [4, '', 'node.id']
+    ] as const) {
       const told = []
       for (const configOperation of [0, 1]) {
-        const { responses } = await asker.client.send(incrementalAlterConfigs, 1, { validateOnly: false, resources: [{
-          resourceType, resourceName,
-          configs: [{ name, configOperation, value: configOperation === 0 ? '1' : null }] }] })
+        const { responses } = await asker.client.send(incrementalAlterConfigs, 1, {
+          validateOnly: false,
+          resources: [
+            {
+              resourceType,
+              resourceName,
+              configs: [{ name, configOperation, value: configOperation === 0 ? '1' : null }]
+            }
+          ]
+        })
         told.push(errorName(responses[0]!.errorCode))
       }
       expect(told).to.deep.equal([resourceType === 2 ? 'INVALID_CONFIG' : 'INVALID_REQUEST', 'NONE'])
@@ -257,7 +434,9 @@ describe('Kafka error codes', () => {
     const told = []
     for (const endpointType of [1, 2, 3]) {
       const { errorCode } = await asker.client.send(describeCluster, 1, {
-        endpointType, includeClusterAuthorizedOperations: false })
+        endpointType,
+        includeClusterAuthorizedOperations: false
+      })
       told.push(errorName(errorCode))
     }
     expect(told).to.deep.equal(['NONE', 'MISMATCHED_ENDPOINT_TYPE', 'UNSUPPORTED_ENDPOINT_TYPE'])
@@ -271,7 +450,9 @@ describe('Kafka error codes', () => {
     // This broker has no producer ids in reserve.
     const other = await KafkaClient.connect(cluster.kafkaBootstrap[1]!)
     const { errorCode, producerId } = await other.send(initProducerId, 4, {
-      transactionalId: null, transactionTimeoutMs: 0 })
+      transactionalId: null,
+      transactionTimeoutMs: 0
+    })
     other.close()
     expect([errorName(errorCode), producerId]).to.deep.equal(['COORDINATOR_LOAD_IN_PROGRESS', -1])
   })
@@ -285,8 +466,14 @@ describe('Kafka error codes under load', () => {
     expect(await asker.produce(9, { topic: 'busy' })).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
     await client!.send(metadata, 9, { topics: [{ name: 'busy' }] })
     const poll = consumer!.send(fetch, 11, {
-      maxWaitMs: 30_000, minBytes: 1, sessionId: 0, sessionEpoch: -1, forgottenTopicsData: [], rackId: '',
-      topics: [{ topic: 'busy', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }] })
+      maxWaitMs: 30_000,
+      minBytes: 1,
+      sessionId: 0,
+      sessionEpoch: -1,
+      forgottenTopicsData: [],
+      rackId: '',
+      topics: [{ topic: 'busy', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }]
+    })
     await until(async () => {
       const said = await asker.produce(9, { topic: 'busy' })
       return said === 'NOT_ENOUGH_REPLICAS' ? undefined : said
@@ -302,11 +489,32 @@ describe('Kafka error codes under load', () => {
 describe('Kafka error codes by version', () => {
   const rows: readonly (readonly [Api, ErrorName, readonly (readonly [number, ErrorName])[]])[] = [
     // Each code with the first version that gets it.
-    [produce, 'KAFKA_STORAGE_ERROR', [[3, 'NOT_LEADER_OR_FOLLOWER'], [4, 'KAFKA_STORAGE_ERROR']]],
-    [fetch, 'KAFKA_STORAGE_ERROR', [[4, 'NOT_LEADER_OR_FOLLOWER'], [6, 'KAFKA_STORAGE_ERROR']]],
+    [
+      produce,
+      'KAFKA_STORAGE_ERROR',
+      [
+        [3, 'NOT_LEADER_OR_FOLLOWER'],
+        [4, 'KAFKA_STORAGE_ERROR']
+      ]
+    ],
+    [
+      fetch,
+      'KAFKA_STORAGE_ERROR',
+      [
+        [4, 'NOT_LEADER_OR_FOLLOWER'],
+        [6, 'KAFKA_STORAGE_ERROR']
+      ]
+    ],
     [fetch, 'LEADER_NOT_AVAILABLE', [[4, 'NOT_LEADER_OR_FOLLOWER']]],
     [listOffsets, 'KAFKA_STORAGE_ERROR', [[1, 'KAFKA_STORAGE_ERROR']]],
-    [listOffsets, 'OFFSET_NOT_AVAILABLE', [[1, 'LEADER_NOT_AVAILABLE'], [5, 'OFFSET_NOT_AVAILABLE']]],
+    [
+      listOffsets,
+      'OFFSET_NOT_AVAILABLE',
+      [
+        [1, 'LEADER_NOT_AVAILABLE'],
+        [5, 'OFFSET_NOT_AVAILABLE']
+      ]
+    ],
     [initProducerId, 'REQUEST_TIMED_OUT', [[0, 'COORDINATOR_LOAD_IN_PROGRESS']]],
     // Kafka never sends these codes: a lost connection between brokers does not concern the client.
     [createTopics, 'NETWORK_EXCEPTION', [[2, 'REQUEST_TIMED_OUT']]],

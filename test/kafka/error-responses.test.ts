@@ -18,15 +18,39 @@ import { sampleStruct } from './samples.ts'
 
 const SAMPLES = 20
 const client = {
-  principal: ANONYMOUS, peer: '10.0.0.1', dialled: '127.0.0.1', signal: new AbortController().signal, clientId: '',
-  isCertified: false, listener: '', needsLogin: false, exchange: undefined, onSaslToken: undefined, login: undefined,
-  finish: () => { /* it stays open */ },
-  throttle: () => { /* it has no quota */ }, hasReturned: () => false,
-  preventOverlap: () => { /* it sends one request at a time */ },
-  endAuthentication: () => { /* it has no login */ } }
+  principal: ANONYMOUS,
+  peer: '10.0.0.1',
+  dialled: '127.0.0.1',
+  signal: new AbortController().signal,
+  clientId: '',
+  isCertified: false,
+  listener: '',
+  needsLogin: false,
+  exchange: undefined,
+  onSaslToken: undefined,
+  login: undefined,
+  finish: () => {
+    /* it stays open */
+  },
+  throttle: () => {
+    /* it has no quota */
+  },
+  hasReturned: () => false,
+  preventOverlap: () => {
+    /* it sends one request at a time */
+  },
+  endAuthentication: () => {
+    /* it has no login */
+  }
+}
 
 function failing(error: unknown): Handler[] {
-  return APIS.filter(({ key }) => key !== apiVersions.key).map((api) => ({ api, run: () => { throw error } }))
+  return APIS.filter(({ key }) => key !== apiVersions.key).map((api) => ({
+    api,
+    run: () => {
+      throw error
+    }
+  }))
 }
 
 async function ask(dispatch: Dispatch, api: Api, version: number, request: Record<string, unknown>) {
@@ -42,8 +66,9 @@ async function ask(dispatch: Dispatch, api: Api, version: number, request: Recor
 /** All error codes in a response. */
 function codesIn(value: unknown): number[] {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return []
-  return Object.entries(value).flatMap(([name, inner]) => (
-    ['errorCode', 'partitionErrorCode'].includes(name) ? [inner as number] : codesIn(inner)))
+  return Object.entries(value).flatMap(([name, inner]) =>
+    ['errorCode', 'partitionErrorCode'].includes(name) ? [inner as number] : codesIn(inner)
+  )
 }
 
 describe('Kafka error responses', () => {
@@ -55,7 +80,13 @@ describe('Kafka error responses', () => {
     it(api.name, async () => {
       const places: object[] = []
       const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), {
-        onInternalError: (_error, place) => { places.push(place) }, clock: time, timers: time, quotas })
+        onInternalError: (_error, place) => {
+          places.push(place)
+        },
+        clock: time,
+        timers: time,
+        quotas
+      })
       for (let version = api.first; version <= api.last; version++) {
         const told = new Set<number>()
         for (let sample = 0; sample < SAMPLES; sample++) {
@@ -72,17 +103,31 @@ describe('Kafka error responses', () => {
 
   it('has the error code of a refusal, which is not an internal error', async () => {
     const dispatch = new Dispatch(failing(weirError('UNSUPPORTED_VERSION', 'no transactions')), {
-      onInternalError: failOnInternalError, clock: time, timers: time, quotas })
+      onInternalError: failOnInternalError,
+      clock: time,
+      timers: time,
+      quotas
+    })
     const response = await ask(dispatch, initProducerId, 4, {
-      transactionalId: 'x', transactionTimeoutMs: 0 })
+      transactionalId: 'x',
+      transactionTimeoutMs: 0
+    })
     expect(codesIn(response).map(errorName)).to.deep.equal(['UNSUPPORTED_VERSION'])
   })
 
   it('closes the connection of a producer that expects no response', async () => {
     const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), {
-      onInternalError: () => undefined, clock: time, timers: time, quotas })
+      onInternalError: () => undefined,
+      clock: time,
+      timers: time,
+      quotas
+    })
     const answer = await ask(dispatch, produce, 9, {
-      transactionalId: null, acks: 0, timeoutMs: 0, topicData: [] })
+      transactionalId: null,
+      acks: 0,
+      timeoutMs: 0,
+      topicData: []
+    })
     expect(answer).to.be.instanceOf(CloseConnection)
   })
 })

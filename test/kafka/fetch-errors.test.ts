@@ -29,8 +29,13 @@ const BY_VERSION: readonly (readonly [ErrorName, ErrorName, ErrorName])[] = [
 
 interface Situation {
   readonly title: string
-  readonly ask: { readonly topic?: string; readonly topicId?: string; readonly partition?: number
-    readonly offset?: number; readonly leaderEpoch?: number }
+  readonly ask: {
+    readonly topic?: string
+    readonly topicId?: string
+    readonly partition?: number
+    readonly offset?: number
+    readonly leaderEpoch?: number
+  }
   readonly broker?: number
   readonly told: (version: number) => ErrorName
 }
@@ -39,8 +44,9 @@ describe('Kafka fetch, error codes', () => {
   it('by version', () => {
     for (const [name, old, recent] of BY_VERSION) {
       for (const version of VERSIONS) {
-        expect(errorName(clientErrorCode(fetch, version, ErrorCode[name])), `${name} in v${version}`)
-          .to.equal(version <= 5 ? old : recent)
+        expect(errorName(clientErrorCode(fetch, version, ErrorCode[name])), `${name} in v${version}`).to.equal(
+          version <= 5 ? old : recent
+        )
       }
     }
   })
@@ -68,27 +74,47 @@ describe('Kafka fetch, error codes', () => {
     async function told({ ask, broker = 1 }: Situation, version: number) {
       const { topic = 'led', topicId = idOf.get(topic) ?? 'ab'.repeat(16) } = ask
       const { responses } = await clients[broker - 1]!.send(fetch, version, {
-        maxWaitMs: 5_000, minBytes: 1, forgottenTopicsData: [], rackId: '',
-        topics: [{
-          ...(version < IDS_FROM ? { topic } : { topicId }),
-          partitions: [{
-            partition: ask.partition ?? 0, fetchOffset: ask.offset ?? 0, partitionMaxBytes: 1_000,
-            ...(version < EPOCHS_FROM ? {} : { currentLeaderEpoch: ask.leaderEpoch ?? -1 }) }] }] })
+        maxWaitMs: 5_000,
+        minBytes: 1,
+        forgottenTopicsData: [],
+        rackId: '',
+        topics: [
+          {
+            ...(version < IDS_FROM ? { topic } : { topicId }),
+            partitions: [
+              {
+                partition: ask.partition ?? 0,
+                fetchOffset: ask.offset ?? 0,
+                partitionMaxBytes: 1_000,
+                ...(version < EPOCHS_FROM ? {} : { currentLeaderEpoch: ask.leaderEpoch ?? -1 })
+              }
+            ]
+          }
+        ]
+      })
       const { errorCode, highWatermark, lastStableOffset, records } = responses[0]!.partitions[0]!
       expect([highWatermark, lastStableOffset, records!.length]).to.deep.equal([-1, -1, 0])
       return errorName(errorCode)
     }
 
-    const epochs = (name: ErrorName) => (version: number): ErrorName => (
-      version < EPOCHS_FROM ? 'OFFSET_OUT_OF_RANGE' : name)
+    const epochs =
+      (name: ErrorName) =>
+      (version: number): ErrorName =>
+        version < EPOCHS_FROM ? 'OFFSET_OUT_OF_RANGE' : name
     const situations: readonly Situation[] = [
-      { title: 'no such topic', ask: { topic: 'nowhere' },
-        told: (version) => (version < IDS_FROM ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'UNKNOWN_TOPIC_ID') },
+      {
+        title: 'no such topic',
+        ask: { topic: 'nowhere' },
+        told: (version) => (version < IDS_FROM ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'UNKNOWN_TOPIC_ID')
+      },
       { title: 'no such partition', ask: { partition: 5 }, told: () => 'UNKNOWN_TOPIC_OR_PARTITION' },
       { title: 'an offset that is not there', ask: { offset: 3 }, told: () => 'OFFSET_OUT_OF_RANGE' },
       { title: 'another broker leads', ask: {}, broker: 2, told: () => 'NOT_LEADER_OR_FOLLOWER' },
-      { title: 'a leader epoch of the future', ask: { leaderEpoch: 99, offset: 3 },
-        told: epochs('UNKNOWN_LEADER_EPOCH') }
+      {
+        title: 'a leader epoch of the future',
+        ask: { leaderEpoch: 99, offset: 3 },
+        told: epochs('UNKNOWN_LEADER_EPOCH')
+      }
     ]
     for (const situation of situations) {
       it(situation.title, async () => {
@@ -101,7 +127,9 @@ describe('Kafka fetch, error codes', () => {
     it('without a leader', async () => {
       await cluster.broker(2).kill()
       const weir = await cluster.connect()
-      while ((await weir.admin.describeTopic('orphan')).partitions[0]!.leader !== -1) { /* asks again */ }
+      while ((await weir.admin.describeTopic('orphan')).partitions[0]!.leader !== -1) {
+        /* asks again */
+      }
       for (const version of VERSIONS) {
         const situation: Situation = { title: '', ask: { topic: 'orphan' }, told: () => 'NOT_LEADER_OR_FOLLOWER' }
         expect(await told(situation, version), `v${version}`).to.equal('NOT_LEADER_OR_FOLLOWER')

@@ -41,15 +41,24 @@ describe('Kafka fetch sessions', () => {
     let sessionId = 0
     const ask = async (wanted: readonly string[], maxWaitMs: number, fetchOffset: number) => {
       const answer = await reader.send(fetch, version, {
-        maxWaitMs, minBytes: 1, sessionId, sessionEpoch: epoch++, forgottenTopicsData: [], rackId: '',
+        maxWaitMs,
+        minBytes: 1,
+        sessionId,
+        sessionEpoch: epoch++,
+        forgottenTopicsData: [],
+        rackId: '',
         topics: wanted.map((topic) => ({
           ...(version < IDS_FROM ? { topic } : { topicId: topic }),
-          partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000_000 }] })) })
+          partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000_000 }]
+        }))
+      })
       sessionId = answer.sessionId
-      return answer.responses.flatMap(({ topic, topicId, partitions }) => partitions.map(({ errorCode, records }) => {
-        const name = nameOf.get(version < IDS_FROM ? topic : topicId)
-        return `${name}: ${records!.length > 0 ? 'records' : errorName(errorCode)}`
-      }))
+      return answer.responses.flatMap(({ topic, topicId, partitions }) =>
+        partitions.map(({ errorCode, records }) => {
+          const name = nameOf.get(version < IDS_FROM ? topic : topicId)
+          return `${name}: ${records!.length > 0 ? 'records' : errorName(errorCode)}`
+        })
+      )
     }
     const keys = [...nameOf.keys()]
     await ask(keys, 0, 0)
@@ -59,21 +68,32 @@ describe('Kafka fetch sessions', () => {
   function write(name: string): Promise<unknown> {
     const records = buildBatch([{ key: null, value: Buffer.from('x'), headers: [], timestamp: 1 }])
     return writer.send(produce, 9, {
-      transactionalId: null, acks: -1, timeoutMs: 5_000,
-      topicData: [{ name, partitionData: [{ index: 0, records }] }] })
+      transactionalId: null,
+      acks: -1,
+      timeoutMs: 5_000,
+      topicData: [{ name, partitionData: [{ index: 0, records }] }]
+    })
   }
 
   it('ignores the forgotten partitions of the request that opens a session', async () => {
     const topic = 'not-forgotten'
     await writer.send(metadata, 12, { topics: [{ name: topic }] })
     const { responses } = await reader.send(fetch, 12, {
-      maxWaitMs: 0, minBytes: 1, sessionId: 0, sessionEpoch: 0, rackId: '',
+      maxWaitMs: 0,
+      minBytes: 1,
+      sessionId: 0,
+      sessionEpoch: 0,
+      rackId: '',
       forgottenTopicsData: [{ topic, partitions: [0] }],
-      topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }] })
+      topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }]
+    })
     expect(responses.map((one) => one.topic)).to.deep.equal([topic])
   })
 
-  for (const [version, told] of [[12, 'UNKNOWN_TOPIC_OR_PARTITION'], [16, 'UNKNOWN_TOPIC_ID']] as const) {
+  for (const [version, told] of [
+    [12, 'UNKNOWN_TOPIC_OR_PARTITION'],
+    [16, 'UNKNOWN_TOPIC_ID']
+  ] as const) {
     it(`v${version}: a deleted topic neither ends the wait for the other nor holds its records up`, async () => {
       const [stays, goes] = [`stays-${version}`, `goes-${version}`]
       const next = await session(version, [stays, goes])
@@ -104,10 +124,15 @@ describe('Kafka fetch sessions', () => {
 
 describe('the partitions in fetch sessions', () => {
   function open(sessions: FetchSessions, sessionId: number, sessionEpoch: number, topic: string, count: number) {
-    const wanted = Array.from({ length: count }, (_, partition) => (
-      { topic, partition, offset: 0, leaderEpoch: -1, maxBytes: 1 }))
+    const wanted = Array.from({ length: count }, (_, partition) => ({
+      topic,
+      partition,
+      offset: 0,
+      leaderEpoch: -1,
+      maxBytes: 1
+    }))
     const opened = sessions.open({ sessionId, sessionEpoch, byId: false, wanted, forgotten: [] })
-    return opened.ok ? opened.value?.id ?? 'no session' : opened.fault.message
+    return opened.ok ? (opened.value?.id ?? 'no session') : opened.fault.message
   }
 
   it('are limited in a session that keeps growing', () => {

@@ -6,11 +6,15 @@ import { Frames } from '../../broker/listener/kafka/frames.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 
 function framed(...contents: readonly Uint8Array[]): Uint8Array {
-  return new Uint8Array(Buffer.concat(contents.flatMap((content) => {
-    const length = Buffer.alloc(4)
-    length.writeInt32BE(content.length)
-    return [length, content]
-  })))
+  return new Uint8Array(
+    Buffer.concat(
+      contents.flatMap((content) => {
+        const length = Buffer.alloc(4)
+        length.writeInt32BE(content.length)
+        return [length, content]
+      })
+    )
+  )
 }
 
 function drained(frames: Frames): number[][] {
@@ -33,12 +37,13 @@ describe('Kafka frames', () => {
   it('are complete, from pieces of any length', () => {
     const random = seededRandom(3)
     for (let round = 0; round < 200; round++) {
-      const contents = Array.from({ length: 1 + random.below(5) }, () => (
-        Uint8Array.from({ length: random.below(40) }, () => random.below(256))))
+      const contents = Array.from({ length: 1 + random.below(5) }, () =>
+        Uint8Array.from({ length: random.below(40) }, () => random.below(256))
+      )
       const bytes = framed(...contents)
       const frames = new Frames()
       const found: number[][] = []
-      for (let at = 0; at < bytes.length;) {
+      for (let at = 0; at < bytes.length; ) {
         const end = Math.min(at + 1 + random.below(round % 2 === 0 ? 3 : 60), bytes.length)
         frames.push(bytes.slice(at, end))
         at = end

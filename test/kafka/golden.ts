@@ -31,10 +31,16 @@ export function goldenMessages(): GoldenMessage[] {
 }
 
 function apiMessages(): GoldenMessage[] {
-  return APIS.flatMap((api) => versions(api.first, api.last).flatMap((version) => (
-    (['request', 'response'] as const).map((part, index) => (
-      message({ name: api.name, key: api.key, part, version, shape: api[part] }, api.codec(part, version),
-        sampleStruct(api[part], version, seededRandom(api.key * 1000 + version * 2 + index), SHORT))))))
+  return APIS.flatMap((api) =>
+    versions(api.first, api.last).flatMap((version) =>
+      (['request', 'response'] as const).map((part, index) =>
+        message(
+          { name: api.name, key: api.key, part, version, shape: api[part] },
+          api.codec(part, version),
+          sampleStruct(api[part], version, seededRandom(api.key * 1000 + version * 2 + index), SHORT)
+        )
+      )
+    )
   )
 }
 
@@ -42,18 +48,20 @@ function apiMessages(): GoldenMessage[] {
 function recordMessages(): GoldenMessage[] {
   return RECORD_FORMATS.flatMap(({ flexibleFrom, key: keyShape, keys, kind: name, latest, value }) => {
     const key = keys.at(-1)!
-    const partOf = (part: 'key' | 'value', shape: Shape, version: number, flexible: boolean) => (
-      message({ name, key, part, version, shape }, compile(shape, { version, flexible }), fullSample(shape, version)))
+    const partOf = (part: 'key' | 'value', shape: Shape, version: number, flexible: boolean) =>
+      message({ name, key, part, version, shape }, compile(shape, { version, flexible }), fullSample(shape, version))
     return [
       partOf('key', keyShape, 0, false),
-      ...versions(0, latest).map((version) => partOf('value', value, version, version >= flexibleFrom))]
+      ...versions(0, latest).map((version) => partOf('value', value, version, version >= flexibleFrom))
+    ]
   })
 }
 
 /** Values for all fields, none of them null or an empty list. */
 function fullSample(shape: Shape, version: number): Record<string, unknown> {
-  const names = Object.keys(shape).filter((name) => (
-    shape[name]!.traits.first <= version && version <= shape[name]!.traits.last))
+  const names = Object.keys(shape).filter(
+    (name) => shape[name]!.traits.first <= version && version <= shape[name]!.traits.last
+  )
   for (let seed = 0; ; seed++) {
     const sample = sampleStruct(shape, version, seededRandom(seed), SHORT)
     const isFull = names.every((name) => {
@@ -69,7 +77,10 @@ function versions(first: number, last: number): readonly number[] {
 }
 
 function message(
-  of: Omit<GoldenMessage, 'hex' | 'sample'>, codec: Codec, sample: Record<string, unknown>): GoldenMessage {
+  of: Omit<GoldenMessage, 'hex' | 'sample'>,
+  codec: Codec,
+  sample: Record<string, unknown>
+): GoldenMessage {
   const to = new PartsWriter()
   codec.write(to, sample)
   return { ...of, sample, hex: Buffer.concat(to.finish()).toString('hex') }
@@ -81,10 +92,17 @@ export function writeGolden(messages: readonly GoldenMessage[]): void {
 
 /** Bytes by title. */
 export function readGolden(): ReadonlyMap<string, string> {
-  return new Map(readFileSync(FILE, 'utf8').trimEnd().split('\n').map((line) => {
-    const at = line.lastIndexOf(' ')
-    return [line.slice(0, at), line.slice(at + 1)]
-  }))
+  return new Map(
+    readFileSync(FILE, 'utf8')
+      .trimEnd()
+      .split('\n')
+      .map((line) => {
+        const at = line.lastIndexOf(' ')
+        return [line.slice(0, at), line.slice(at + 1)]
+      })
+  )
 }
 
-export function titleOf({ name, part, version }: GoldenMessage): string { return `${name} ${part} v${version}` }
+export function titleOf({ name, part, version }: GoldenMessage): string {
+  return `${name} ${part} v${version}`
+}

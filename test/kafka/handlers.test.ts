@@ -7,7 +7,11 @@ import { codecByName } from '../../src/records/compression.ts'
 import { buildBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { recordsIn } from '../../src/records/record.ts'
 import {
-  apiVersions, describeCluster, describeTopicPartitions, metadata, saslHandshake
+  apiVersions,
+  describeCluster,
+  describeTopicPartitions,
+  metadata,
+  saslHandshake
 } from '../../src/kafka/messages/cluster-messages.ts'
 import { fetch, initProducerId, listOffsets, produce } from '../../src/kafka/messages/record-messages.ts'
 import { createTopics, deleteTopics } from '../../src/kafka/messages/topic-messages.ts'
@@ -17,26 +21,47 @@ import { KafkaClient } from '../support/kafka-client.ts'
 const TIMESTAMP = 1_700_000_000_000
 
 function batch(text: string, options: BatchOptions = {}): Uint8Array {
-  const headers = [{ key: 'h', value: Buffer.from([0, 255]) }, { key: 'n', value: null }]
-  return buildBatch([
-    { key: null, value: Buffer.from(text), headers, timestamp: TIMESTAMP },
-    { key: Buffer.from('k'), value: null, headers: [], timestamp: TIMESTAMP + 5 }], options)
+  const headers = [
+    { key: 'h', value: Buffer.from([0, 255]) },
+    { key: 'n', value: null }
+  ]
+  return buildBatch(
+    [
+      { key: null, value: Buffer.from(text), headers, timestamp: TIMESTAMP },
+      { key: Buffer.from('k'), value: null, headers: [], timestamp: TIMESTAMP + 5 }
+    ],
+    options
+  )
 }
 
 const produced = (name: string, records: Uint8Array, acks = -1) => ({
-  transactionalId: null, acks, timeoutMs: 5_000, topicData: [{ name, partitionData: [{ index: 0, records }] }] })
+  transactionalId: null,
+  acks,
+  timeoutMs: 5_000,
+  topicData: [{ name, partitionData: [{ index: 0, records }] }]
+})
 
 const offsetAt = (name: string, timestamp: number) => ({
-  replicaId: -1, topics: [{ name, partitions: [{ partitionIndex: 0, timestamp }] }] })
+  replicaId: -1,
+  topics: [{ name, partitions: [{ partitionIndex: 0, timestamp }] }]
+})
 
-interface Fetched { readonly topic?: string; readonly topicId?: string; readonly offset: number
-  readonly session?: { readonly id: number; readonly epoch: number } }
+interface Fetched {
+  readonly topic?: string
+  readonly topicId?: string
+  readonly offset: number
+  readonly session?: { readonly id: number; readonly epoch: number }
+}
 
 function fetched({ topic = '', topicId = '0'.repeat(32), offset, session }: Fetched) {
   return {
-    maxWaitMs: 0, minBytes: 1, sessionId: session?.id ?? 0, sessionEpoch: session?.epoch ?? -1,
+    maxWaitMs: 0,
+    minBytes: 1,
+    sessionId: session?.id ?? 0,
+    sessionEpoch: session?.epoch ?? -1,
     topics: [{ topic, topicId, partitions: [{ partition: 0, fetchOffset: offset, partitionMaxBytes: 1_000_000 }] }],
-    forgottenTopicsData: [], rackId: ''
+    forgottenTopicsData: [],
+    rackId: ''
   }
 }
 
@@ -64,15 +89,21 @@ describe('Kafka listener', () => {
     for (let version = 0; version <= metadata.last; version++) {
       const name = `named-${version}`
       const found = await client.send(metadata, version, { topics: [{ name }] })
-      expect(found.brokers.map(({ nodeId, host, port }) => `${nodeId}@${host}:${port}`))
-        .to.deep.equal([`1@${cluster.kafkaBootstrap[0]}`])
-      expect(found.topics.map((topic) => [topic.name, topic.errorCode, topic.partitions[0]?.leaderId]))
-        .to.deep.equal([[name, 0, 1]])
+      expect(found.brokers.map(({ nodeId, host, port }) => `${nodeId}@${host}:${port}`)).to.deep.equal([
+        `1@${cluster.kafkaBootstrap[0]}`
+      ])
+      expect(found.topics.map((topic) => [topic.name, topic.errorCode, topic.partitions[0]?.leaderId])).to.deep.equal([
+        [name, 0, 1]
+      ])
     }
     const { topics } = await client.send(metadata, 9, {
-      topics: [{ name: 'never' }, { name: 'not/one' }], allowAutoTopicCreation: false })
-    expect(topics.map(({ errorCode }) => errorCode))
-      .to.deep.equal([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_TOPIC_EXCEPTION])
+      topics: [{ name: 'never' }, { name: 'not/one' }],
+      allowAutoTopicCreation: false
+    })
+    expect(topics.map(({ errorCode }) => errorCode)).to.deep.equal([
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      ErrorCode.INVALID_TOPIC_EXCEPTION
+    ])
     const all = await client.send(metadata, 1, { topics: null })
     expect(all.topics.length).to.be.at.least(13)
     expect((await client.send(metadata, 1, { topics: [] })).topics).to.deep.equal([])
@@ -83,8 +114,10 @@ describe('Kafka listener', () => {
       const named = async () => (await client.send(metadata, 9, { topics: [{ name }] })).topics[0]!
       expect((await named()).errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       expect((await named()).errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-      await client.send(createTopics, 5, { timeoutMs: 5_000, topics: [
-        { name, numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }] })
+      await client.send(createTopics, 5, {
+        timeoutMs: 5_000,
+        topics: [{ name, numPartitions: 2, replicationFactor: 1, assignments: [], configs: [] }]
+      })
       expect(await named()).to.deep.include({ errorCode: 0, isInternal: true })
       const described = await client.send(describeTopicPartitions, 0, { topics: [{ name }], cursor: null })
       expect(described.topics[0]!.isInternal).to.equal(true)
@@ -100,11 +133,20 @@ describe('Kafka listener', () => {
       batches.push(records)
       const { responses } = await client.send(produce, version, produced('versions', records))
       expect(responses[0]!.partitionResponses[0]).to.deep.include({
-        errorCode: 0, baseOffset: 2 * (version - produce.first), logAppendTimeMs: -1 })
+        errorCode: 0,
+        baseOffset: 2 * (version - produce.first),
+        logAppendTimeMs: -1
+      })
     }
     for (let version = fetch.first; version <= fetch.last; version++) {
-      const answer = await client.send(fetch, version, fetched({
-        ...version < 13 ? { topic: 'versions' } : { topicId }, offset: 0 }))
+      const answer = await client.send(
+        fetch,
+        version,
+        fetched({
+          ...(version < 13 ? { topic: 'versions' } : { topicId }),
+          offset: 0
+        })
+      )
       const { records, highWatermark, errorCode } = answer.responses[0]!.partitions[0]!
       expect([errorCode, highWatermark]).to.deep.equal([0, 2 * batches.length])
       // What comes before and behind the leader's own fields: magic, checksum and everything it covers.
@@ -123,7 +165,12 @@ describe('Kafka listener', () => {
     const weir = await cluster.connect()
     await client.send(produce, 9, produced('doors', batch('by Kafka', { codec: codecByName('gzip') })))
     await weir.producer({}).send({
-      topic: 'doors', key: Buffer.from([0, 1]), value: 'by gRPC', headers: { a: 'b' }, timestamp: TIMESTAMP })
+      topic: 'doors',
+      key: Buffer.from([0, 1]),
+      value: 'by gRPC',
+      headers: { a: 'b' },
+      timestamp: TIMESTAMP
+    })
     const seen: unknown[] = []
     for await (const { key, value, headers, timestamp } of weir.consumer({ topics: ['doors'], from: 'start' })) {
       seen.push([key, value, headers, timestamp])
@@ -131,12 +178,16 @@ describe('Kafka listener', () => {
     }
     const { responses } = await client.send(fetch, 11, fetched({ topic: 'doors', offset: 0 }))
     const read = [...recordsIn(responses[0]!.partitions[0]!.records!)]
-    expect(read.map(({ value }) => (value === null ? null : Buffer.from(value).toString())))
-      .to.deep.equal(['by Kafka', null, 'by gRPC'])
+    expect(read.map(({ value }) => (value === null ? null : Buffer.from(value).toString()))).to.deep.equal([
+      'by Kafka',
+      null,
+      'by gRPC'
+    ])
     expect(seen).to.have.length(3)
     expect(read.map(({ timestamp }) => timestamp)).to.deep.equal([TIMESTAMP, TIMESTAMP + 5, TIMESTAMP])
-    expect(read[2]!.headers.map((header) => [header.key, Buffer.from(header.value!).toString()]))
-      .to.deep.equal([['a', 'b']])
+    expect(read[2]!.headers.map((header) => [header.key, Buffer.from(header.value!).toString()])).to.deep.equal([
+      ['a', 'b']
+    ])
   })
 
   it('finds offsets by position and time', async () => {
@@ -156,14 +207,18 @@ describe('Kafka listener', () => {
     }
     const wanted = { partitionIndex: 0, timestamp: -1 }
     const { topics } = await client.send(listOffsets, 5, {
-      replicaId: -1, topics: [{ name: 'times', partitions: [wanted, wanted] }] })
+      replicaId: -1,
+      topics: [{ name: 'times', partitions: [wanted, wanted] }]
+    })
     expect(topics[0]!.partitions.map(({ errorCode }) => errorCode)).to.deep.equal([ErrorCode.INVALID_REQUEST])
   })
 
   it('knows the last five batches of an idempotent producer', async () => {
     await topicIdOf('once')
     const { producerId, producerEpoch } = await client.send(initProducerId, 4, {
-      transactionalId: null, transactionTimeoutMs: 0 })
+      transactionalId: null,
+      transactionTimeoutMs: 0
+    })
     const send = async (baseSequence: number) => {
       const records = batch(`from ${baseSequence}`, { producerId, producerEpoch, baseSequence })
       const { responses } = await client.send(produce, 8, produced('once', records))
@@ -180,7 +235,9 @@ describe('Kafka listener', () => {
   it('lets an idempotent producer continue in a topic that was deleted and created again', async () => {
     const first = await topicIdOf('again')
     const { producerId, producerEpoch } = await client.send(initProducerId, 4, {
-      transactionalId: null, transactionTimeoutMs: 0 })
+      transactionalId: null,
+      transactionTimeoutMs: 0
+    })
     const send = async (baseSequence: number) => {
       const records = batch(`from ${baseSequence}`, { producerId, producerEpoch, baseSequence })
       const { responses } = await client.send(produce, 8, produced('again', records))
@@ -190,7 +247,9 @@ describe('Kafka listener', () => {
     expect(await send(0)).to.deep.equal([0, 0])
     expect(await send(2)).to.deep.equal([0, 2])
     await client.send(deleteTopics, 3, { topicNames: ['again'], timeoutMs: 5_000 })
-    while (await topicIdOf('again') === first) { /* the old one is still known */ }
+    while ((await topicIdOf('again')) === first) {
+      /* the old one is still known */
+    }
     expect(await send(4)).to.deep.equal([0, 0])
     expect(await send(4)).to.deep.equal([0, 0])
     expect(await send(8)).to.deep.equal([ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, -1])
@@ -217,15 +276,19 @@ describe('Kafka listener', () => {
 
   it('tells clients that there is no authentication', async () => {
     for (const version of [0, 1]) {
-      expect(await client.send(saslHandshake, version, { mechanism: 'PLAIN' }))
-        .to.deep.equal({ errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] })
+      expect(await client.send(saslHandshake, version, { mechanism: 'PLAIN' })).to.deep.equal({
+        errorCode: ErrorCode.ILLEGAL_SASL_STATE,
+        mechanisms: []
+      })
     }
   })
 
   it('lists features whose minimum version is 0 only from ApiVersions v4 on', async () => {
     const featuresIn = async (version: number) => {
-      const { finalizedFeatures, supportedFeatures } = await client.send(
-        apiVersions, version, { clientSoftwareName: 'test', clientSoftwareVersion: '1' })
+      const { finalizedFeatures, supportedFeatures } = await client.send(apiVersions, version, {
+        clientSoftwareName: 'test',
+        clientSoftwareVersion: '1'
+      })
       return [supportedFeatures, finalizedFeatures].map((features) => (features ?? []).map(({ name }) => name))
     }
     expect(await featuresIn(3)).to.deep.equal([[], ['transaction.version']])
@@ -239,8 +302,11 @@ describe('Kafka listener', () => {
     const id = first.sessionId
     expect(id).to.be.above(0)
     expect(first.responses).to.have.length(1)
-    const next = (epoch: number, topics: ReturnType<typeof fetched>['topics'] = []) => client.send(fetch, 11, {
-      ...fetched({ offset: 0, session: { id, epoch } }), topics })
+    const next = (epoch: number, topics: ReturnType<typeof fetched>['topics'] = []) =>
+      client.send(fetch, 11, {
+        ...fetched({ offset: 0, session: { id, epoch } }),
+        topics
+      })
     const { topics } = fetched({ topic: 'session', offset: 2 })
     expect((await next(1, topics)).responses).to.deep.equal([])
     await client.send(produce, 7, produced('session', batch('two')))
@@ -259,7 +325,10 @@ describe('Kafka listener', () => {
       const { topics } = fetched({ topic: 'limits', offset: 0 })
       const partitions = topics[0]!.partitions.map((one) => ({ ...one, partitionMaxBytes: maxBytes }))
       const { responses } = await client.send(fetch, 11, {
-        ...fetched({ offset: 0 }), maxBytes, topics: [{ topic: 'limits', partitions }] })
+        ...fetched({ offset: 0 }),
+        maxBytes,
+        topics: [{ topic: 'limits', partitions }]
+      })
       expect(responses[0]!.partitions[0]!.records!.length).to.be.above(61)
     }
   })
@@ -287,8 +356,9 @@ describe('Kafka listener', () => {
     expect(await codeOf('nowhere', batch('x'))).to.equal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     expect(await codeOf('faults', batch('x'), 2)).to.equal(ErrorCode.INVALID_REQUIRED_ACKS)
     expect(await codeOf('faults', batch('x'.repeat(1_048_600)))).to.equal(ErrorCode.MESSAGE_TOO_LARGE)
-    expect(await codeOf('faults', batch('x', { codec: codecByName('zstd') }), -1, 6))
-      .to.equal(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
+    expect(await codeOf('faults', batch('x', { codec: codecByName('zstd') }), -1, 6)).to.equal(
+      ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
+    )
     const ofTransaction = batch('x', { producerId: 5, producerEpoch: 0, baseSequence: 0, transactional: true })
     expect(await codeOf('faults', ofTransaction)).to.equal(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
     const { responses } = await client.send(fetch, 12, fetched({ topic: 'faults', offset: 99 }))
@@ -311,7 +381,8 @@ describe('Kafka listener', () => {
     const versions = await client.send(apiVersions, 3, { clientSoftwareName: 'test', clientSoftwareVersion: '1' })
     expect(versions.errorCode).to.equal(0)
     const { brokers, controllerId } = await client.send(describeCluster, 2, {
-      includeClusterAuthorizedOperations: true })
+      includeClusterAuthorizedOperations: true
+    })
     expect([controllerId, brokers.map(({ brokerId }) => brokerId)]).to.deep.equal([1, [1]])
     const weir = await cluster.connect()
     await weir.admin.createTopic({ name: 'pages', partitions: 5, replicationFactor: 1 })
@@ -319,7 +390,10 @@ describe('Kafka listener', () => {
     let partitionIndex = 0
     while (partitionIndex >= 0) {
       const { topics, nextCursor } = await client.send(describeTopicPartitions, 0, {
-        topics: [{ name: 'pages' }], responsePartitionLimit: 2, cursor: { topicName: 'pages', partitionIndex } })
+        topics: [{ name: 'pages' }],
+        responsePartitionLimit: 2,
+        cursor: { topicName: 'pages', partitionIndex }
+      })
       for (const { partitions } of topics) seen.push(...partitions.map((partition) => partition.partitionIndex))
       partitionIndex = nextCursor?.partitionIndex ?? -1
     }

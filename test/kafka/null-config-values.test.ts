@@ -16,8 +16,8 @@ describe('null as the value of a topic setting', () => {
       const setToNull = async (name: string) => {
         const { responses } = await client.send(incrementalAlterConfigs, 0, {
           validateOnly: false,
-          resources: [
-            { resourceType: 2, resourceName: 'orders', configs: [{ name, configOperation: 0, value: null }] }] })
+          resources: [{ resourceType: 2, resourceName: 'orders', configs: [{ name, configOperation: 0, value: null }] }]
+        })
         return errorName(responses[0]!.errorCode)
       }
       expect(await setToNull('leader.replication.throttled.replicas')).to.equal('NONE')

@@ -16,13 +16,15 @@ import { KafkaClient } from '../support/kafka-client.ts'
 const PLACEHOLDER = 0x1122334455667
 const FAR = [2n ** 63n - 1n, 2n ** 53n]
 
-const far = (value: bigint) => (frame: Buffer): void => {
-  const sought = Buffer.alloc(8)
-  sought.writeBigInt64BE(BigInt(PLACEHOLDER))
-  const at = frame.indexOf(sought)
-  expect(at).to.be.above(0)
-  frame.writeBigInt64BE(value, at)
-}
+const far =
+  (value: bigint) =>
+  (frame: Buffer): void => {
+    const sought = Buffer.alloc(8)
+    sought.writeBigInt64BE(BigInt(PLACEHOLDER))
+    const at = frame.indexOf(sought)
+    expect(at).to.be.above(0)
+    frame.writeBigInt64BE(value, at)
+  }
 
 /** Replaces the two bytes of every 'é' in a frame with bytes that are invalid UTF-8. */
 const latin = (frame: Buffer): void => {
@@ -45,8 +47,20 @@ describe('Kafka listener, odd values', () => {
 
   it('ListOffsets finds no record at 2^63−1 ms, and knows no special timestamp −2^63', async () => {
     const at = async (value: bigint) => {
-      const { topics } = await client.send(listOffsets, 5, { replicaId: -1, topics: [{
-        name: 'here', partitions: [{ partitionIndex: 0, timestamp: PLACEHOLDER }] }] }, far(value))
+      const { topics } = await client.send(
+        listOffsets,
+        5,
+        {
+          replicaId: -1,
+          topics: [
+            {
+              name: 'here',
+              partitions: [{ partitionIndex: 0, timestamp: PLACEHOLDER }]
+            }
+          ]
+        },
+        far(value)
+      )
       const { errorCode, offset, timestamp } = topics[0]!.partitions[0]!
       return [errorCode, offset, timestamp]
     }
@@ -58,20 +72,51 @@ describe('Kafka listener, odd values', () => {
 
   it('offsets beyond 2^53 are out of range', async () => {
     for (const value of FAR.flatMap((one) => [one, -one])) {
-      const fetched = await client.send(fetch, 11, {
-        maxWaitMs: 0, minBytes: 1, forgottenTopicsData: [], topics: [{ topic: 'here', partitions: [
-          { partition: 0, fetchOffset: PLACEHOLDER, partitionMaxBytes: 1_000 }] }] }, far(value))
+      const fetched = await client.send(
+        fetch,
+        11,
+        {
+          maxWaitMs: 0,
+          minBytes: 1,
+          forgottenTopicsData: [],
+          topics: [
+            { topic: 'here', partitions: [{ partition: 0, fetchOffset: PLACEHOLDER, partitionMaxBytes: 1_000 }] }
+          ]
+        },
+        far(value)
+      )
       expect(fetched.responses[0]!.partitions[0]!.errorCode).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE)
-      const deleted = await client.send(deleteRecords, 2, { timeoutMs: 1_000, topics: [{
-        name: 'here', partitions: [{ partitionIndex: 0, offset: PLACEHOLDER }] }] }, far(value))
+      const deleted = await client.send(
+        deleteRecords,
+        2,
+        {
+          timeoutMs: 1_000,
+          topics: [
+            {
+              name: 'here',
+              partitions: [{ partitionIndex: 0, offset: PLACEHOLDER }]
+            }
+          ]
+        },
+        far(value)
+      )
       expect(deleted.topics[0]!.partitions[0]!.errorCode).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE)
     }
   })
 
   it('a producer id beyond 2^53 gets a response', async () => {
     for (const value of FAR) {
-      const { errorCode } = await client.send(initProducerId, 4, {
-        transactionalId: null, transactionTimeoutMs: 0, producerId: PLACEHOLDER, producerEpoch: 1 }, far(value))
+      const { errorCode } = await client.send(
+        initProducerId,
+        4,
+        {
+          transactionalId: null,
+          transactionTimeoutMs: 0,
+          producerId: PLACEHOLDER,
+          producerEpoch: 1
+        },
+        far(value)
+      )
       expect(errorCode).to.equal(0)
     }
   })
@@ -82,8 +127,16 @@ describe('Kafka listener, odd values', () => {
       Buffer.from(records.buffer).writeBigInt64BE(2n ** 63n - 1n, records.byteOffset + at)
       seal(records, 0)
       const { responses } = await client.send(produce, 8, {
-        transactionalId: null, acks: -1, timeoutMs: 1_000, topicData: [{
-          name: 'here', partitionData: [{ index: 0, records }] }] })
+        transactionalId: null,
+        acks: -1,
+        timeoutMs: 1_000,
+        topicData: [
+          {
+            name: 'here',
+            partitionData: [{ index: 0, records }]
+          }
+        ]
+      })
       expect(responses[0]!.partitionResponses[0]!.errorCode).to.equal(ErrorCode.INVALID_TIMESTAMP)
     }
   })
@@ -91,17 +144,39 @@ describe('Kafka listener, odd values', () => {
   it('invalid UTF-8 gets the error of the field, in flexible and other versions', async () => {
     for (const version of [4, 9]) {
       const { topics } = await client.send(metadata, version, { topics: [{ name: 'café' }, { name: 'here' }] }, latin)
-      expect(topics.map(({ name, errorCode }) => [name, errorCode]))
-        .to.deep.equal([['caf??', ErrorCode.INVALID_TOPIC_EXCEPTION], ['here', 0]])
+      expect(topics.map(({ name, errorCode }) => [name, errorCode])).to.deep.equal([
+        ['caf??', ErrorCode.INVALID_TOPIC_EXCEPTION],
+        ['here', 0]
+      ])
     }
     const long = await client.send(metadata, 4, { topics: [{ name: 'é'.repeat(16_000) }] }, latin)
     expect(long.topics[0]!.errorCode).to.equal(ErrorCode.INVALID_TOPIC_EXCEPTION)
-    const created = await client.send(createTopics, 5, { timeoutMs: 5_000, topics: [{
-      name: 'new', numPartitions: 1, replicationFactor: 1, assignments: [],
-      configs: [{ name: 'cleanup.policy', value: 'é' }] }] }, latin)
+    const created = await client.send(
+      createTopics,
+      5,
+      {
+        timeoutMs: 5_000,
+        topics: [
+          {
+            name: 'new',
+            numPartitions: 1,
+            replicationFactor: 1,
+            assignments: [],
+            configs: [{ name: 'cleanup.policy', value: 'é' }]
+          }
+        ]
+      },
+      latin
+    )
     expect(created.topics[0]!.errorCode).to.equal(ErrorCode.INVALID_CONFIG)
-    const described = await client.send(describeConfigs, 4, {
-      resources: [{ resourceType: 2, resourceName: 'é', configurationKeys: null }] }, latin)
+    const described = await client.send(
+      describeConfigs,
+      4,
+      {
+        resources: [{ resourceType: 2, resourceName: 'é', configurationKeys: null }]
+      },
+      latin
+    )
     expect(described.results[0]!.errorCode).to.not.equal(0)
   })
 

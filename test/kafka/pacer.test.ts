@@ -39,11 +39,13 @@ describe('the pacer of a request', () => {
   it('lets at most 2,000 items wait at the same time', async () => {
     const time = new FakeTime()
     let [waiting, most] = [0, 0]
-    await time.result(pacer(time)(new Array<number>(5_000).keys(), async () => {
-      most = Math.max(most, ++waiting)
-      await sleep(time, 100)
-      waiting--
-    }))
+    await time.result(
+      pacer(time)(new Array<number>(5_000).keys(), async () => {
+        most = Math.max(most, ++waiting)
+        await sleep(time, 100)
+        waiting--
+      })
+    )
     expect(most).to.equal(2_000)
   })
 
@@ -55,8 +57,9 @@ describe('the pacer of a request', () => {
 
   it('rejects when an early item fails while later ones still wait', async () => {
     const time = new FakeTime()
-    const done = pacer(time)(new Array<number>(3_000).keys(), (index) => (
-      index === 1 ? Promise.reject(new Error('item 1')) : Promise.resolve(index)))
+    const done = pacer(time)(new Array<number>(3_000).keys(), (index) =>
+      index === 1 ? Promise.reject(new Error('item 1')) : Promise.resolve(index)
+    )
     expect(await time.result(done.catch(String))).to.equal('Error: item 1')
   })
 })

@@ -21,8 +21,11 @@ describe('Kafka consumers of followers', () => {
     await weir.admin.createTopic({ name: 't', assignment: [[1, 2, 3]] })
     const records = buildBatch([{ key: null, value: Buffer.from('x'), headers: [], timestamp: 1_700_000_000_000 }])
     const { responses } = await clients[0]!.send(produce, 9, {
-      transactionalId: null, acks: -1, timeoutMs: 5_000,
-      topicData: [{ name: 't', partitionData: [{ index: 0, records }] }] })
+      transactionalId: null,
+      acks: -1,
+      timeoutMs: 5_000,
+      topicData: [{ name: 't', partitionData: [{ index: 0, records }] }]
+    })
     expect(responses[0]!.partitionResponses[0]!.errorCode).to.equal(0)
   })
   after(async () => {
@@ -30,13 +33,28 @@ describe('Kafka consumers of followers', () => {
     await cluster.close()
   })
 
-  async function read(brokerId: number, version: number, from: {
-    readonly rackId?: string; readonly offset?: number }) {
+  async function read(
+    brokerId: number,
+    version: number,
+    from: {
+      readonly rackId?: string
+      readonly offset?: number
+    }
+  ) {
     const { responses } = await clients[brokerId - 1]!.send(fetch, version, {
-      maxWaitMs: 9_000, minBytes: 1, sessionId: 0, sessionEpoch: -1,
-      forgottenTopicsData: [], rackId: from.rackId ?? '',
-      topics: [{
-        topic: 't', partitions: [{ partition: 0, fetchOffset: from.offset ?? 0, partitionMaxBytes: 100_000 }] }] })
+      maxWaitMs: 9_000,
+      minBytes: 1,
+      sessionId: 0,
+      sessionEpoch: -1,
+      forgottenTopicsData: [],
+      rackId: from.rackId ?? '',
+      topics: [
+        {
+          topic: 't',
+          partitions: [{ partition: 0, fetchOffset: from.offset ?? 0, partitionMaxBytes: 100_000 }]
+        }
+      ]
+    })
     const { errorCode, preferredReadReplica, records } = responses[0]!.partitions[0]!
     return [errorName(errorCode), preferredReadReplica, records!.length > 0]
   }

@@ -6,7 +6,9 @@ import { errorName } from '../../src/base/error-code.ts'
 import { describeLogDirs, metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { fetch, produce } from '../../src/kafka/messages/record-messages.ts'
 import {
-  alterPartitionReassignments, createTopics, listPartitionReassignments
+  alterPartitionReassignments,
+  createTopics,
+  listPartitionReassignments
 } from '../../src/kafka/messages/topic-messages.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
@@ -24,14 +26,26 @@ describe('Kafka clients and replicas', () => {
   before(async () => {
     cluster = await startCluster({ controllers: 1 })
     clients = await Promise.all(cluster.kafkaBootstrap.map((address) => KafkaClient.connect(address)))
-    const made = await clients[0]!.send(createTopics, 7, { timeoutMs: 5_000, topics: [{
-      name: TOPIC, numPartitions: -1, replicationFactor: -1, configs: [],
-      assignments: [{ partitionIndex: 0, brokerIds: [1, 2] }] }] })
+    const made = await clients[0]!.send(createTopics, 7, {
+      timeoutMs: 5_000,
+      topics: [
+        {
+          name: TOPIC,
+          numPartitions: -1,
+          replicationFactor: -1,
+          configs: [],
+          assignments: [{ partitionIndex: 0, brokerIds: [1, 2] }]
+        }
+      ]
+    })
     topicId = made.topics[0]!.topicId
     const record = { key: null, value: Buffer.from('x'), headers: [], timestamp: 1_700_000_000_000 }
     const { responses } = await clients[0]!.send(produce, 9, {
-      transactionalId: null, acks: -1, timeoutMs: 5_000,
-      topicData: [{ name: TOPIC, partitionData: [{ index: 0, records: buildBatch([record]) }] }] })
+      transactionalId: null,
+      acks: -1,
+      timeoutMs: 5_000,
+      topicData: [{ name: TOPIC, partitionData: [{ index: 0, records: buildBatch([record]) }] }]
+    })
     expect(responses[0]!.partitionResponses[0]!.errorCode).to.equal(0)
   })
   after(async () => {
@@ -41,14 +55,28 @@ describe('Kafka clients and replicas', () => {
 
   /** Reads from each broker as tools do that compare replicas. Returns the name of the error where there is one. */
   function replicas(version: number): Promise<(string | undefined)[]> {
-    return Promise.all(clients.map(async (client) => {
-      const { responses } = await client.send(fetch, version, {
-        ...version < 15 ? { replicaId: AUDITOR } : { replicaState: { replicaId: AUDITOR } },
-        maxWaitMs: 0, minBytes: 1, sessionId: 0, sessionEpoch: -1, forgottenTopicsData: [], rackId: '', topics: [{
-          topic: TOPIC, topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }] })
-      const { errorCode, records } = responses[0]!.partitions[0]!
-      return errorCode === 0 ? Buffer.from(records!).toString('hex') : errorName(errorCode)
-    }))
+    return Promise.all(
+      clients.map(async (client) => {
+        const { responses } = await client.send(fetch, version, {
+          ...(version < 15 ? { replicaId: AUDITOR } : { replicaState: { replicaId: AUDITOR } }),
+          maxWaitMs: 0,
+          minBytes: 1,
+          sessionId: 0,
+          sessionEpoch: -1,
+          forgottenTopicsData: [],
+          rackId: '',
+          topics: [
+            {
+              topic: TOPIC,
+              topicId,
+              partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }]
+            }
+          ]
+        })
+        const { errorCode, records } = responses[0]!.partitions[0]!
+        return errorCode === 0 ? Buffer.from(records!).toString('hex') : errorName(errorCode)
+      })
+    )
   }
 
   it('read from followers to compare replicas', async () => {
@@ -60,12 +88,15 @@ describe('Kafka clients and replicas', () => {
   })
 
   it('describe the sizes of replicas', async () => {
-    const sizes = await Promise.all(clients.map(async (client) => {
-      const { results } = await client.send(describeLogDirs, 4, { topics: null })
-      expect(results[0]!.totalBytes).to.be.at.least(results[0]!.usableBytes)
-      return results[0]!.topics.flatMap(({ name, partitions }) => partitions.map(({ partitionSize }) => (
-        [name, partitionSize])))
-    }))
+    const sizes = await Promise.all(
+      clients.map(async (client) => {
+        const { results } = await client.send(describeLogDirs, 4, { topics: null })
+        expect(results[0]!.totalBytes).to.be.at.least(results[0]!.usableBytes)
+        return results[0]!.topics.flatMap(({ name, partitions }) =>
+          partitions.map(({ partitionSize }) => [name, partitionSize])
+        )
+      })
+    )
     expect(sizes).to.deep.equal([sizes[0], sizes[0], []])
     expect(sizes[0]![0]![1]).to.be.above(61)
     const other = await clients[0]!.send(describeLogDirs, 1, { topics: [{ topic: TOPIC, partitions: [7] }] })
@@ -75,7 +106,9 @@ describe('Kafka clients and replicas', () => {
   it('reassign replicas', async () => {
     const move = async (name: string, to: readonly number[] | null) => {
       const { responses } = await clients[0]!.send(alterPartitionReassignments, 0, {
-        timeoutMs: 5_000, topics: [{ name, partitions: [{ partitionIndex: 0, replicas: to }] }] })
+        timeoutMs: 5_000,
+        topics: [{ name, partitions: [{ partitionIndex: 0, replicas: to }] }]
+      })
       return errorName(responses[0]!.partitions[0]!.errorCode)
     }
     expect(await move('nowhere', [1])).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
@@ -88,7 +121,10 @@ describe('Kafka clients and replicas', () => {
     })
     const { topics } = await clients[0]!.send(metadata, 9, { topics: [{ name: TOPIC }] })
     expect(topics[0]!.partitions[0]!.replicaNodes).to.deep.equal([3, 1])
-    expect(await clients[0]!.send(listPartitionReassignments, 0, {
-      topics: [{ name: 'nowhere', partitionIndexes: [0] }] })).to.deep.include({ errorCode: 0, topics: [] })
+    expect(
+      await clients[0]!.send(listPartitionReassignments, 0, {
+        topics: [{ name: 'nowhere', partitionIndexes: [0] }]
+      })
+    ).to.deep.include({ errorCode: 0, topics: [] })
   })
 })

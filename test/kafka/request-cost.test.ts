@@ -6,12 +6,20 @@ import { ByteReader, ByteWriter } from '../../src/base/bytes.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { readRequest, readRequestHeader, writeRequest } from '../../src/kafka/api.ts'
 import {
-  alterUserScramCredentials, deleteAcls, describeClientQuotas
+  alterUserScramCredentials,
+  deleteAcls,
+  describeClientQuotas
 } from '../../src/kafka/messages/access-messages.ts'
 import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { describeConfigs } from '../../src/kafka/messages/config-messages.ts'
 import {
-  consumerGroupDescribe, describeGroups, findCoordinator, joinGroup, leaveGroup, offsetCommit, offsetFetch
+  consumerGroupDescribe,
+  describeGroups,
+  findCoordinator,
+  joinGroup,
+  leaveGroup,
+  offsetCommit,
+  offsetFetch
 } from '../../src/kafka/messages/group-messages.ts'
 import { describeProducers, fetch, initProducerId, listOffsets } from '../../src/kafka/messages/record-messages.ts'
 import { electLeaders } from '../../src/kafka/messages/topic-messages.ts'
@@ -26,7 +34,9 @@ import { until } from '../support/ledger.ts'
 const CALL_MS = 20_000
 const LIMITS = { 'max.groups': '2', 'max.transactional.ids': '2' }
 
-function times<T>(count: number, item: T): T[] { return Array.from({ length: count }, () => item) }
+function times<T>(count: number, item: T): T[] {
+  return Array.from({ length: count }, () => item)
+}
 
 describe('the cost of a request', () => {
   let cluster: Awaited<ReturnType<typeof startCluster>>
@@ -35,7 +45,10 @@ describe('the cost of a request', () => {
 
   before(async () => {
     cluster = await startCluster({
-      brokers: 1, topics: [{ name: 't', partitions: 200 }], brokerConfig: LIMITS })
+      brokers: 1,
+      topics: [{ name: 't', partitions: 200 }],
+      brokerConfig: LIMITS
+    })
     client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
     peer = grpcNetwork().dial(cluster.bootstrap[0]!)
     for (const keyType of [0, 1]) await client.send(findCoordinator, 3, { key: 'x', keyType })
@@ -46,12 +59,16 @@ describe('the cost of a request', () => {
     await cluster.close()
   })
 
-  const failureOf = (call: Promise<unknown>) => call.then(() => 'none', (error: Error) => error.message)
+  const failureOf = (call: Promise<unknown>) =>
+    call.then(
+      () => 'none',
+      (error: Error) => error.message
+    )
 
   /** Repeats a request while its coordinator loads. */
   async function codeOf(send: () => Promise<number>): Promise<number> {
     let code = 0
-    await until(async () => ([14, 15, 16].includes(code = await send()) ? `error ${code}` : undefined))
+    await until(async () => ([14, 15, 16].includes((code = await send())) ? `error ${code}` : undefined))
     return code
   }
 
@@ -63,38 +80,51 @@ describe('the cost of a request', () => {
       (await client.send(consumerGroupDescribe, 0, { groupIds: ids, includeAuthorizedOperations: false })).groups,
       (await client.send(describeTransactions, 0, { transactionalIds: ids })).transactionStates,
       (await client.send(offsetFetch, 8, { groups: times(5, { groupId: 'x', topics: null }) })).groups,
-      (await client.send(offsetFetch, 1, { groupId: 'x', topics: times(5, { name: 't', partitionIndexes: [0, 0] }) }))
-        .topics.flatMap(({ partitions }) => partitions),
-      (await client.send(describeProducers, 0, { topics: times(5, { name: 't', partitionIndexes: [0, 0] }) }))
-        .topics.flatMap(({ partitions }) => partitions)
+      (
+        await client.send(offsetFetch, 1, { groupId: 'x', topics: times(5, { name: 't', partitionIndexes: [0, 0] }) })
+      ).topics.flatMap(({ partitions }) => partitions),
+      (
+        await client.send(describeProducers, 0, { topics: times(5, { name: 't', partitionIndexes: [0, 0] }) })
+      ).topics.flatMap(({ partitions }) => partitions)
     ].map(({ length }) => length)
     expect(counts).to.deep.equal([1, 1, 1, 1, 1, 2, 1])
   })
 
   it('answers for the partitions of every entry when OffsetFetch repeats a group', async () => {
-    const request = { groups: [0, 1].map((partition) => (
-      { groupId: 'x', topics: [{ name: 't', partitionIndexes: [partition] }] })) }
+    const request = {
+      groups: [0, 1].map((partition) => ({ groupId: 'x', topics: [{ name: 't', partitionIndexes: [partition] }] }))
+    }
     await codeOf(async () => (await client.send(offsetFetch, 8, request)).groups[0]!.errorCode)
     const { groups } = await client.send(offsetFetch, 8, request)
-    expect(groups.flatMap(({ topics }) => topics).flatMap(({ partitions }) => partitions)
-      .map(({ partitionIndex }) => partitionIndex)).to.deep.equal([0, 1])
+    expect(
+      groups
+        .flatMap(({ topics }) => topics)
+        .flatMap(({ partitions }) => partitions)
+        .map(({ partitionIndex }) => partitionIndex)
+    ).to.deep.equal([0, 1])
   })
 
   it('searches no partition that ListOffsets names in two entries of its topic', async () => {
     const { topics } = await client.send(listOffsets, 5, {
-      replicaId: -1, topics: times(2, { name: 't', partitions: [{ partitionIndex: 0, timestamp: 1 }] }) })
-    expect(topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode)))
-      .to.deep.equal([ErrorCode.INVALID_REQUEST])
+      replicaId: -1,
+      topics: times(2, { name: 't', partitions: [{ partitionIndex: 0, timestamp: 1 }] })
+    })
+    expect(topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))).to.deep.equal([
+      ErrorCode.INVALID_REQUEST
+    ])
   })
 
   it('rejects a quota filter that repeats an entity type, and too many credentials before it hashes them', async () => {
     const filtered = await client.send(describeClientQuotas, 1, {
-      components: times(2, { entityType: 'user', matchType: 2, match: null }), strict: false })
+      components: times(2, { entityType: 'user', matchType: 2, match: null }),
+      strict: false
+    })
     expect(filtered.errorCode).to.equal(ErrorCode.INVALID_REQUEST)
     const key = new Uint8Array(32)
     const altered = await client.send(alterUserScramCredentials, 0, {
       deletions: [],
-      upsertions: times(2_001, { name: 'u', mechanism: 1, iterations: 4096, salt: key, saltedPassword: key }) })
+      upsertions: times(2_001, { name: 'u', mechanism: 1, iterations: 4096, salt: key, saltedPassword: key })
+    })
     expect(altered.results[0]).to.include({ errorCode: ErrorCode.INVALID_REQUEST })
   })
 
@@ -115,25 +145,42 @@ describe('the cost of a request', () => {
 
   it('rejects an admin request of more than 5,000 items without forwarding it', async () => {
     const { results } = await client.send(describeConfigs, 4, {
-      resources: times(5_001, { resourceType: 2, resourceName: '/', configurationKeys: null }) })
+      resources: times(5_001, { resourceType: 2, resourceName: '/', configurationKeys: null })
+    })
     expect(results[0]).to.include({ errorCode: ErrorCode.INVALID_REQUEST })
   })
 
   it('rejects lists that are too long to succeed, and names the limit', async () => {
-    const { filterResults } = await client.send(deleteAcls, 3, { filters: times(5_001, {
-      resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null, hostFilter: null,
-      operation: 1, permissionType: 1 }) })
+    const { filterResults } = await client.send(deleteAcls, 3, {
+      filters: times(5_001, {
+        resourceTypeFilter: 1,
+        resourceNameFilter: null,
+        patternTypeFilter: 1,
+        principalFilter: null,
+        hostFilter: null,
+        operation: 1,
+        permissionType: 1
+      })
+    })
     expect(filterResults.at(-1)).to.include({
-      errorCode: ErrorCode.INVALID_REQUEST, errorMessage: '5001 filters in one request: at most 5000; split it' })
+      errorCode: ErrorCode.INVALID_REQUEST,
+      errorMessage: '5001 filters in one request: at most 5000; split it'
+    })
     const left = await client.send(leaveGroup, 4, { groupId: 'x', members: times(10_001, { memberId: 'm' }) })
     expect(left.errorCode).to.equal(ErrorCode.INVALID_REQUEST)
   })
 
   it('counts a long topic name once for each of its partitions', () => {
     const faultOf = (length: number, partitions: number) => {
-      const reader = new ByteReader(Buffer.concat(writeRequest(
-        describeProducers, { version: 0, correlationId: 1, clientId: null },
-        { topics: [{ name: 'x'.repeat(length), partitionIndexes: times(partitions, 0) }] })).subarray(4))
+      const reader = new ByteReader(
+        Buffer.concat(
+          writeRequest(
+            describeProducers,
+            { version: 0, correlationId: 1, clientId: null },
+            { topics: [{ name: 'x'.repeat(length), partitionIndexes: times(partitions, 0) }] }
+          )
+        ).subarray(4)
+      )
       readRequestHeader(reader)
       readRequest(describeProducers, 0, reader)
       return reader.fault
@@ -145,22 +192,34 @@ describe('the cost of a request', () => {
   it('answers for every partition of an election that takes several calls to the controller', async () => {
     const partitions = Array.from({ length: 2_100 }, (_, index) => 2_099 - index)
     const { replicaElectionResults } = await client.send(electLeaders, 2, {
-      electionType: 0, timeoutMs: CALL_MS, topicPartitions: times(2, { topic: 't', partitions }) })
-    expect(replicaElectionResults[0]!.partitionResult.map(({ errorCode, partitionId }) => [partitionId, errorCode]))
-      .to.deep.equal(partitions.map((index) => (
-        [index, index < 200 ? ErrorCode.ELECTION_NOT_NEEDED : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])))
+      electionType: 0,
+      timeoutMs: CALL_MS,
+      topicPartitions: times(2, { topic: 't', partitions })
+    })
+    expect(
+      replicaElectionResults[0]!.partitionResult.map(({ errorCode, partitionId }) => [partitionId, errorCode])
+    ).to.deep.equal(
+      partitions.map((index) => [
+        index,
+        index < 200 ? ErrorCode.ELECTION_NOT_NEEDED : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+      ])
+    )
   })
 
   it('answers every item of a request that is spread over several turns, in order', async () => {
     const partitions = Array.from({ length: 2_500 }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1 }))
     const { topics } = await client.send(listOffsets, 5, { replicaId: -1, topics: [{ name: 't', partitions }] })
     expect(topics[0]!.partitions.map(({ errorCode, partitionIndex }) => [partitionIndex, errorCode])).to.deep.equal(
-      partitions.map((_, index) => [index, index < 200 ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]))
+      partitions.map((_, index) => [index, index < 200 ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
+    )
   })
 
   it('reads a partition once that a large Fetch repeats', async () => {
-    const { responses } = await client.send(fetch, 11, { maxWaitMs: 0, minBytes: 0, topics: [
-      { topic: 't', partitions: times(10_001, { partition: 0, fetchOffset: 0, partitionMaxBytes: 100 }) }] })
+    const { responses } = await client.send(fetch, 11, {
+      maxWaitMs: 0,
+      minBytes: 0,
+      topics: [{ topic: 't', partitions: times(10_001, { partition: 0, fetchOffset: 0, partitionMaxBytes: 100 }) }]
+    })
     expect(responses.flatMap(({ partitions }) => partitions)).to.have.length(1)
   })
 
@@ -171,44 +230,84 @@ describe('the cost of a request', () => {
       () => peer.call(methods.admin.describeTopics, { names: times(502, 't') }, CALL_MS),
       () => peer.call(methods.groups.describeGroups, { groups: times(12, 'x') }, CALL_MS),
       () => peer.call(methods.transactions.describeTransactions, { transactionalIds: times(12, 'x') }, CALL_MS)
-    ]) expect(await failureOf(call())).to.match(/repeat.* at most/)
+    ])
+      expect(await failureOf(call())).to.match(/repeat.* at most/)
   })
 
   it('rejects a JoinGroup with more than 32 protocols, and creates no group for it', async () => {
     const protocols = Array.from({ length: 33 }, (_, index) => ({ name: `p${index}`, metadata: new Uint8Array(0) }))
-    const code = await codeOf(async () => (await client.send(joinGroup, 5, {
-      groupId: 'many', sessionTimeoutMs: 10_000, memberId: '', protocolType: 'consumer', protocols })).errorCode)
+    const code = await codeOf(
+      async () =>
+        (
+          await client.send(joinGroup, 5, {
+            groupId: 'many',
+            sessionTimeoutMs: 10_000,
+            memberId: '',
+            protocolType: 'consumer',
+            protocols
+          })
+        ).errorCode
+    )
     expect(code).to.equal(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     expect((await client.send(describeGroups, 5, { groups: ['many'] })).groups[0]!.groupState).to.equal('Dead')
   })
 
   it('creates no more than max.groups groups, and serves those that exist', async () => {
-    const commit = (groupId: string) => codeOf(async () => (await client.send(offsetCommit, 5, {
-      groupId, generationIdOrMemberEpoch: -1, memberId: '',
-      topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
-    })).topics[0]!.partitions[0]!.errorCode)
-    expect([await commit('a'), await commit('b'), await commit('c'), await commit('a')])
-      .to.deep.equal([0, 0, ErrorCode.GROUP_MAX_SIZE_REACHED, 0])
+    const commit = (groupId: string) =>
+      codeOf(
+        async () =>
+          (
+            await client.send(offsetCommit, 5, {
+              groupId,
+              generationIdOrMemberEpoch: -1,
+              memberId: '',
+              topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
+            })
+          ).topics[0]!.partitions[0]!.errorCode
+      )
+    expect([await commit('a'), await commit('b'), await commit('c'), await commit('a')]).to.deep.equal([
+      0,
+      0,
+      ErrorCode.GROUP_MAX_SIZE_REACHED,
+      0
+    ])
   })
 
   it('commits the last offset of each partition of a long request, and fetches it', async () => {
     const indexes = Array.from({ length: 1_200 }, (_, index) => index % 600)
     const { topics } = await client.send(offsetCommit, 5, {
-      groupId: 'a', generationIdOrMemberEpoch: -1, memberId: '',
-      topics: [{ name: 't', partitions: indexes.map((partitionIndex, committedOffset) => (
-        { partitionIndex, committedOffset })) }] })
-    expect(topics[0]!.partitions.map(({ errorCode }) => errorCode))
-      .to.deep.equal(indexes.map((index) => (index < 200 ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)))
-    const fetched = await client.send(
-      offsetFetch, 5, { groupId: 'a', topics: [{ name: 't', partitionIndexes: indexes }] })
-    expect(fetched.topics[0]!.partitions.map((one) => [one.partitionIndex, one.committedOffset]))
-      .to.deep.equal(indexes.map((index) => [index, index < 200 ? 600 + index : -1]))
+      groupId: 'a',
+      generationIdOrMemberEpoch: -1,
+      memberId: '',
+      topics: [
+        {
+          name: 't',
+          partitions: indexes.map((partitionIndex, committedOffset) => ({ partitionIndex, committedOffset }))
+        }
+      ]
+    })
+    expect(topics[0]!.partitions.map(({ errorCode }) => errorCode)).to.deep.equal(
+      indexes.map((index) => (index < 200 ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
+    )
+    const fetched = await client.send(offsetFetch, 5, {
+      groupId: 'a',
+      topics: [{ name: 't', partitionIndexes: indexes }]
+    })
+    expect(fetched.topics[0]!.partitions.map((one) => [one.partitionIndex, one.committedOffset])).to.deep.equal(
+      indexes.map((index) => [index, index < 200 ? 600 + index : -1])
+    )
   })
 
   it('registers no more than max.transactional.ids ids, and serves those that exist', async () => {
-    const init = (transactionalId: string) => codeOf(async () => (
-      await client.send(initProducerId, 4, { transactionalId, transactionTimeoutMs: 1_000 })).errorCode)
-    expect([await init('a'), await init('b'), await init('c'), await init('a')])
-      .to.deep.equal([0, 0, ErrorCode.POLICY_VIOLATION, 0])
+    const init = (transactionalId: string) =>
+      codeOf(
+        async () => (await client.send(initProducerId, 4, { transactionalId, transactionTimeoutMs: 1_000 })).errorCode
+      )
+    expect([await init('a'), await init('b'), await init('c'), await init('a')]).to.deep.equal([
+      0,
+      0,
+      ErrorCode.POLICY_VIOLATION,
+      0
+    ])
   })
 })

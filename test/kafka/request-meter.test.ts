@@ -19,16 +19,36 @@ describe('the request time of a Kafka client', () => {
     const time = new FakeTime()
     const limits = new Map([[quotaKey({ user: null }), new Map([['request_percentage', '50']])]])
     // Unlike FakeTime, Node.js runs promise callbacks after each immediate.
-    const timers = { after: time.after.bind(time), cancel: noop, soon: (run: () => void) => { setImmediate(run) } }
-    const dispatch = new Dispatch([pacedHandler(deleteGroups, async ({ groupsNames }, _call, mapPaced) => {
-      await Promise.resolve()
-      await mapPaced(groupsNames, () => { time.standStill(totalMs / items) })
-      return { results: [] }
-    })], { onInternalError: failOnInternalError, clock: time, timers, quotas: new Quotas(time, () => limits) })
+    const timers = {
+      after: time.after.bind(time),
+      cancel: noop,
+      soon: (run: () => void) => {
+        setImmediate(run)
+      }
+    }
+    const dispatch = new Dispatch(
+      [
+        pacedHandler(deleteGroups, async ({ groupsNames }, _call, mapPaced) => {
+          await Promise.resolve()
+          await mapPaced(groupsNames, () => {
+            time.standStill(totalMs / items)
+          })
+          return { results: [] }
+        })
+      ],
+      { onInternalError: failOnInternalError, clock: time, timers, quotas: new Quotas(time, () => limits) }
+    )
     const client = { principal: ANONYMOUS, throttle: noop, preventOverlap: noop } as Partial<Client> as Client
-    const frame = Buffer.concat(writeRequest(deleteGroups, { version: 2, correlationId: 1, clientId: null }, {
-      groupsNames: new Array<string>(items).fill('g') }))
-    const { parts } = await dispatch.serve(frame.subarray(4), client) as Frame
+    const frame = Buffer.concat(
+      writeRequest(
+        deleteGroups,
+        { version: 2, correlationId: 1, clientId: null },
+        {
+          groupsNames: new Array<string>(items).fill('g')
+        }
+      )
+    )
+    const { parts } = (await dispatch.serve(frame.subarray(4), client)) as Frame
     return readResponse(deleteGroups, 2, Buffer.concat(parts).subarray(4)).response.throttleTimeMs
   }
 

@@ -5,20 +5,28 @@ import type { Shape, Type } from '../../src/kafka/schema.ts'
 
 const INTEGERS: Readonly<Record<string, number>> = { int8: 8, int16: 16, uint16: 16, int32: 32 }
 
-interface Sizes { readonly texts: readonly string[]; readonly bytes: readonly number[]; readonly elements: number }
+interface Sizes {
+  readonly texts: readonly string[]
+  readonly bytes: readonly number[]
+  readonly elements: number
+}
 /** Lengths of byte strings: the writer copies short ones only. */
 const ALL: Sizes = { texts: ['', 'a', 'flights', 'Ünïcode ✈', 'x'.repeat(200)], bytes: [0, 3, 5000], elements: 3 }
 export const SHORT: Sizes = { texts: ['', 'a', '✈'], bytes: [0, 3], elements: 2 }
 
 /** A struct with a random value in every field that `version` has. */
 export function sampleStruct(
-  shape: Shape, version: number, random: SeededRandom, sizes = ALL): Record<string, unknown> {
+  shape: Shape,
+  version: number,
+  random: SeededRandom,
+  sizes = ALL
+): Record<string, unknown> {
   const value: Record<string, unknown> = {}
   for (const [name, { traits }] of Object.entries(shape)) {
     if (version < traits.first || version > traits.last) continue
     if (traits.tag >= 0 && random.below(2) === 0) continue
-    const sample = version >= traits.nullableFrom && random.below(4) === 0 ? null
-      : sampleOf(traits.type, version, random, sizes)
+    const sample =
+      version >= traits.nullableFrom && random.below(4) === 0 ? null : sampleOf(traits.type, version, random, sizes)
     // Kafka leaves out a tagged field that is null or an empty list.
     if (traits.tag < 0 || (sample !== null && !(Array.isArray(sample) && sample.length === 0))) value[name] = sample
   }
@@ -27,20 +35,33 @@ export function sampleStruct(
 
 function sampleOf(type: Type, version: number, random: SeededRandom, sizes: Sizes): unknown {
   switch (type.kind) {
-    case 'int8': case 'int16': case 'uint16': case 'int32': return sampleInteger(type.kind, random)
-    case 'int64': return [0, -1, Number.MAX_SAFE_INTEGER, -Number.MAX_SAFE_INTEGER, random.uint32()][random.below(5)]
-    case 'float64': return [0, -1.5, 2 ** 60, 0.1][random.below(4)]
-    case 'bool': return random.below(2) === 1
-    case 'uuid': return random.id()
-    case 'string': return oneOf(sizes.texts, random)
-    case 'bytes': return Uint8Array.from({ length: oneOf(sizes.bytes, random) }, () => random.below(256))
-    case 'list': return Array.from(
-      { length: random.below(sizes.elements + 1) }, () => sampleOf(type.of, version, random, sizes))
-    case 'struct': return sampleStruct(type.shape, version, random, sizes)
+    case 'int8':
+    case 'int16':
+    case 'uint16':
+    case 'int32':
+      return sampleInteger(type.kind, random)
+    case 'int64':
+      return [0, -1, Number.MAX_SAFE_INTEGER, -Number.MAX_SAFE_INTEGER, random.uint32()][random.below(5)]
+    case 'float64':
+      return [0, -1.5, 2 ** 60, 0.1][random.below(4)]
+    case 'bool':
+      return random.below(2) === 1
+    case 'uuid':
+      return random.id()
+    case 'string':
+      return oneOf(sizes.texts, random)
+    case 'bytes':
+      return Uint8Array.from({ length: oneOf(sizes.bytes, random) }, () => random.below(256))
+    case 'list':
+      return Array.from({ length: random.below(sizes.elements + 1) }, () => sampleOf(type.of, version, random, sizes))
+    case 'struct':
+      return sampleStruct(type.shape, version, random, sizes)
   }
 }
 
-function oneOf<T>(values: readonly T[], random: SeededRandom): T { return values[random.below(values.length)]! }
+function oneOf<T>(values: readonly T[], random: SeededRandom): T {
+  return values[random.below(values.length)]!
+}
 
 function sampleInteger(kind: string, random: SeededRandom): number {
   const bits = INTEGERS[kind]!
@@ -50,10 +71,12 @@ function sampleInteger(kind: string, random: SeededRandom): number {
 
 /** `sent` as it reads after being written: absent fields have their defaults. */
 export function completed(shape: Shape, version: number, sent: Readonly<Record<string, unknown>>): unknown {
-  return Object.fromEntries(Object.entries(shape).map(([name, { traits }]) => {
-    const value = sent[name]
-    return [name, value === undefined ? traits.absent : completedValue(traits.type, version, value)]
-  }))
+  return Object.fromEntries(
+    Object.entries(shape).map(([name, { traits }]) => {
+      const value = sent[name]
+      return [name, value === undefined ? traits.absent : completedValue(traits.type, version, value)]
+    })
+  )
 }
 
 function completedValue(type: Type, version: number, value: unknown): unknown {

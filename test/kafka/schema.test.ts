@@ -18,7 +18,9 @@ function versionsOf(api: Api): number[] {
   return Array.from({ length: api.last - api.first + 1 }, (_, index) => api.first + index)
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array { return new Uint8Array(Buffer.concat(parts)) }
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  return new Uint8Array(Buffer.concat(parts))
+}
 
 function write(shape: Shape, value: unknown, flexible = true): Uint8Array {
   const to = new PartsWriter()
@@ -56,8 +58,10 @@ describe('Kafka schema', () => {
             expect(written.length).to.be.at.least(codec.minBytes)
             const reader = new ByteReader(written)
             const received = codec.read(startDecoding(reader))
-            expect([reader.fault, reader.remaining], `${api.name} ${direction} v${version}`)
-              .to.deep.equal([undefined, 0])
+            expect([reader.fault, reader.remaining], `${api.name} ${direction} v${version}`).to.deep.equal([
+              undefined,
+              0
+            ])
             expect(received).to.deep.equal(completed(api[direction], version, sent))
           }
         }
@@ -93,8 +97,9 @@ describe('Kafka schema', () => {
 
   it('refuses counts beyond the bytes left, before it allocates memory', () => {
     expect(read({ all: list(int32) }, uvarints(1000, 1, 1))).to.match(/count 999 does not fit/)
-    expect(read({ all: list(int32) }, Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0), false))
-      .to.match(/count 2147483647 does not fit/)
+    expect(read({ all: list(int32) }, Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0), false)).to.match(
+      /count 2147483647 does not fit/
+    )
     expect(read({ all: list(int32) }, Uint8Array.of(0xff, 0xff, 0xff, 0xfe), false)).to.match(/length -2/)
     expect(read({ text: string }, uvarints(0))).to.match(/null where a value must stand/)
   })
@@ -137,9 +142,11 @@ describe('Kafka schema', () => {
   })
 
   it('clamps integers beyond ±(2^53−1)', () => {
-    expect(read({ value: int64 }, Uint8Array.of(0, 0x20, 0, 0, 0, 0, 0, 0, 0)))
-      .to.deep.equal({ value: Number.MAX_SAFE_INTEGER })
-    expect(read({ value: int64 }, Uint8Array.of(0, 0x1f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0)))
-      .to.deep.equal({ value: Number.MAX_SAFE_INTEGER })
+    expect(read({ value: int64 }, Uint8Array.of(0, 0x20, 0, 0, 0, 0, 0, 0, 0))).to.deep.equal({
+      value: Number.MAX_SAFE_INTEGER
+    })
+    expect(read({ value: int64 }, Uint8Array.of(0, 0x1f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0))).to.deep.equal({
+      value: Number.MAX_SAFE_INTEGER
+    })
   })
 })

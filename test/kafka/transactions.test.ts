@@ -8,7 +8,12 @@ import { metadata } from '../../src/kafka/messages/cluster-messages.ts'
 import { findCoordinator, offsetFetch } from '../../src/kafka/messages/group-messages.ts'
 import { fetch, initProducerId, listOffsets, produce } from '../../src/kafka/messages/record-messages.ts'
 import {
-  addOffsetsToTxn, addPartitionsToTxn, describeTransactions, endTxn, listTransactions, txnOffsetCommit
+  addOffsetsToTxn,
+  addPartitionsToTxn,
+  describeTransactions,
+  endTxn,
+  listTransactions,
+  txnOffsetCommit
 } from '../../src/kafka/messages/transaction-messages.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { recordsIn } from '../../src/records/record.ts'
@@ -22,7 +27,10 @@ const OLD = { produce: 11, endTxn: 4, txnOffsetCommit: 4 }
 const JOINING = { produce: 12, endTxn: 5 }
 const COMMITTED = 1
 
-interface Producer { readonly producerId: number; readonly producerEpoch: number }
+interface Producer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
 
 describe('transactions of Kafka clients', () => {
   let cluster: Cluster
@@ -49,8 +57,10 @@ describe('transactions of Kafka clients', () => {
   async function begin(transactionTimeoutMs = TIMEOUT_MS): Promise<Producer> {
     let producer: Producer | undefined
     await until(async () => {
-      const { errorCode, producerEpoch, producerId } = await client.send(
-        initProducerId, 4, { transactionalId: id, transactionTimeoutMs })
+      const { errorCode, producerEpoch, producerId } = await client.send(initProducerId, 4, {
+        transactionalId: id,
+        transactionTimeoutMs
+      })
       producer = { producerId, producerEpoch }
       return errorCode === 0 ? undefined : errorName(errorCode)
     })
@@ -58,42 +68,66 @@ describe('transactions of Kafka clients', () => {
   }
 
   async function add(producer: Producer, name = topic, partitions = [0]): Promise<string> {
-    const { resultsByTopicV3AndBelow: [found] } = await client.send(addPartitionsToTxn, 3, {
-      v3AndBelowTransactionalId: id, v3AndBelowProducerId: producer.producerId,
-      v3AndBelowProducerEpoch: producer.producerEpoch, v3AndBelowTopics: [{ name, partitions }] })
+    const {
+      resultsByTopicV3AndBelow: [found]
+    } = await client.send(addPartitionsToTxn, 3, {
+      v3AndBelowTransactionalId: id,
+      v3AndBelowProducerId: producer.producerId,
+      v3AndBelowProducerEpoch: producer.producerEpoch,
+      v3AndBelowTopics: [{ name, partitions }]
+    })
     return errorName(found!.resultsByPartition[0]!.partitionErrorCode)
   }
 
   async function send(producer: Producer, baseSequence: number, text: string, version = OLD.produce): Promise<string> {
     const records = buildBatch([{ key: null, value: Buffer.from(text), headers: [], timestamp: 1 }], {
-      ...producer, baseSequence, transactional: true })
+      ...producer,
+      baseSequence,
+      transactional: true
+    })
     const { responses } = await client.send(produce, version, {
-      transactionalId: id, acks: -1, timeoutMs: 5_000,
-      topicData: [{ name: topic, partitionData: [{ index: 0, records }] }] })
+      transactionalId: id,
+      acks: -1,
+      timeoutMs: 5_000,
+      topicData: [{ name: topic, partitionData: [{ index: 0, records }] }]
+    })
     return errorName(responses[0]!.partitionResponses[0]!.errorCode)
   }
 
   async function end(producer: Producer, committed: boolean, version = OLD.endTxn) {
-    const { errorCode, producerEpoch, producerId } = await client.send(
-      endTxn, version, { transactionalId: id, ...producer, committed })
+    const { errorCode, producerEpoch, producerId } = await client.send(endTxn, version, {
+      transactionalId: id,
+      ...producer,
+      committed
+    })
     return { error: errorName(errorCode), next: { producerId, producerEpoch } }
   }
 
   async function endOf(isolationLevel: number): Promise<number> {
     const found = await client.send(listOffsets, 7, {
-      replicaId: -1, isolationLevel, topics: [{ name: topic, partitions: [{ partitionIndex: 0, timestamp: -1 }] }] })
+      replicaId: -1,
+      isolationLevel,
+      topics: [{ name: topic, partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
+    })
     return found.topics[0]!.partitions[0]!.offset
   }
 
   /** As a client reads: it leaves out what the answer lists as aborted. */
   async function readCommitted(): Promise<readonly string[]> {
-    await until(async () => (await endOf(COMMITTED) === await endOf(0) ? undefined : 'a transaction is open'))
+    await until(async () => ((await endOf(COMMITTED)) === (await endOf(0)) ? undefined : 'a transaction is open'))
     const { responses } = await client.send(fetch, 12, {
-      maxWaitMs: 0, minBytes: 0, isolationLevel: COMMITTED, sessionId: 0, sessionEpoch: -1, forgottenTopicsData: [],
-      rackId: '', topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000_000 }] }] })
+      maxWaitMs: 0,
+      minBytes: 0,
+      isolationLevel: COMMITTED,
+      sessionId: 0,
+      sessionEpoch: -1,
+      forgottenTopicsData: [],
+      rackId: '',
+      topics: [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000_000 }] }]
+    })
     const { abortedTransactions, records } = responses[0]!.partitions[0]!
     const texts: string[] = []
-    const open = [...abortedTransactions ?? []]
+    const open = [...(abortedTransactions ?? [])]
     for (const { offset, value } of recordsIn(records as Uint8Array)) {
       // One producer, one record in each of its aborted transactions.
       if (open[0]?.firstOffset === offset) open.shift()
@@ -106,15 +140,17 @@ describe('transactions of Kafka clients', () => {
     const producer = await begin()
     const { admin } = await cluster.connect()
     await admin.createTopic({ name: 'deleted', partitions: 2, replicationFactor: 1 })
-    await until(async () => (await add(producer, 'deleted', [0, 1]) === 'NONE' ? undefined : 'unknown topic'))
+    await until(async () => ((await add(producer, 'deleted', [0, 1])) === 'NONE' ? undefined : 'unknown topic'))
     await admin.deleteTopic('deleted')
     const many = Array.from({ length: 100_000 }, (_, index) => index)
-    expect([await add(producer, topic, many), await add(producer, '../?')])
-      .to.deep.equal(['OPERATION_NOT_ATTEMPTED', 'UNKNOWN_TOPIC_OR_PARTITION'])
+    expect([await add(producer, topic, many), await add(producer, '../?')]).to.deep.equal([
+      'OPERATION_NOT_ATTEMPTED',
+      'UNKNOWN_TOPIC_OR_PARTITION'
+    ])
     expect([await add(producer), await send(producer, 0, 'kept')]).to.deep.equal(['NONE', 'NONE'])
     expect(await end(producer, true)).to.include({ error: 'NONE' })
     expect(await readCommitted()).to.deep.equal(['kept'])
-    await until(async () => (await add(producer) === 'NONE' ? undefined : 'the transaction is not over'))
+    await until(async () => ((await add(producer)) === 'NONE' ? undefined : 'the transaction is not over'))
   })
 
   it('stores a sequence once that is used again after an abort', async () => {
@@ -168,8 +204,11 @@ describe('transactions of Kafka clients', () => {
     expect(now.producerEpoch).to.be.above(before.producerEpoch)
     expect(await end(before, true)).to.include({ error: 'PRODUCER_FENCED' })
     expect(await send(before, 1, 'zombie')).to.equal('INVALID_PRODUCER_EPOCH')
-    const resumed = await client.send(
-      initProducerId, 4, { transactionalId: id, transactionTimeoutMs: 1_000, ...before })
+    const resumed = await client.send(initProducerId, 4, {
+      transactionalId: id,
+      transactionTimeoutMs: 1_000,
+      ...before
+    })
     expect(errorName(resumed.errorCode)).to.equal('PRODUCER_FENCED')
     expect(await readCommitted()).to.deep.equal([])
   })
@@ -181,7 +220,10 @@ describe('transactions of Kafka clients', () => {
     expect(await readCommitted()).to.deep.equal([])
     expect(await end(producer, true)).to.include({ error: 'PRODUCER_FENCED' })
     const again = await client.send(initProducerId, 4, {
-      transactionalId: id, transactionTimeoutMs: TIMEOUT_MS, ...producer })
+      transactionalId: id,
+      transactionTimeoutMs: TIMEOUT_MS,
+      ...producer
+    })
     expect(errorName(again.errorCode), 'nobody else has begun').to.equal('NONE')
   })
 
@@ -193,7 +235,7 @@ describe('transactions of Kafka clients', () => {
     expect(await end(producer, false, JOINING.endTxn)).to.include({ error: 'NONE' })
   })
 
-  it('do not take the commit of a replaced producer for a retry of its successor\'s', async () => {
+  it("do not take the commit of a replaced producer for a retry of its successor's", async () => {
     const [replaced, successor] = [await begin(), await begin()]
     await add(successor)
     expect(await end(successor, true)).to.include({ error: 'NONE' })
@@ -206,7 +248,9 @@ describe('transactions of Kafka clients', () => {
     await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: [group] })
     const fetched = async (requireStable: boolean) => {
       const { groups } = await client.send(offsetFetch, 8, {
-        groups: [{ groupId: group, topics: [{ name: topic, partitionIndexes: [0] }] }], requireStable })
+        groups: [{ groupId: group, topics: [{ name: topic, partitionIndexes: [0] }] }],
+        requireStable
+      })
       const { committedOffset, errorCode } = groups[0]!.topics[0]!.partitions[0]!
       return errorCode === 0 ? committedOffset : errorName(errorCode)
     }
@@ -215,30 +259,39 @@ describe('transactions of Kafka clients', () => {
       return errorCode === 0 ? undefined : errorName(errorCode)
     })
     const { topics: answers } = await client.send(txnOffsetCommit, OLD.txnOffsetCommit, {
-      transactionalId: id, ...producer, groupId: group, generationIdOrMemberEpoch: -1, memberId: '',
-      groupInstanceId: null, topics: [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: 5 }] }] })
+      transactionalId: id,
+      ...producer,
+      groupId: group,
+      generationIdOrMemberEpoch: -1,
+      memberId: '',
+      groupInstanceId: null,
+      topics: [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: 5 }] }]
+    })
     expect(answers[0]!.partitions[0]!.errorCode).to.equal(0)
     expect([await fetched(false), await fetched(true)]).to.deep.equal([-1, 'UNSTABLE_OFFSET_COMMIT'])
     expect(await end(producer, true)).to.include({ error: 'NONE' })
-    await until(async () => (await fetched(true) === 5 ? undefined : 'not committed'))
+    await until(async () => ((await fetched(true)) === 5 ? undefined : 'not committed'))
   })
 
   it('are listed and described', async () => {
     const producer = await begin()
     await add(producer)
     const { transactionStates: listed } = await client.send(listTransactions, 1, {
-      stateFilters: ['Ongoing', 'Asleep'], producerIdFilters: [producer.producerId] })
+      stateFilters: ['Ongoing', 'Asleep'],
+      producerIdFilters: [producer.producerId]
+    })
     expect(listed.map(({ transactionalId }) => transactionalId)).to.deep.equal([id])
-    const { transactionStates: [found, unknown] } = await client.send(
-      describeTransactions, 0, { transactionalIds: [id, 'nobody'] })
+    const {
+      transactionStates: [found, unknown]
+    } = await client.send(describeTransactions, 0, { transactionalIds: [id, 'nobody'] })
     expect(found).to.deep.include({ errorCode: 0, transactionState: 'Ongoing', topics: [{ topic, partitions: [0] }] })
     expect(errorName(unknown!.errorCode)).to.equal('TRANSACTIONAL_ID_NOT_FOUND')
     await end(producer, false)
   })
 
   it('have names and time limits of a sensible size', async () => {
-    const refused = async (transactionalId: string, transactionTimeoutMs: number) => errorName(
-      (await client.send(initProducerId, 4, { transactionalId, transactionTimeoutMs })).errorCode)
+    const refused = async (transactionalId: string, transactionTimeoutMs: number) =>
+      errorName((await client.send(initProducerId, 4, { transactionalId, transactionTimeoutMs })).errorCode)
     expect(await refused('', 1_000)).to.equal('INVALID_REQUEST')
     expect(await refused(id, 0)).to.equal('INVALID_TRANSACTION_TIMEOUT')
     expect(await refused(id, 900_001)).to.equal('INVALID_TRANSACTION_TIMEOUT')
@@ -255,9 +308,15 @@ describe('a transaction without a coordinator', () => {
       return groups[0]!.errorCode === 0 ? undefined : 'the group has no coordinator'
     })
     const { topics } = await client.send(txnOffsetCommit, OLD.txnOffsetCommit, {
-      transactionalId: 'lonely', producerId: 1, producerEpoch: 0, groupId: 'g', generationIdOrMemberEpoch: -1,
-      memberId: '', groupInstanceId: null,
-      topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 5 }] }] })
+      transactionalId: 'lonely',
+      producerId: 1,
+      producerEpoch: 0,
+      groupId: 'g',
+      generationIdOrMemberEpoch: -1,
+      memberId: '',
+      groupInstanceId: null,
+      topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: 5 }] }]
+    })
     client.close()
     expect(errorName(topics[0]!.partitions[0]!.errorCode)).to.equal('COORDINATOR_NOT_AVAILABLE')
   })

@@ -12,8 +12,10 @@ const FIRST_INDEX = `${DIR}/00000000000000000000.txnindex`
 
 /** One record and its abort marker. */
 function aborted(number: number): Uint8Array {
-  return concat(batch(2 * number, { ...PRODUCER, baseSequence: number, transactional: true }),
-    buildControlBatch({ ...PRODUCER, type: 'ABORT', coordinatorEpoch: 0, timestamp: 1, baseOffset: 2 * number + 1 }))
+  return concat(
+    batch(2 * number, { ...PRODUCER, baseSequence: number, transactional: true }),
+    buildControlBatch({ ...PRODUCER, type: 'ABORT', coordinatorEpoch: 0, timestamp: 1, baseOffset: 2 * number + 1 })
+  )
 }
 
 /** One transaction in each segment. */
@@ -53,8 +55,11 @@ describe('the aborted transactions of a log', () => {
   })
 
   const damages: Record<string, (bytes: Uint8Array) => Uint8Array> = {
-    'is cut short': (bytes) => bytes.subarray(0, 20), 'is empty': (bytes) => bytes.subarray(0, 0),
-    'is zeros': (bytes) => bytes.fill(0), 'has a record behind its marker': (bytes) => bytes.fill(9, 17, 18) }
+    'is cut short': (bytes) => bytes.subarray(0, 20),
+    'is empty': (bytes) => bytes.subarray(0, 0),
+    'is zeros': (bytes) => bytes.fill(0),
+    'has a record behind its marker': (bytes) => bytes.fill(9, 17, 18)
+  }
   for (const [how, damage] of Object.entries(damages)) {
     it(`are read from the batches when their index ${how}`, async () => {
       const first = dirBench()

@@ -18,26 +18,53 @@ import { withoutPreallocation } from '../support/log-bytes.ts'
 import { DIR } from './samples.ts'
 
 export const CONFIG: LogConfig = {
-  segmentBytes: 2 ** 20, segmentMs: 10 ** 9, indexIntervalBytes: 0, segmentIndexBytes: 2 ** 20, retentionMs: -1,
-  retentionBytes: -1, compaction: undefined, messageTimestampType: 'CreateTime', flushMode: 'replicated',
-  fileDeleteDelayMs: 60_000, producerIdExpirationMs: 10 ** 12, segmentJitterMs: 0,
-  flushMessages: Number.MAX_SAFE_INTEGER, flushMs: Number.MAX_SAFE_INTEGER
+  segmentBytes: 2 ** 20,
+  segmentMs: 10 ** 9,
+  indexIntervalBytes: 0,
+  segmentIndexBytes: 2 ** 20,
+  retentionMs: -1,
+  retentionBytes: -1,
+  compaction: undefined,
+  messageTimestampType: 'CreateTime',
+  flushMode: 'replicated',
+  fileDeleteDelayMs: 60_000,
+  producerIdExpirationMs: 10 ** 12,
+  segmentJitterMs: 0,
+  flushMessages: Number.MAX_SAFE_INTEGER,
+  flushMs: Number.MAX_SAFE_INTEGER
 }
 
 export const UNCLEAN: LoadHints = {
-  clean: false, recoveryPoint: 0, logStartOffset: 0, highWatermark: 0, cleanedOffset: -1, purgedOffset: -1 }
+  clean: false,
+  recoveryPoint: 0,
+  logStartOffset: 0,
+  highWatermark: 0,
+  cleanedOffset: -1,
+  purgedOffset: -1
+}
 export const CLEAN: LoadHints = { ...UNCLEAN, clean: true }
 
 class LogMetrics extends FakeMetrics {
-  get lost(): number { return this.counts.get('weir_log_lost_durable_total') ?? 0 }
-  get offline(): number { return this.counts.get('weir_log_offline_total') ?? 0 }
+  get lost(): number {
+    return this.counts.get('weir_log_lost_durable_total') ?? 0
+  }
+  get offline(): number {
+    return this.counts.get('weir_log_offline_total') ?? 0
+  }
 }
 
 /** Syncs take a turn of the microtask queue: thousands of lives in one test. */
-export function quickDisk(): MemoryDisk { return new MemoryDisk({ defer: queueMicrotask }) }
+export function quickDisk(): MemoryDisk {
+  return new MemoryDisk({ defer: queueMicrotask })
+}
 
 const ENDLESS: PartitionLogNeeds['space'] = {
-  isFull: false, takesReplicas: true, written: () => {}, refusal: () => undefined, reservedBytes: 0 }
+  isFull: false,
+  takesReplicas: true,
+  written: () => {},
+  refusal: () => undefined,
+  reservedBytes: 0
+}
 
 export interface Bench {
   readonly disk: MemoryDisk
@@ -57,13 +84,31 @@ export async function logBench(more: Partial<PartitionLogNeeds> = {}, disk = qui
   const logger = new FakeLogger()
   const metrics = new LogMetrics()
   const needs: PartitionLogNeeds = {
-    topic: 'orders', partition: 0, dir: DIR, disk, clock: time, timers: time, logger, metrics,
-    flusher: new Flusher(1), tailBudget: new TailBudget(2 ** 20), space: ENDLESS,
-    files: new FilePool(more.disk ?? disk), onChange: () => {}, onDamage: () => {},
-    lowerRecoveryPoint: () => Promise.resolve(), saveLogStart: () => Promise.resolve(),
-    saveCheckpoints: () => Promise.resolve(), ...more }
+    topic: 'orders',
+    partition: 0,
+    dir: DIR,
+    disk,
+    clock: time,
+    timers: time,
+    logger,
+    metrics,
+    flusher: new Flusher(1),
+    tailBudget: new TailBudget(2 ** 20),
+    space: ENDLESS,
+    files: new FilePool(more.disk ?? disk),
+    onChange: () => {},
+    onDamage: () => {},
+    lowerRecoveryPoint: () => Promise.resolve(),
+    saveLogStart: () => Promise.resolve(),
+    saveCheckpoints: () => Promise.resolve(),
+    ...more
+  }
   return {
-    disk, time, logger, metrics, needs,
+    disk,
+    time,
+    logger,
+    metrics,
+    needs,
     open: async (hints = {}, config = {}) => {
       const all = { ...CONFIG, ...config }
       return new PartitionLog(needs, all, await loadLog(needs, all, { ...UNCLEAN, ...hints }))
@@ -98,11 +143,31 @@ export function dirBench(disk = quickDisk()): DirBench {
   const random = seededRandom(7)
   const cleaner = cleanerOf({ disk, clock: time, timers: time })
   return {
-    disk, time, logger, metrics, cleaner,
-    open: (more = {}) => LogManager.open({
-      dir: '/data', nodeId: 1, clusterId: 'c1', disk, clock: time, timers: time, random, logger, metrics,
-      flushConcurrency: 1, tailCacheBytes: 2 ** 20, checkpointIntervalMs: 10_000, retentionCheckIntervalMs: 30_000,
-      minFreeBytes: 0, cleaner, scrub: NO_SCRUB, ...more })
+    disk,
+    time,
+    logger,
+    metrics,
+    cleaner,
+    open: (more = {}) =>
+      LogManager.open({
+        dir: '/data',
+        nodeId: 1,
+        clusterId: 'c1',
+        disk,
+        clock: time,
+        timers: time,
+        random,
+        logger,
+        metrics,
+        flushConcurrency: 1,
+        tailCacheBytes: 2 ** 20,
+        checkpointIntervalMs: 10_000,
+        retentionCheckIntervalMs: 30_000,
+        minFreeBytes: 0,
+        cleaner,
+        scrub: NO_SCRUB,
+        ...more
+      })
   }
 }
 
@@ -116,7 +181,7 @@ export function orders(config: Partial<LogConfig> = {}, topicId = TOPIC_ID, part
 /** Everything from `from` on, through the log's own reads. */
 export async function readAll(log: PartitionLog, from = log.logStartOffset, maxBytes = 500): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
-  for (let offset = from; offset < log.logEndOffset;) {
+  for (let offset = from; offset < log.logEndOffset; ) {
     const read: LogRead = await log.read({ offset, endOffset: log.logEndOffset, maxBytes, atLeastOneBatch: true })
     if (read.bytes.length === 0) break
     parts.push(Uint8Array.from(read.bytes))
@@ -127,7 +192,9 @@ export async function readAll(log: PartitionLog, from = log.logStartOffset, maxB
 
 /** The .log files one behind the other, without preallocation. */
 export function rawLog(disk: MemoryDisk, dir = DIR): Uint8Array {
-  const paths = disk.view().map(({ path }) => path)
+  const paths = disk
+    .view()
+    .map(({ path }) => path)
     .filter((path) => path.startsWith(`${dir}/`) && path.endsWith('.log'))
   return Uint8Array.from(Buffer.concat(paths.map((path) => withoutPreallocation(disk.copyOf(path)))))
 }
@@ -142,13 +209,17 @@ export function split(bytes: Uint8Array): readonly Uint8Array[] {
 
 /** `0-4@1 5-5@2`: offsets and leader epoch of each batch. */
 export function outline(bytes: Uint8Array): string {
-  return split(bytes).map((batch) => `${baseOffset(batch)}-${lastOffset(batch)}@${partitionLeaderEpoch(batch)}`)
+  return split(bytes)
+    .map((batch) => `${baseOffset(batch)}-${lastOffset(batch)}@${partitionLeaderEpoch(batch)}`)
     .join(' ')
 }
 
 /** Where each epoch up to `max` ends, as the batches of the whole log say it. */
-export function epochEnds(bytes: Uint8Array, log: { readonly logStartOffset: number; readonly logEndOffset: number },
-  max: number): readonly string[] {
+export function epochEnds(
+  bytes: Uint8Array,
+  log: { readonly logStartOffset: number; readonly logEndOffset: number },
+  max: number
+): readonly string[] {
   const epochs = new LeaderEpochs()
   for (const batch of split(bytes)) epochs.assign(partitionLeaderEpoch(batch), baseOffset(batch))
   epochs.truncateFromStart(log.logStartOffset)

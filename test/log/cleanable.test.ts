@@ -2,17 +2,31 @@
 
 import { expect } from 'chai'
 
-import { cleanableRange, groupSegments, type CompactionRules, type SealedSegment } from '../../broker/log/compaction/cleanable.ts'
+import {
+  cleanableRange,
+  groupSegments,
+  type CompactionRules,
+  type SealedSegment
+} from '../../broker/log/compaction/cleanable.ts'
 
 const RULES: CompactionRules = { minDirtyRatio: 0.5, minLagMs: 0, maxLagMs: Infinity }
 
 /** Offsets 0-9, 10-19, 20-29 of 100 bytes each; the active segment begins at 30. */
-const SEGMENTS = [300, 200, 100].map((ageMs, index): SealedSegment => ({
-  baseOffset: index * 10, sizeBytes: 100, oldestAgeMs: ageMs + 50, newestAgeMs: ageMs }))
+const SEGMENTS = [300, 200, 100].map(
+  (ageMs, index): SealedSegment => ({
+    baseOffset: index * 10,
+    sizeBytes: 100,
+    oldestAgeMs: ageMs + 50,
+    newestAgeMs: ageMs
+  })
+)
 
 function rangeOf(log: { readonly cleanedOffset?: number; readonly stableEnd?: number }, rules = {}) {
   const range = cleanableRange(
-    SEGMENTS, { activeBase: 30, cleanedOffset: -1, stableEnd: 100, ...log }, { ...RULES, ...rules })
+    SEGMENTS,
+    { activeBase: 30, cleanedOffset: -1, stableEnd: 100, ...log },
+    { ...RULES, ...rules }
+  )
   return { from: range.firstOffset, end: range.endOffset, ratio: range.dirtyRatio, isDue: range.isDue }
 }
 
@@ -33,8 +47,9 @@ describe('cleanable range', () => {
   })
 
   it('ends before records younger than min.compaction.lag.ms', () => {
-    expect([100, 101, 200, 201, 301].map((minLagMs) => rangeOf({}, { minLagMs }).end))
-      .to.deep.equal([30, 20, 20, 10, 0])
+    expect([100, 101, 200, 201, 301].map((minLagMs) => rangeOf({}, { minLagMs }).end)).to.deep.equal([
+      30, 20, 20, 10, 0
+    ])
   })
 
   it('is due above min.cleanable.dirty.ratio, or with a record older than max.compaction.lag.ms', () => {
@@ -48,18 +63,25 @@ describe('cleanable range', () => {
 })
 
 describe('groups of segments', () => {
-  const sized = (baseOffset: number, nextOffset: number, sizeBytes: number, indexBytes = 1) =>
-    ({ baseOffset, nextOffset, sizeBytes, indexBytes })
+  const sized = (baseOffset: number, nextOffset: number, sizeBytes: number, indexBytes = 1) => ({
+    baseOffset,
+    nextOffset,
+    sizeBytes,
+    indexBytes
+  })
   const groups = (segments: readonly ReturnType<typeof sized>[]) =>
-    groupSegments(segments, { segmentBytes: 100, segmentIndexBytes: 10 })
-      .map((group) => group.map(({ baseOffset }) => baseOffset))
+    groupSegments(segments, { segmentBytes: 100, segmentIndexBytes: 10 }).map((group) =>
+      group.map(({ baseOffset }) => baseOffset)
+    )
 
   it('stay within the limits of one segment', () => {
     expect(groups([])).to.deep.equal([])
     expect(groups([sized(0, 1, 60), sized(1, 2, 40), sized(2, 3, 1)]), 'bytes').to.deep.equal([[0, 1], [2]])
     expect(groups([sized(0, 1, 500), sized(1, 2, 500)]), 'larger than the limit').to.deep.equal([[0], [1]])
     expect(groups([sized(0, 1, 1, 6), sized(1, 2, 1, 5), sized(2, 3, 1, 5)]), 'index').to.deep.equal([[0], [1, 2]])
-    expect(groups([sized(0, 1, 1), sized(1, 2 ** 31, 1), sized(2 ** 31, 2 ** 31 + 1, 1)]), 'offsets')
-      .to.deep.equal([[0, 1], [2 ** 31]])
+    expect(groups([sized(0, 1, 1), sized(1, 2 ** 31, 1), sized(2 ** 31, 2 ** 31 + 1, 1)]), 'offsets').to.deep.equal([
+      [0, 1],
+      [2 ** 31]
+    ])
   })
 })

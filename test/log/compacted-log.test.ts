@@ -27,7 +27,10 @@ describe('a log with gaps', () => {
   it('is whole when batches are missing within a segment, and an empty batch reaches up to the next one', async () => {
     for (const hints of [CLEAN, UNCLEAN, { ...UNCLEAN, recoveryPoint: 22 }]) {
       const bench = await withSegments({
-        0: [two(2), two(6), emptyBatch(8, 9)], 10: [emptyBatch(10, 19)], 20: [two(20)] })
+        0: [two(2), two(6), emptyBatch(8, 9)],
+        10: [emptyBatch(10, 19)],
+        20: [two(20)]
+      })
       const log = await bench.open(hints)
       expect([log.logStartOffset, log.logEndOffset, log.segments]).to.deep.equal([0, 22, 3])
       expect(outline(await readAll(log))).to.equal('2-3@0 6-7@0 8-9@0 10-19@0 20-21@0')
@@ -49,16 +52,23 @@ describe('a log with gaps', () => {
       const log = await bench.open({ recoveryPoint: 22 })
       expect(log.logEndOffset, what).to.equal(end)
       expect(bench.metrics.lost, what).to.equal(1)
-      expect(bench.logger.lines.map(({ fields }) => fields?.['reason']), what).to.deep.equal([reason])
+      expect(
+        bench.logger.lines.map(({ fields }) => fields?.['reason']),
+        what
+      ).to.deep.equal([reason])
     }
   })
 
   it('has damage where a batch reaches into the next one or the next segment, and keeps the rest', async () => {
     for (const [segments, end, damaged] of [
-      [{ 0: [two(0), two(14)], 10: [two(10)] }, 12, [2, 10]], [{ 0: [two(4), two(2), two(6)] }, 8, [0, 2]]] as const) {
+      [{ 0: [two(0), two(14)], 10: [two(10)] }, 12, [2, 10]],
+      [{ 0: [two(4), two(2), two(6)] }, 8, [0, 2]]
+    ] as const) {
       const log = await (await withSegments(segments)).open({ recoveryPoint: end })
-      expect([log.logEndOffset, log.damage.map(({ from, to }) => [from.offset, to.offset])])
-        .to.deep.equal([end, [damaged]])
+      expect([log.logEndOffset, log.damage.map(({ from, to }) => [from.offset, to.offset])]).to.deep.equal([
+        end,
+        [damaged]
+      ])
     }
   })
 })
@@ -78,7 +88,11 @@ describe('replacement of segments', () => {
     const { segments } = await loadLog(bench.needs, CONFIG, CLEAN)
     const list = new SegmentList(bench.needs, segments)
     const cleaned = Segment.createNow({
-      ...place(bench.disk), files: bench.needs.files, baseOffset: 4, suffix: '.cleaned' })
+      ...place(bench.disk),
+      files: bench.needs.files,
+      baseOffset: 4,
+      suffix: '.cleaned'
+    })
     cleaned.appendAll(concat(two(6), two(8), emptyBatch(10, 11)))
     await cleaned.seal()
     await list.replace(list.all.slice(1, 3), cleaned, DELAY_MS)
@@ -95,14 +109,21 @@ describe('replacement of segments', () => {
   it('is seen at once, and the old files go after the delay', async () => {
     const bench = await filled()
     const list = await compact(bench)
-    expect(list.all.map(({ baseOffset, nextOffset }) => [baseOffset, nextOffset]))
-      .to.deep.equal([[0, 4], [4, 12], [12, 16]])
+    expect(list.all.map(({ baseOffset, nextOffset }) => [baseOffset, nextOffset])).to.deep.equal([
+      [0, 4],
+      [4, 12],
+      [12, 16]
+    ])
     const read = await list.find(5).read({ offset: 5, endOffset: 16, maxBytes: 1000, atLeastOneBatch: true })
     expect(outline(read.bytes)).to.equal('6-7@0 8-9@0 10-11@0')
     const names = () => bench.disk.view().map(({ path }) => path.slice(DIR.length + 1))
     expect(names().filter((name) => /\.log/.test(name))).to.deep.equal([
-      '00000000000000000000.log', '00000000000000000004.log', '00000000000000000004.log.deleted',
-      '00000000000000000008.log.deleted', '00000000000000000012.log'])
+      '00000000000000000000.log',
+      '00000000000000000004.log',
+      '00000000000000000004.log.deleted',
+      '00000000000000000008.log.deleted',
+      '00000000000000000012.log'
+    ])
     await bench.time.advance(DELAY_MS)
     expect(names().filter((name) => /deleted|cleaned|swap/.test(name))).to.deep.equal([])
     await list.close()
@@ -149,7 +170,10 @@ describe('replacement of segments', () => {
         expect(found, `${death} before effect ${at}`).to.be.oneOf([before, after])
         expect(bench.metrics.lost, `${death} before effect ${at}`).to.equal(0)
         seen.add(found)
-        const left = disk.view().map(({ path }) => path).filter((path) => /deleted|cleaned|swap/.test(path))
+        const left = disk
+          .view()
+          .map(({ path }) => path)
+          .filter((path) => /deleted|cleaned|swap/.test(path))
         expect(left, `${death} before effect ${at}`).to.deep.equal([])
         await log.close()
       }

@@ -18,8 +18,11 @@ import { DIR } from './samples.ts'
 
 const EPOCHS = 6
 const CONFIG: Partial<LogConfig> = {
-  segmentBytes: 700, indexIntervalBytes: 150, fileDeleteDelayMs: 0,
-  compaction: { minDirtyRatio: 0, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 1_000 } }
+  segmentBytes: 700,
+  indexIntervalBytes: 150,
+  fileDeleteDelayMs: 0,
+  compaction: { minDirtyRatio: 0, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 1_000 }
+}
 
 /** A log before its compaction. Everything in it is committed and durable. */
 interface Original {
@@ -41,11 +44,14 @@ async function fill(log: PartitionLog, random: () => number, batches: number): P
     const id = below(4) - 1
     const baseSequence = sequences.get(id) ?? 0
     const records = Array.from({ length: 1 + below(4) }, (_unset, index) => ({
-      key: utf8(`key ${below(9)}`), value: below(5) === 0 ? null : utf8('v'.repeat(below(60))), headers: [],
-      timestamp: 5_000 + below(100) + index }))
+      key: utf8(`key ${below(9)}`),
+      value: below(5) === 0 ? null : utf8('v'.repeat(below(60))),
+      headers: [],
+      timestamp: 5_000 + below(100) + index
+    }))
     const producer = id < 0 ? {} : { producerId: id, producerEpoch: 0, baseSequence }
     if (id >= 0) sequences.set(id, baseSequence + records.length)
-    const epoch = Math.floor(count * EPOCHS / batches)
+    const epoch = Math.floor((count * EPOCHS) / batches)
     // Producer 2 writes in transactions.
     const transactional = id === 2
     const batch = buildBatch(records, { codec: CODECS[below(CODECS.length)]!, ...producer, transactional })
@@ -56,12 +62,21 @@ async function fill(log: PartitionLog, random: () => number, batches: number): P
   await log.flushNow()
   log.setHighWatermark(log.logEndOffset)
   return {
-    records: committedIn(await readAll(log)), end: log.logEndOffset, sequences,
-    epochEnds: endsOf((epoch) => log.endOffsetFor(epoch), EPOCHS) }
+    records: committedIn(await readAll(log)),
+    end: log.logEndOffset,
+    sequences,
+    epochEnds: endsOf((epoch) => log.endOffsetFor(epoch), EPOCHS)
+  }
 }
 
-const marker = (type: 'ABORT' | 'COMMIT', timestamp: number) => buildControlBatch({
-  type, producerId: 2, producerEpoch: 0, coordinatorEpoch: 0, timestamp })
+const marker = (type: 'ABORT' | 'COMMIT', timestamp: number) =>
+  buildControlBatch({
+    type,
+    producerId: 2,
+    producerEpoch: 0,
+    coordinatorEpoch: 0,
+    timestamp
+  })
 
 /** The records that count, of a log in which every transaction has ended. */
 function committedIn(bytes: Uint8Array): readonly StoredRecord[] {
@@ -98,10 +113,16 @@ async function check(log: PartitionLog, before: Original, cleanedOffset: number,
   const cleaned = left.filter(({ offset }) => offset < cleanedOffset)
   expect(new Set(cleaned.map(keyOf)).size, `${why}: one record of each key`).to.equal(cleaned.length)
   expect([log.logStartOffset, log.logEndOffset], why).to.deep.equal([0, before.end])
-  expect(endsOf((epoch) => log.endOffsetFor(epoch), EPOCHS), `${why}: epochs`).to.deep.equal(before.epochEnds)
+  expect(
+    endsOf((epoch) => log.endOffsetFor(epoch), EPOCHS),
+    `${why}: epochs`
+  ).to.deep.equal(before.epochEnds)
   for (const [producerId, baseSequence] of before.sequences) {
-    const next = buildBatch([{ key: utf8('key 0'), value: null, headers: [], timestamp: 1 }],
-      { producerId, producerEpoch: 0, baseSequence })
+    const next = buildBatch([{ key: utf8('key 0'), value: null, headers: [], timestamp: 1 }], {
+      producerId,
+      producerEpoch: 0,
+      baseSequence
+    })
     expect(log.append(next, EPOCHS).ok, `${why}: producer ${producerId} goes on`).to.equal(true)
   }
 }

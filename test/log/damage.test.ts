@@ -13,14 +13,18 @@ import { dirBench, orders, outline, rawLog, readAll, type DirBench } from './ben
 import { batch, concat, DIR } from './samples.ts'
 
 /** Two segments of three batches with two records each; the epoch changes within both. */
-const BATCHES = [1, 1, 2, 2, 4, 4].map((leaderEpoch, index) => (
-  batch(2 * index, { records: 2, valueBytes: 1, leaderEpoch, timestamp: 1000 + 10 * index })))
+const BATCHES = [1, 1, 2, 2, 4, 4].map((leaderEpoch, index) =>
+  batch(2 * index, { records: 2, valueBytes: 1, leaderEpoch, timestamp: 1000 + 10 * index })
+)
 const BYTES = BATCHES[0]!.length
 const LOG = orders({ segmentBytes: 3 * BYTES })
 const FILES = [`${DIR}/00000000000000000000`, `${DIR}/00000000000000000006`]
 /** The files that each kind of start does not find. */
 const STARTS = {
-  'a clean stop': [], 'a clean stop without summaries': ['log-summaries'], 'a crash': ['.kafka_cleanshutdown'] }
+  'a clean stop': [],
+  'a clean stop without summaries': ['log-summaries'],
+  'a crash': ['.kafka_cleanshutdown']
+}
 
 async function stopped(batches: readonly Uint8Array[] = BATCHES, of = LOG): Promise<DirBench> {
   const bench = dirBench()
@@ -44,7 +48,9 @@ function flip({ disk }: DirBench, path: string, at: number, mask = 1): void {
   disk.put(path, bytes)
 }
 
-async function started(bench: DirBench): Promise<PartitionLog> { return (await bench.open()).open(LOG) }
+async function started(bench: DirBench): Promise<PartitionLog> {
+  return (await bench.open()).open(LOG)
+}
 
 /** What a reader of each offset gets first, in hex, beginning with `first`. */
 async function served(log: PartitionLog, first = 0): Promise<readonly string[]> {
@@ -63,7 +69,9 @@ async function served(log: PartitionLog, first = 0): Promise<readonly string[]> 
   return found
 }
 
-function hex(bytes: Uint8Array): string { return Buffer.from(bytes).toString('hex') }
+function hex(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('hex')
+}
 
 function allBut(...damaged: readonly number[]): readonly string[] {
   return BATCHES.map((bytes, index) => (damaged.includes(index) ? 'damaged' : hex(bytes))).flatMap((one) => [one, one])
@@ -85,7 +93,7 @@ describe('a flipped bit in a log', () => {
       const peer = await started(copyOf(sound))
       for (let at = 0; at < 6 * BYTES; at++) {
         // The low bytes of base offset, length, epoch and last offset delta give numbers that look right.
-        for (const mask of [7, 11, 15, 26].includes(at % BYTES) ? [1, 2, 4, 8] : [1 << at % 8]) {
+        for (const mask of [7, 11, 15, 26].includes(at % BYTES) ? [1, 2, 4, 8] : [1 << (at % 8)]) {
           const why = `byte ${at % BYTES} of batch ${Math.floor(at / BYTES)} ^ ${mask}`
           const bench = copyOf(sound, without)
           flip(bench, `${FILES[Math.floor(at / 3 / BYTES)]}.log`, at % (3 * BYTES), mask)
@@ -120,7 +128,9 @@ describe('a flipped bit in a log', () => {
     flip(bench, `${FILES[1]}.log`, 65)
     const manager = await bench.open({ scrub: { bytesPerSecond: 512 * 1024, intervalMs: 60_000 } })
     let told: readonly number[] = []
-    manager.onDamage = ({ log }) => { told = log.damage.map(({ from }) => from.offset) }
+    manager.onDamage = ({ log }) => {
+      told = log.damage.map(({ from }) => from.offset)
+    }
     await manager.open(LOG)
     await bench.time.advance(5_500)
     expect([told, bench.metrics.counts.get('weir_log_scrubbed_bytes_total')]).to.deep.equal([[], 3 * BYTES])
@@ -138,19 +148,28 @@ describe('a flipped bit in a log', () => {
     const { time, logger, metrics } = bench
     let isPeerUp = false
     const repairs = new Repairs({
-      clock: time, timers: time, logger, metrics, peersOf: () => [2],
-      readCopy: (_, request) => (
-        isPeerUp ? readCopy(peer, request) : Promise.reject(weirError('NETWORK_EXCEPTION', 'broker 2 is down'))) })
+      clock: time,
+      timers: time,
+      logger,
+      metrics,
+      peersOf: () => [2],
+      readCopy: (_, request) =>
+        isPeerUp ? readCopy(peer, request) : Promise.reject(weirError('NETWORK_EXCEPTION', 'broker 2 is down'))
+    })
     const manager = await bench.open()
-    manager.onDamage = (hosted) => { repairs.add(hosted) }
+    manager.onDamage = (hosted) => {
+      repairs.add(hosted)
+    }
     const log = await manager.open(LOG)
     expect(await served(log)).to.deep.equal(allBut(3))
     const after = async (ms: number) => {
       await time.advance(ms)
       return {
-        noGoodCopy: repairs.ranges[0]?.noGoodCopy, records: metrics.gauges.get('weir_log_damaged_records'),
+        noGoodCopy: repairs.ranges[0]?.noGoodCopy,
+        records: metrics.gauges.get('weir_log_damaged_records'),
         found: metrics.counts.get('weir_log_damage_found_total'),
-        repaired: metrics.counts.get('weir_log_damage_repaired_total') }
+        repaired: metrics.counts.get('weir_log_damage_repaired_total')
+      }
     }
     expect(await after(29_500)).to.deep.equal({ noGoodCopy: false, records: 2, found: 1, repaired: undefined })
     expect(await after(1_000)).to.deep.equal({ noGoodCopy: true, records: 2, found: 1, repaired: undefined })
@@ -193,8 +212,10 @@ describe('a flipped bit in a log', () => {
   })
 
   it('does not make a batch of the value of a record', async () => {
-    const outer = buildBatch([{ key: null, value: batch(3, { leaderEpoch: 1 }), headers: [], timestamp: 1 }],
-      { baseOffset: 2, leaderEpoch: 1 })
+    const outer = buildBatch([{ key: null, value: batch(3, { leaderEpoch: 1 }), headers: [], timestamp: 1 }], {
+      baseOffset: 2,
+      leaderEpoch: 1
+    })
     const bench = await stopped([BATCHES[0]!, outer, batch(3, { leaderEpoch: 1, records: 3 })], orders())
     flip(bench, `${FILES[0]}.log`, BYTES + 9)
     expect(outline(await readAll(await started(bench), 3))).to.equal('3-5@1')
@@ -214,8 +235,11 @@ describe('the repair of a log', () => {
 
   it('takes nothing from a replica that is damaged there, is shorter, or has other records', async () => {
     const { log } = await damaged()
-    for (const peer of [(await damaged()).log, await started(await stopped(BATCHES.slice(0, 2))),
-      await started(await stopped([BATCHES[0]!, batch(2, { records: 4, leaderEpoch: 3 })]))]) {
+    for (const peer of [
+      (await damaged()).log,
+      await started(await stopped(BATCHES.slice(0, 2))),
+      await started(await stopped([BATCHES[0]!, batch(2, { records: 4, leaderEpoch: 3 })]))
+    ]) {
       expect(await failureOf(repair(log, peer))).to.be.instanceOf(DamageError)
     }
     expect(await served(log)).to.deep.equal(allBut(1, 2, 5))
@@ -223,8 +247,9 @@ describe('the repair of a log', () => {
 
   it('writes segments anew when compaction has left less in the other replica', async () => {
     const { bench, log } = await damaged()
-    const peer = await started(await stopped([BATCHES[1]!, batch(4, { leaderEpoch: 2 }), BATCHES[4]!,
-      batch(12, { leaderEpoch: 4 })]))
+    const peer = await started(
+      await stopped([BATCHES[1]!, batch(4, { leaderEpoch: 2 }), BATCHES[4]!, batch(12, { leaderEpoch: 4 })])
+    )
     await repair(log, peer)
     const repaired = '0-1@1 2-3@1 4-4@2 5-5@2 6-7@2 8-9@4 11-11@4'
     expect([log.damage, outline(await readAll(log))]).to.deep.equal([[], repaired])
@@ -243,7 +268,8 @@ describe('the repair of a log', () => {
     const producer = { producerId: 3, producerEpoch: 0, leaderEpoch: 0 }
     const batches = (['ABORT', 'COMMIT'] as const).flatMap((type, index) => [
       batch(2 * index, { ...producer, baseSequence: index, transactional: true }),
-      buildControlBatch({ ...producer, type, coordinatorEpoch: 0, timestamp: 1, baseOffset: 2 * index + 1 })])
+      buildControlBatch({ ...producer, type, coordinatorEpoch: 0, timestamp: 1, baseOffset: 2 * index + 1 })
+    ])
     const sound = await stopped(batches, orders())
     const bench = copyOf(sound, ['cleanshutdown', '.snapshot', '.txnindex'])
     flip(bench, `${FILES[0]}.log`, batches[0]!.length + 65)

@@ -10,13 +10,21 @@ import { failureOf } from '../support/failures.ts'
 describe('sync of a directory', () => {
   it('serves all who asked before it began, and lets those wait who came later', async () => {
     const syncs: Deferred<void>[] = []
-    const shared = new DirectorySync({ syncDir: () => {
-      const sync = deferred<void>()
-      syncs.push(sync)
-      return sync.promise
-    } }, '/data')
+    const shared = new DirectorySync(
+      {
+        syncDir: () => {
+          const sync = deferred<void>()
+          syncs.push(sync)
+          return sync.promise
+        }
+      },
+      '/data'
+    )
     const done: string[] = []
-    const ask = (name: string) => shared.sync().then(() => { done.push(name) })
+    const ask = (name: string) =>
+      shared.sync().then(() => {
+        done.push(name)
+      })
     const first = Promise.all([ask('a'), ask('b')])
     await Promise.resolve()
     await Promise.resolve()
@@ -33,10 +41,15 @@ describe('sync of a directory', () => {
 
   it('tells all of them when it fails, and tries again for the next', async () => {
     let tries = 0
-    const shared = new DirectorySync({ syncDir: () => {
-      tries++
-      return tries === 1 ? Promise.reject(new DiskError('EIO', '/data', 'broken')) : Promise.resolve()
-    } }, '/data')
+    const shared = new DirectorySync(
+      {
+        syncDir: () => {
+          tries++
+          return tries === 1 ? Promise.reject(new DiskError('EIO', '/data', 'broken')) : Promise.resolve()
+        }
+      },
+      '/data'
+    )
     const [a, b] = [failureOf(shared.sync()), failureOf(shared.sync())]
     expect([await a, await b].map((error) => (error as DiskError).code)).to.deep.equal(['EIO', 'EIO'])
     await shared.sync()

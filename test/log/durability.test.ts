@@ -11,7 +11,16 @@ import { baseOffset, lastOffset } from '../../src/records/batch.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { CrashingDisk, NEVER, type CrashPoint } from '../support/crashing-disk.ts'
 import {
-  dirBench, endsOf, epochEnds, logBench, orders, outline, rawLog, readAll, split, type DirBench
+  dirBench,
+  endsOf,
+  epochEnds,
+  logBench,
+  orders,
+  outline,
+  rawLog,
+  readAll,
+  split,
+  type DirBench
 } from './bench.ts'
 import { batch, concat, type BatchShape } from './samples.ts'
 
@@ -21,13 +30,21 @@ function append(log: PartitionLog, count: number, shape: BatchShape = {}, epoch 
 
 /** Syncs end when the test says so. */
 function heldDisk(): {
-  readonly disk: MemoryDisk; readonly held: (() => void)[]; readonly release: () => Promise<void>
+  readonly disk: MemoryDisk
+  readonly held: (() => void)[]
+  readonly release: () => Promise<void>
 } {
   const held: (() => void)[] = []
   let hold = false
-  const disk = new MemoryDisk({ defer: (done) => { if (hold) held.push(done); else queueMicrotask(done) } })
+  const disk = new MemoryDisk({
+    defer: (done) => {
+      if (hold) held.push(done)
+      else queueMicrotask(done)
+    }
+  })
   return {
-    disk, held,
+    disk,
+    held,
     release: async () => {
       hold = !hold
       for (let turn = 0; turn < 50; turn++) {
@@ -44,7 +61,9 @@ describe('partition log, durability', () => {
     const bench = await logBench({}, disk)
     const log = await bench.open()
     const told: number[] = []
-    log.onFlushed = () => { told.push(log.flushedOffset) }
+    log.onFlushed = () => {
+      told.push(log.flushedOffset)
+    }
     append(log, 2)
     await release()
     const flushing = log.flushNow()
@@ -80,8 +99,10 @@ describe('partition log, durability', () => {
       await log.flushNow()
       disk.losePower()
       expect(outline(rawLog(disk))).to.equal(
-        [...[0, 1, 2, 3].slice(0, cut).map((at) => `${at}-${at}@0`), `${cut}-${cut}@1`, `${cut + 1}-${cut + 1}@1`]
-          .join(' '))
+        [...[0, 1, 2, 3].slice(0, cut).map((at) => `${at}-${at}@0`), `${cut}-${cut}@1`, `${cut + 1}-${cut + 1}@1`].join(
+          ' '
+        )
+      )
       expect(log.flushedOffset).to.equal(cut + 2)
     }
   })
@@ -109,7 +130,10 @@ describe('partition log, durability', () => {
     await new Promise(setImmediate)
     append(log, 4)
     let closed = false
-    const closing = log.close().then((clean) => { closed = true; return clean })
+    const closing = log.close().then((clean) => {
+      closed = true
+      return clean
+    })
     await new Promise(setImmediate)
     expect([closed, log.flushedOffset]).to.deep.equal([false, 0])
     await release()
@@ -166,47 +190,86 @@ class Life {
   }
 
   follow(count: number, epoch: number): void {
-    const pushed = Array.from({ length: count }, (_unset, index) => batch(this.log.logEndOffset + index, {
-      leaderEpoch: epoch, producerId: 5, producerEpoch: epoch, baseSequence: index }))
+    const pushed = Array.from({ length: count }, (_unset, index) =>
+      batch(this.log.logEndOffset + index, {
+        leaderEpoch: epoch,
+        producerId: 5,
+        producerEpoch: epoch,
+        baseSequence: index
+      })
+    )
     if (!this.log.appendReplicated(concat(...pushed)).ok) throw new DiskError('EIO', '', 'append refused')
   }
 }
 
 const CONFIG = {
-  segmentBytes: 3 * BATCH_BYTES, indexIntervalBytes: BATCH_BYTES, retentionBytes: 20 * BATCH_BYTES, fileDeleteDelayMs: 0
+  segmentBytes: 3 * BATCH_BYTES,
+  indexIntervalBytes: BATCH_BYTES,
+  retentionBytes: 20 * BATCH_BYTES,
+  fileDeleteDelayMs: 0
 }
 
 const STEPS: readonly ((life: Life) => Promise<void> | void)[] = [
   ({ log }) => log.beginEpoch(1),
-  (life) => { life.lead(2, 1) },
+  (life) => {
+    life.lead(2, 1)
+  },
   ({ log }) => log.flushNow(),
-  (life) => { life.lead(5, 1) },
+  (life) => {
+    life.lead(5, 1)
+  },
   ({ manager }) => manager.checkpoint(),
   ({ log }) => log.flushNow(),
   ({ log }) => log.beginEpoch(2),
-  (life) => { life.lead(4, 2) },
+  (life) => {
+    life.lead(4, 2)
+  },
   ({ log }) => log.flushNow(),
   ({ manager }) => manager.checkpoint(),
   // A follower now: below what was durable and checkpointed, then other batches, rolled and not flushed.
   ({ log }) => log.truncateTo(5),
-  (life) => { life.follow(5, 3) },
-  (life) => { life.follow(2, 4) },
+  (life) => {
+    life.follow(5, 3)
+  },
+  (life) => {
+    life.follow(2, 4)
+  },
   ({ log }) => log.flushNow(),
-  (life) => { life.follow(6, 5) },
+  (life) => {
+    life.follow(6, 5)
+  },
   ({ log }) => log.truncateTo(13),
   ({ manager }) => manager.checkpoint(),
-  (life) => { life.lead(4, 7) },
+  (life) => {
+    life.lead(4, 7)
+  },
   ({ log }) => log.flushNow(),
-  ({ log }) => { log.setHighWatermark(log.logEndOffset) },
-  ({ log }) => { log.deleteRecordsBefore(7) },
+  ({ log }) => {
+    log.setHighWatermark(log.logEndOffset)
+  },
+  ({ log }) => {
+    log.deleteRecordsBefore(7)
+  },
   ({ log }) => log.saveLogStart(),
   ({ log }) => log.applyRetention(),
-  ({ log, manager, config }) => { log.setConfig({ ...config, retentionMs: 0 }); return manager.checkpoint() },
-  (life) => { life.lead(3, 7) },
-  ({ log }) => { log.setHighWatermark(log.logEndOffset); return log.applyRetention() },
-  (life) => { life.follow(2, 8) },
+  ({ log, manager, config }) => {
+    log.setConfig({ ...config, retentionMs: 0 })
+    return manager.checkpoint()
+  },
+  (life) => {
+    life.lead(3, 7)
+  },
+  ({ log }) => {
+    log.setHighWatermark(log.logEndOffset)
+    return log.applyRetention()
+  },
+  (life) => {
+    life.follow(2, 8)
+  },
   ({ log }) => log.truncateFullyAndStartAt(100),
-  (life) => { life.follow(4, 8) },
+  (life) => {
+    life.follow(4, 8)
+  },
   ({ log }) => log.flushNow(),
   ({ manager }) => manager.close(17)
 ]
@@ -225,7 +288,9 @@ interface Grave {
 
 /** `before` is told of each step. */
 async function live(
-  flushMode: LogConfig['flushMode'], crashPoint: CrashPoint, before: (bench: DirBench) => void = () => {}
+  flushMode: LogConfig['flushMode'],
+  crashPoint: CrashPoint,
+  before: (bench: DirBench) => void = () => {}
 ): Promise<Grave> {
   const bench = dirBench()
   let log: PartitionLog | undefined
@@ -254,7 +319,13 @@ async function live(
   }
   await crashing.releaseLocks()
   return {
-    bench, effects: crashing.effects, step, flushedOffset, savedLogStart, logStartOffset: log?.logStartOffset ?? 0 }
+    bench,
+    effects: crashing.effects,
+    step,
+    flushedOffset,
+    savedLogStart,
+    logStartOffset: log?.logStartOffset ?? 0
+  }
 }
 
 /** The batches of `found` follow each other in `whole`. */
@@ -275,8 +346,10 @@ async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[]
   const log = await manager.open(orders(CONFIG))
   const bytes = await readAll(log, 0)
   const found = split(bytes)
-  expect([bench.metrics.lost, log.flushedOffset], `${why}: nothing durable is lost`)
-    .to.deep.equal([0, log.logEndOffset])
+  expect([bench.metrics.lost, log.flushedOffset], `${why}: nothing durable is lost`).to.deep.equal([
+    0,
+    log.logEndOffset
+  ])
   expect(log.logStartOffset, `${why}: what was deleted for good`).to.be.at.least(savedLogStart)
   // A truncation that was not durable yet may be undone, whole.
   const isPart = histories.slice(0, step + 2).some((history) => isPartOf(found, history))
@@ -287,8 +360,10 @@ async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[]
     for (const one of histories[step + 1] ?? histories[step]!) {
       if (lastOffset(one) >= flushedOffset || baseOffset(one) < Math.max(logStartOffset, log.logStartOffset)) continue
       const same = found.find((other) => baseOffset(other) === baseOffset(one))
-      expect(same !== undefined && (isEqual(same, one) || isEqual(same, before.get(baseOffset(one)))),
-        `${why}: durable ${outline(one)}`).to.equal(true)
+      expect(
+        same !== undefined && (isEqual(same, one) || isEqual(same, before.get(baseOffset(one)))),
+        `${why}: durable ${outline(one)}`
+      ).to.equal(true)
     }
   }
   const raw = rawLog(bench.disk)
@@ -314,7 +389,9 @@ function checkDeaths(flushMode: LogConfig['flushMode']): void {
   const histories: (readonly Uint8Array[])[] = []
   let effects = 0
   before(async () => {
-    const grave = await live(flushMode, NEVER, ({ disk }) => { histories.push(split(rawLog(disk))) })
+    const grave = await live(flushMode, NEVER, ({ disk }) => {
+      histories.push(split(rawLog(disk)))
+    })
     histories.push(split(rawLog(grave.bench.disk)))
     effects = grave.effects
   })
@@ -341,6 +418,10 @@ function checkDeaths(flushMode: LogConfig['flushMode']): void {
 }
 
 describe('partition log and deaths', () => {
-  describe('flush.mode=replicated', () => { checkDeaths('replicated') })
-  describe('flush.mode=sync', () => { checkDeaths('sync') })
+  describe('flush.mode=replicated', () => {
+    checkDeaths('replicated')
+  })
+  describe('flush.mode=sync', () => {
+    checkDeaths('sync')
+  })
 })

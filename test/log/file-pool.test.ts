@@ -9,8 +9,13 @@ import { batch, DIR, diskWithDir } from './samples.ts'
 
 describe('open files', () => {
   it('are shared between segments and Kafka clients', () => {
-    expect([1_024, 20_000, Infinity].map((max) => [segmentFilesWithin(max), connectionsWithin(max, 1_000)]))
-      .to.deep.equal([[576, 144], [11_961, 1_000], [Infinity, 1_000]])
+    expect(
+      [1_024, 20_000, Infinity].map((max) => [segmentFilesWithin(max), connectionsWithin(max, 1_000)])
+    ).to.deep.equal([
+      [576, 144],
+      [11_961, 1_000],
+      [Infinity, 1_000]
+    ])
   })
 
   it('a log of many segments works with four, and what was flushed survives', async () => {

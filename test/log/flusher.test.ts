@@ -38,7 +38,11 @@ class World {
   }
 }
 
-function turn(): Promise<void> { return new Promise((resolve) => { setImmediate(resolve) }) }
+function turn(): Promise<void> {
+  return new Promise((resolve) => {
+    setImmediate(resolve)
+  })
+}
 
 describe('flusher', () => {
   it('flushes at once, and only as many at a time as it may', async () => {

@@ -20,14 +20,20 @@ async function volume(bytes: number, minFreeBytes: number) {
 
 describe('free space', () => {
   it('the default: a twentieth of a small volume, 256 MiB of a large one', async () => {
-    for (const [volumeBytes, limit] of [[100 * MIB, 5 * MIB], [5 * 1024 * MIB, 256 * MIB], [2 ** 45, 256 * MIB]]) {
+    for (const [volumeBytes, limit] of [
+      [100 * MIB, 5 * MIB],
+      [5 * 1024 * MIB, 256 * MIB],
+      [2 ** 45, 256 * MIB]
+    ]) {
       const { space } = await volume(volumeBytes!, -1)
       await space.measure()
       space.written(volumeBytes! - limit!)
       expect(space.isFull, `${volumeBytes}`).to.equal(false)
       space.written(1)
       expect([space.isFull, space.takesReplicas], `${volumeBytes}`).to.deep.equal([true, true])
-      expect(space.refusal()!.message).to.include(`${limit! - 1} bytes free`).and.include(`${limit} bytes`)
+      expect(space.refusal()!.message)
+        .to.include(`${limit! - 1} bytes free`)
+        .and.include(`${limit} bytes`)
         .and.include('log.min.free.bytes=-1')
       space.written(limit! / 2)
       expect(space.takesReplicas).to.equal(false)
@@ -38,7 +44,9 @@ describe('free space', () => {
     const { metrics, space } = await volume(100 * MIB, 8 * MIB)
     await space.measure()
     expect([...metrics.gauges]).to.deep.equal([
-      ['weir_log_volume_free_bytes', 100 * MIB], ['weir_log_volume_min_free_bytes', 8 * MIB]])
+      ['weir_log_volume_free_bytes', 100 * MIB],
+      ['weir_log_volume_min_free_bytes', 8 * MIB]
+    ])
   })
 
   it('0: records are taken to the last byte', async () => {

@@ -73,8 +73,15 @@ describe('offset index', () => {
   it('refuses an entry that does not rise, or passes 31 bits', async () => {
     const index = new OffsetIndex(new FilePool(await diskWithDir()).create(PATH), BASE)
     index.append(BASE + 5, 100)
-    for (const [offset, position] of [[BASE + 5, 200], [BASE + 6, 100], [BASE + 2 ** 31, 200], [BASE + 6, 2 ** 32]]) {
-      expect(() => { index.append(offset!, position!) }).to.throw(AssertionError)
+    for (const [offset, position] of [
+      [BASE + 5, 200],
+      [BASE + 6, 100],
+      [BASE + 2 ** 31, 200],
+      [BASE + 6, 2 ** 32]
+    ]) {
+      expect(() => {
+        index.append(offset!, position!)
+      }).to.throw(AssertionError)
     }
     expect(index.entries.count).to.equal(1)
   })

@@ -15,24 +15,101 @@ function listed({ entries }: LeaderEpochs): readonly (readonly number[])[] {
 
 describe('leader epochs', () => {
   const ASSIGNED: readonly (readonly [string, readonly [number, number], readonly (readonly [number, number])[]])[] = [
-    ['a higher one behind the last', [7, 60], [[2, 10], [5, 40], [7, 60]]],
-    ['a higher one where the last began, which left no records', [7, 40], [[2, 10], [7, 40]]],
-    ['a higher one before the last', [7, 20], [[2, 10], [7, 20]]],
-    ['the last one again', [5, 40], [[2, 10], [5, 40]]],
-    ['the last one further on', [5, 70], [[2, 10], [5, 40]]],
-    ['the last one earlier', [5, 30], [[2, 10], [5, 30]]],
-    ['a known one from a replay', [2, 15], [[2, 10], [5, 40]]],
-    ['an unknown one from a replay', [3, 15], [[2, 10], [5, 40]]],
+    [
+      'a higher one behind the last',
+      [7, 60],
+      [
+        [2, 10],
+        [5, 40],
+        [7, 60]
+      ]
+    ],
+    [
+      'a higher one where the last began, which left no records',
+      [7, 40],
+      [
+        [2, 10],
+        [7, 40]
+      ]
+    ],
+    [
+      'a higher one before the last',
+      [7, 20],
+      [
+        [2, 10],
+        [7, 20]
+      ]
+    ],
+    [
+      'the last one again',
+      [5, 40],
+      [
+        [2, 10],
+        [5, 40]
+      ]
+    ],
+    [
+      'the last one further on',
+      [5, 70],
+      [
+        [2, 10],
+        [5, 40]
+      ]
+    ],
+    [
+      'the last one earlier',
+      [5, 30],
+      [
+        [2, 10],
+        [5, 30]
+      ]
+    ],
+    [
+      'a known one from a replay',
+      [2, 15],
+      [
+        [2, 10],
+        [5, 40]
+      ]
+    ],
+    [
+      'an unknown one from a replay',
+      [3, 15],
+      [
+        [2, 10],
+        [5, 40]
+      ]
+    ],
     ['a lower one where the last began, which left no records', [2, 40], [[2, 10]]],
-    ['an unknown lower one behind the last', [3, 50], [[2, 10], [3, 50]]],
-    ['none', [-1, 50], [[2, 10], [5, 40]]]
+    [
+      'an unknown lower one behind the last',
+      [3, 50],
+      [
+        [2, 10],
+        [3, 50]
+      ]
+    ],
+    [
+      'none',
+      [-1, 50],
+      [
+        [2, 10],
+        [5, 40]
+      ]
+    ]
   ]
   for (const [what, [epoch, startOffset], expected] of ASSIGNED) {
     it(`notes ${what}`, () => {
       const list = epochs([2, 10], [5, 40])
       const changed = list.assign(epoch, startOffset)
       expect(listed(list)).to.deep.equal(expected)
-      expect(changed).to.equal(JSON.stringify(expected) !== JSON.stringify([[2, 10], [5, 40]]))
+      expect(changed).to.equal(
+        JSON.stringify(expected) !==
+          JSON.stringify([
+            [2, 10],
+            [5, 40]
+          ])
+      )
       expect(list.assign(epoch, startOffset), 'twice').to.equal(false)
     })
   }
@@ -51,9 +128,16 @@ describe('leader epochs', () => {
     const list = epochs([2, 10], [5, 40], [6, 70])
     const asked = [-1, 0, 1, 2, 3, 4, 5, 6, 7].map((epoch) => list.endOffsetFor(epoch, 100))
     expect(asked).to.deep.equal([
-      undefined, { epoch: 0, endOffset: 10 }, { epoch: 1, endOffset: 10 }, { epoch: 2, endOffset: 40 },
-      { epoch: 2, endOffset: 40 }, { epoch: 2, endOffset: 40 }, { epoch: 5, endOffset: 70 },
-      { epoch: 6, endOffset: 100 }, undefined])
+      undefined,
+      { epoch: 0, endOffset: 10 },
+      { epoch: 1, endOffset: 10 },
+      { epoch: 2, endOffset: 40 },
+      { epoch: 2, endOffset: 40 },
+      { epoch: 2, endOffset: 40 },
+      { epoch: 5, endOffset: 70 },
+      { epoch: 6, endOffset: 100 },
+      undefined
+    ])
   })
 
   it('tells which epoch holds an offset', () => {
@@ -62,7 +146,18 @@ describe('leader epochs', () => {
   })
 
   it('is cut from the end', () => {
-    for (const [offset, expected] of [[41, [[2, 10], [5, 40]]], [40, [[2, 10]]], [11, [[2, 10]]], [10, []]] as const) {
+    for (const [offset, expected] of [
+      [
+        41,
+        [
+          [2, 10],
+          [5, 40]
+        ]
+      ],
+      [40, [[2, 10]]],
+      [11, [[2, 10]]],
+      [10, []]
+    ] as const) {
       const list = epochs([2, 10], [5, 40])
       expect(list.truncateFromEnd(offset)).to.equal(expected.length < 2)
       expect(listed(list), `to ${offset}`).to.deep.equal(expected)
@@ -70,8 +165,38 @@ describe('leader epochs', () => {
   })
 
   it('is cut from the start, where the epoch that holds the offset begins now', () => {
-    const CUTS = [[9, [[2, 10], [5, 40]]], [10, [[2, 10], [5, 40]]], [11, [[2, 11], [5, 40]]],
-      [39, [[2, 39], [5, 40]]], [40, [[5, 40]]], [90, [[5, 90]]]] as const
+    const CUTS = [
+      [
+        9,
+        [
+          [2, 10],
+          [5, 40]
+        ]
+      ],
+      [
+        10,
+        [
+          [2, 10],
+          [5, 40]
+        ]
+      ],
+      [
+        11,
+        [
+          [2, 11],
+          [5, 40]
+        ]
+      ],
+      [
+        39,
+        [
+          [2, 39],
+          [5, 40]
+        ]
+      ],
+      [40, [[5, 40]]],
+      [90, [[5, 90]]]
+    ] as const
     for (const [offset, expected] of CUTS) {
       const list = epochs([2, 10], [5, 40])
       expect(list.truncateFromStart(offset)).to.equal(offset > 10)
@@ -94,9 +219,19 @@ describe('leader epochs', () => {
   })
 
   it('names the line that is garbage', () => {
-    const GARBAGE = [['', 'line 1'], ['1\n0\n', 'line 1'], ['0\nx\n', 'line 2'], ['0\n2\n1 1\n', 'announces 2'],
-      ['0\n1\n1\n', 'line 3'], ['0\n1\n1 1 1\n', 'line 3'], ['0\n1\n-1 1\n', 'line 3'], ['0\n2\n1 1\n1 2\n', 'line 4'],
-      ['0\n2\n1 5\n2 5\n', 'line 4'], ['0\n1\n1 9007199254740992\n', 'line 3'], ['0\n1\n2147483648 1\n', 'line 3']]
+    const GARBAGE = [
+      ['', 'line 1'],
+      ['1\n0\n', 'line 1'],
+      ['0\nx\n', 'line 2'],
+      ['0\n2\n1 1\n', 'announces 2'],
+      ['0\n1\n1\n', 'line 3'],
+      ['0\n1\n1 1 1\n', 'line 3'],
+      ['0\n1\n-1 1\n', 'line 3'],
+      ['0\n2\n1 1\n1 2\n', 'line 4'],
+      ['0\n2\n1 5\n2 5\n', 'line 4'],
+      ['0\n1\n1 9007199254740992\n', 'line 3'],
+      ['0\n1\n2147483648 1\n', 'line 3']
+    ]
     for (const [text, words] of GARBAGE) {
       const decoded = decodeEpochs(text!)
       expect(decoded.ok, text).to.equal(false)

@@ -13,10 +13,17 @@ const ROUND_MS = 15_000
 const COMPACTION = { minDirtyRatio: 0.5, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 86_400_000 }
 const utf8 = (text: string) => new TextEncoder().encode(text)
 
-interface Compacted { readonly bench: DirBench; readonly manager: LogManager; readonly log: PartitionLog }
+interface Compacted {
+  readonly bench: DirBench
+  readonly manager: LogManager
+  readonly log: PartitionLog
+}
 
 async function compacted(
-  config: Partial<LogConfig> = {}, more: Partial<LogManagerOptions> = {}, disk = quickDisk()): Promise<Compacted> {
+  config: Partial<LogConfig> = {},
+  more: Partial<LogManagerOptions> = {},
+  disk = quickDisk()
+): Promise<Compacted> {
   const bench = dirBench(disk)
   const manager = await bench.open({ tailCacheBytes: 0, ...more })
   const log = await manager.open(orders({ segmentBytes: 300, compaction: COMPACTION, ...config }))
@@ -35,7 +42,7 @@ async function append({ bench, log }: Compacted, text: string, timestamp = bench
 
 /** What is left, as `append` takes it. */
 async function content(log: PartitionLog): Promise<string> {
-  const text = (bytes: Uint8Array | null) => bytes === null ? '-' : Buffer.from(bytes).toString()
+  const text = (bytes: Uint8Array | null) => (bytes === null ? '-' : Buffer.from(bytes).toString())
   return [...recordsIn(await readAll(log))].map(({ key, value }) => text(key) + text(value)).join(' ')
 }
 
@@ -129,7 +136,10 @@ describe('log cleaner', () => {
     expect(metrics.gauges.get('weir_log_cleaner_failing')).to.equal(1)
     const line = logger.lines.find(({ level }) => level === 'warn')
     expect(line!.fields).to.include({ topic: 'orders', partition: 0, code: 'ENOSPC', attempts: 1 })
-    expect(disk.view().filter(({ path }) => path.endsWith('.cleaned')), 'nothing is left over').to.deep.equal([])
+    expect(
+      disk.view().filter(({ path }) => path.endsWith('.cleaned')),
+      'nothing is left over'
+    ).to.deep.equal([])
     await time.advance(4 * ROUND_MS)
     expect(await content(on.log)).to.match(/^a3 z/)
     expect(metrics.gauges.get('weir_log_cleaner_failing')).to.equal(undefined)
@@ -150,10 +160,14 @@ describe('log cleaner', () => {
   it('keeps within log.cleaner.io.max.bytes.per.second', async () => {
     const on = await compacted()
     await append(on, `a1 a2 a3 ${FILLER}`)
-    const { cleaner: { cleaning }, time } = on.bench
+    const {
+      cleaner: { cleaning },
+      time
+    } = on.bench
     const startMs = time.monotonicMs()
     const result = await time.result(
-      on.log.compaction.run(cleaning, { mapBytesMax: 2 ** 20, ioBytesPerSecond: 100, minFreeBytes: 0 }))
+      on.log.compaction.run(cleaning, { mapBytesMax: 2 ** 20, ioBytesPerSecond: 100, minFreeBytes: 0 })
+    )
     // The bytes are read twice: for the keys, then to write the segment again.
     expect(time.monotonicMs() - startMs).to.be.within(2 * result!.bytesBefore * 10, 20_000)
   })
@@ -161,8 +175,11 @@ describe('log cleaner', () => {
   it('is aborted by a truncation, and starts again below it', async () => {
     const on = await compacted()
     await append(on, `a1 a2 a3 ${FILLER}`)
-    const pass = on.log.compaction.run(
-      on.bench.cleaner.cleaning, { mapBytesMax: 2 ** 20, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
+    const pass = on.log.compaction.run(on.bench.cleaner.cleaning, {
+      mapBytesMax: 2 ** 20,
+      ioBytesPerSecond: Infinity,
+      minFreeBytes: 0
+    })
     expect(on.log.compaction.isRunning).to.equal(true)
     await on.log.truncateTo(4)
     expect(await pass).to.equal(undefined)

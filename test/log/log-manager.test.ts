@@ -22,7 +22,9 @@ function append(log: PartitionLog, count = 1, epoch = 0): void {
   for (let done = 0; done < count; done++) expect(log.append(batch(0), epoch).ok).to.equal(true)
 }
 
-function text({ disk }: DirBench, path: string): string { return Buffer.from(disk.copyOf(path)).toString() }
+function text({ disk }: DirBench, path: string): string {
+  return Buffer.from(disk.copyOf(path)).toString()
+}
 
 function put({ disk }: DirBench, path: string, content: string): void {
   disk.put(path, new TextEncoder().encode(content))
@@ -30,7 +32,8 @@ function put({ disk }: DirBench, path: string, content: string): void {
 
 /** Top-level directories. */
 async function dirs({ disk }: DirBench): Promise<string[]> {
-  return (await disk.list('/data')).filter((name) => /-\d+/.test(name))
+  return (await disk.list('/data'))
+    .filter((name) => /-\d+/.test(name))
     .map((name) => name.replace(/\.[0-9a-f]{32}/, '.ID'))
 }
 
@@ -42,7 +45,7 @@ function kill({ disk }: DirBench): DirBench {
 }
 
 describe('log manager, the directory', () => {
-  it('is one process\'s at a time', async () => {
+  it("is one process's at a time", async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const error = await failureOf(bench.open())
@@ -52,25 +55,33 @@ describe('log manager, the directory', () => {
     await (await bench.open()).close(undefined)
   })
 
-  it('is one node\'s of one cluster, and lets the lock go when it refuses', async () => {
+  it("is one node's of one cluster, and lets the lock go when it refuses", async () => {
     const bench = dirBench()
     const first = await bench.open()
     const { directoryId } = first
     await first.close(1)
-    for (const [more, name, message] of [[{ nodeId: 2 }, 'KAFKA_STORAGE_ERROR', /belongs to node.id 1, this node is 2/],
-      [{ clusterId: 'c2' }, 'INCONSISTENT_CLUSTER_ID', /belongs to cluster.id c1.*configured for c2/]] as const) {
-      const error = await failureOf(bench.open(more)) as WeirError
+    for (const [more, name, message] of [
+      [{ nodeId: 2 }, 'KAFKA_STORAGE_ERROR', /belongs to node.id 1, this node is 2/],
+      [{ clusterId: 'c2' }, 'INCONSISTENT_CLUSTER_ID', /belongs to cluster.id c1.*configured for c2/]
+    ] as const) {
+      const error = (await failureOf(bench.open(more))) as WeirError
       expect(error.name).to.equal(name)
       expect(error.message).to.match(message)
     }
     const second = await bench.open()
-    expect([second.directoryId, second.previousBrokerEpoch], 'a refused start keeps the file')
-      .to.deep.equal([directoryId, 1])
+    expect([second.directoryId, second.previousBrokerEpoch], 'a refused start keeps the file').to.deep.equal([
+      directoryId,
+      1
+    ])
   })
 
   it('is refused with a garbled identity', async () => {
-    for (const content of ['', 'version=2\ncluster.id=c1\nnode.id=1\ndirectory.id=x\n', 'garbage',
-      'version=1\nnode.id=1\n']) {
+    for (const content of [
+      '',
+      'version=2\ncluster.id=c1\nnode.id=1\ndirectory.id=x\n',
+      'garbage',
+      'version=1\nnode.id=1\n'
+    ]) {
       const bench = dirBench()
       put(bench, '/data/meta.properties', content)
       expect(String(await failureOf(bench.open()))).to.match(/is not an identity file/)
@@ -100,7 +111,10 @@ describe('log manager, clean stops', () => {
   })
 
   it('scan nothing; others do', async () => {
-    for (const [brokerEpoch, damaged] of [[41, 0], [undefined, 1]] as const) {
+    for (const [brokerEpoch, damaged] of [
+      [41, 0],
+      [undefined, 1]
+    ] as const) {
       const bench = dirBench()
       const manager = await bench.open()
       append(await manager.open(orders()), 3)
@@ -127,11 +141,11 @@ describe('log manager, clean stops', () => {
     const manager = await bench.open()
     append(await manager.open(orders()), 3)
     await manager.close(undefined)
-    expect((await bench.disk.exists(MARK))).to.equal(false)
+    expect(await bench.disk.exists(MARK)).to.equal(false)
     // Stopped before it heard of its partitions: nobody has scanned them since the unclean end.
     const early = await bench.open()
     await early.close(42)
-    expect((await bench.disk.exists(MARK))).to.equal(false)
+    expect(await bench.disk.exists(MARK)).to.equal(false)
     const whole = await bench.open()
     await whole.open(orders())
     await whole.close(43)
@@ -188,33 +202,35 @@ describe('log manager, clean stops', () => {
 })
 
 describe('log manager, partitions', () => {
-  it('notices deleted directories at once, and deleted segments soon; the others go on, and what is lost begins anew',
-    async () => {
-      const bench = dirBench()
-      const manager = await bench.open()
-      const logs = await Promise.all([0, 1, 2].map((partition) => manager.open(orders({}, undefined, partition))))
-      for (const log of logs) append(log, 3)
-      const file = (await bench.disk.list('/data/orders-1')).find((name) => name.endsWith('.log'))
-      await bench.disk.remove('/data/orders-0')
-      await bench.time.advance(1_100)
-      expect(logs.map(({ isLost }) => isLost)).to.deep.equal([true, false, false])
-      await bench.disk.remove(`/data/orders-1/${file}`)
-      await bench.time.advance(11_000)
-      expect(logs.map(({ isLost }) => isLost)).to.deep.equal([true, true, false])
-      const again = await Promise.all([0, 1, 2].map((partition) => manager.open(orders({}, undefined, partition))))
-      expect(again.map(({ logEndOffset }) => logEndOffset)).to.deep.equal([0, 0, 3])
-      for (const log of again) append(log, 2)
-      await manager.close(1)
-      const next = await bench.open()
-      expect(next.previousBrokerEpoch).to.equal(1)
-      expect((await next.open(orders())).logEndOffset).to.equal(2)
-    })
+  it('notices deleted directories at once, and deleted segments soon; the others go on, and what is lost begins anew', async () => {
+    const bench = dirBench()
+    const manager = await bench.open()
+    const logs = await Promise.all([0, 1, 2].map((partition) => manager.open(orders({}, undefined, partition))))
+    for (const log of logs) append(log, 3)
+    const file = (await bench.disk.list('/data/orders-1')).find((name) => name.endsWith('.log'))
+    await bench.disk.remove('/data/orders-0')
+    await bench.time.advance(1_100)
+    expect(logs.map(({ isLost }) => isLost)).to.deep.equal([true, false, false])
+    await bench.disk.remove(`/data/orders-1/${file}`)
+    await bench.time.advance(11_000)
+    expect(logs.map(({ isLost }) => isLost)).to.deep.equal([true, true, false])
+    const again = await Promise.all([0, 1, 2].map((partition) => manager.open(orders({}, undefined, partition))))
+    expect(again.map(({ logEndOffset }) => logEndOffset)).to.deep.equal([0, 0, 3])
+    for (const log of again) append(log, 2)
+    await manager.close(1)
+    const next = await bench.open()
+    expect(next.previousBrokerEpoch).to.equal(1)
+    expect((await next.open(orders())).logEndOffset).to.equal(2)
+  })
 
   it('opens one log for a partition, however many ask at once', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const [one, two, other] = await Promise.all([
-      manager.open(orders()), manager.open(orders()), manager.open(orders({}, undefined, 1))])
+      manager.open(orders()),
+      manager.open(orders()),
+      manager.open(orders({}, undefined, 1))
+    ])
     expect(one).to.equal(two)
     expect(one).not.to.equal(other)
     expect(await manager.open(orders())).to.equal(one)
@@ -305,15 +321,17 @@ describe('log manager, partitions', () => {
       const bench = kill(first)
       const next = await bench.open()
       const anew = await next.open(orders({ segmentBytes: BATCH_BYTES }, OTHER_ID))
-      expect([anew.logStartOffset, anew.logEndOffset, anew.highWatermark, anew.lastLeaderEpoch], what)
-        .to.deep.equal([0, 0, 0, -1])
+      expect([anew.logStartOffset, anew.logEndOffset, anew.highWatermark, anew.lastLeaderEpoch], what).to.deep.equal([
+        0, 0, 0, -1
+      ])
       // Nothing on the disk makes the next start believe what is not durable, or drop it.
       append(anew, 4)
       const crashed = kill(bench)
       const found = await (await crashed.open()).open(orders({}, OTHER_ID))
       expect([found.logStartOffset, found.logEndOffset, crashed.metrics.lost], what).to.deep.equal([0, 4, 0])
-      expect(await dirs(crashed), what)
-        .to.deep.equal(what === 'deleted' ? ['orders-0'] : ['orders-0', 'orders-0.ID-stray'])
+      expect(await dirs(crashed), what).to.deep.equal(
+        what === 'deleted' ? ['orders-0'] : ['orders-0', 'orders-0.ID-stray']
+      )
     }
   })
 
@@ -350,9 +368,14 @@ describe('log manager, partitions', () => {
     expect(bench.logger.lines.filter(({ level }) => level !== 'info')).to.deep.equal([])
   })
 
-  it('takes a log whose partition.metadata is missing or garbage for the topic\'s own, and says so', async () => {
-    for (const content of [undefined, '', 'garbage', `version: 1\ntopic_id: ${OTHER_ID}\n`,
-      'version: 0\ntopic_id: x\n']) {
+  it("takes a log whose partition.metadata is missing or garbage for the topic's own, and says so", async () => {
+    for (const content of [
+      undefined,
+      '',
+      'garbage',
+      `version: 1\ntopic_id: ${OTHER_ID}\n`,
+      'version: 0\ntopic_id: x\n'
+    ]) {
       const first = dirBench()
       const manager = await first.open()
       const log = await manager.open(orders({ segmentBytes: 3 * BATCH_BYTES }))
@@ -367,7 +390,8 @@ describe('log manager, partitions', () => {
       const found = await (await bench.open()).open(orders())
       expect([outline(await readAll(found)), found.highWatermark]).to.deep.equal(['0-0@0 1-1@0 2-2@0 3-3@0 4-4@0', 4])
       expect(bench.logger.texts('error')).to.deep.equal([
-        'partition.metadata is missing or garbled: the log is taken to be of this topic'])
+        'partition.metadata is missing or garbled: the log is taken to be of this topic'
+      ])
       expect(text(bench, path)).to.equal(`version: 0\ntopic_id: ${TOPIC_ID_TEXT}\n`)
     }
   })
@@ -409,7 +433,10 @@ describe('log manager, partitions', () => {
         bench.logger.lines.length = 0
         const log = await (await bench.open()).open(orders())
         expect(log.logEndOffset, `${crash} before effect ${at}`).to.be.at.most(crash === 'kill' ? 2 : 0)
-        expect(bench.logger.lines.filter(({ level }) => level === 'error'), `effect ${at}`).to.deep.equal([])
+        expect(
+          bench.logger.lines.filter(({ level }) => level === 'error'),
+          `effect ${at}`
+        ).to.deep.equal([])
         expect(await dirs(bench)).to.deep.equal(['orders-0'])
         append(log)
         await log.flushNow()
@@ -428,8 +455,8 @@ describe('log manager, strays and checkpoints', () => {
     await manager.close(3)
     put(bench, `/data/gone-1.${OTHER_ID}-delete/file`, 'x')
     const remove = bench.disk.remove.bind(bench.disk)
-    bench.disk.remove = (path) => (
-      path.endsWith('-delete') ? Promise.reject(new DiskError('EACCES', path, 'remove')) : remove(path))
+    bench.disk.remove = (path) =>
+      path.endsWith('-delete') ? Promise.reject(new DiskError('EACCES', path, 'remove')) : remove(path)
     const log = await (await bench.open()).open(orders())
     expect(log.logEndOffset).to.equal(2)
     bench.disk.losePower()
@@ -454,7 +481,8 @@ describe('log manager, strays and checkpoints', () => {
     await again.open(orders())
     await again.checkpoint()
     expect(text(bench, '/data/recovery-point-offset-checkpoint'), 'nothing of what was set aside').to.equal(
-      '0\n3\norders 0 2\norders 1 2\norders 2 2\n')
+      '0\n3\norders 0 2\norders 1 2\norders 2 2\n'
+    )
     await again.setAsideStrays((topic, partition) => topic === 'orders' && partition < 2)
     await again.checkpoint()
     expect(text(bench, '/data/recovery-point-offset-checkpoint')).to.equal('0\n2\norders 0 2\norders 1 2\n')
@@ -501,8 +529,11 @@ describe('log manager, strays and checkpoints', () => {
   })
 
   it('garbage in a checkpoint file costs a scan, no records', async () => {
-    for (const file of ['recovery-point-offset-checkpoint', 'log-start-offset-checkpoint',
-      'replication-offset-checkpoint']) {
+    for (const file of [
+      'recovery-point-offset-checkpoint',
+      'log-start-offset-checkpoint',
+      'replication-offset-checkpoint'
+    ]) {
       for (const content of ['', 'garbage', '0\n9\norders 0 3\n', '0\n1\norders 0 -3\n', '\u0000\u0000\u0000']) {
         const first = dirBench()
         const manager = await first.open()
@@ -513,7 +544,8 @@ describe('log manager, strays and checkpoints', () => {
         const log = await (await bench.open()).open(orders())
         expect(log.logEndOffset).to.equal(5)
         expect(bench.logger.texts('error')).to.deep.equal([
-          'garbled checkpoint file ignored: logs are scanned from the start'])
+          'garbled checkpoint file ignored: logs are scanned from the start'
+        ])
       }
     }
   })
@@ -540,8 +572,9 @@ describe('log manager, strays and checkpoints', () => {
   it('one write of checkpoints serves all logs that are cut at one time', async () => {
     const bench = dirBench()
     const manager = await bench.open()
-    const logs = await Promise.all([0, 1, 2, 3, 4, 5].map((partition) =>
-      manager.open(orders({}, undefined, partition))))
+    const logs = await Promise.all(
+      [0, 1, 2, 3, 4, 5].map((partition) => manager.open(orders({}, undefined, partition)))
+    )
     for (const log of logs) {
       append(log, 4)
       await log.flushNow()

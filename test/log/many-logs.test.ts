@@ -17,14 +17,25 @@ const SMALL = { segmentBytes: 2 * batch(0).length }
 function watched({ disk }: DirBench) {
   const seen = { paths: [] as string[], bytes: 0 }
   const counted = (file: DiskFile): DiskFile => ({
-    ...file, read: (into, at) => { seen.bytes += into.length; return file.read(into, at) },
-    readNow: (into, at) => { seen.bytes += into.length; return file.readNow(into, at) } })
-  const port = new Proxy<Disk>(disk, {
-    get: (_disk, name: keyof Disk) => (path = '', ...rest: unknown[]) => {
-      if (path.includes('orders-')) seen.paths.push(path)
-      return name === 'openNow' ? counted(disk.openNow(path))
-        : ((disk as Disk)[name] as (...all: unknown[]) => unknown)(path, ...rest)
+    ...file,
+    read: (into, at) => {
+      seen.bytes += into.length
+      return file.read(into, at)
+    },
+    readNow: (into, at) => {
+      seen.bytes += into.length
+      return file.readNow(into, at)
     }
+  })
+  const port = new Proxy<Disk>(disk, {
+    get:
+      (_disk, name: keyof Disk) =>
+      (path = '', ...rest: unknown[]) => {
+        if (path.includes('orders-')) seen.paths.push(path)
+        return name === 'openNow'
+          ? counted(disk.openNow(path))
+          : ((disk as Disk)[name] as (...all: unknown[]) => unknown)(path, ...rest)
+      }
   })
   return { seen, disk: port }
 }
@@ -80,7 +91,10 @@ describe('a start after a clean stop', () => {
   })
 
   it('recovers a log whose files were changed in between, and keeps what is there', async () => {
-    for (const [gone, left] of [['0.log', '2-2@3'], ['0.index', '0-0@1 1-1@2 2-2@3']]) {
+    for (const [gone, left] of [
+      ['0.log', '2-2@3'],
+      ['0.index', '0-0@1 1-1@2 2-2@3']
+    ]) {
       const bench = await stopped()
       await bench.disk.remove(`${DIR}/0000000000000000000${gone}`)
       const manager = await bench.open()
@@ -127,8 +141,9 @@ describe('logs that nothing happens to', () => {
     const { disk, seen } = watched(bench)
     const manager = await bench.open({ disk })
     const retentionMs = bench.time.wallMs() + 100_000
-    const logs = await Promise.all(Array.from({ length: 100 }, (_, partition) => (
-      manager.open(orders({ retentionMs }, TOPIC_ID, partition)))))
+    const logs = await Promise.all(
+      Array.from({ length: 100 }, (_, partition) => manager.open(orders({ retentionMs }, TOPIC_ID, partition)))
+    )
     await bench.time.advance(40_000)
     seen.paths.length = 0
     await bench.time.advance(30_000)

@@ -54,8 +54,11 @@ describe('records without a timestamp', () => {
     const { bench, log } = await threeSegments({ compaction: COMPACTION }, true)
     const { dir } = bench.needs
     const writtenMs = bench.time.wallMs()
-    await log.compaction.run(
-      cleanerOf(bench.needs).cleaning, { mapBytesMax: 2 ** 16, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
+    await log.compaction.run(cleanerOf(bench.needs).cleaning, {
+      mapBytesMax: 2 ** 16,
+      ioBytesPerSecond: Infinity,
+      minFreeBytes: 0
+    })
     await log.close()
     expect(statSync(`${dir}/00000000000000000000.log`).mtimeMs).to.be.closeTo(writtenMs - 101, 1)
     // The file system does not use the test's clock.

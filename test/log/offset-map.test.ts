@@ -26,7 +26,8 @@ describe('key hash', () => {
       ['0123456', 'd548798062584cea5b6c55f5aa4c7f87'],
       ['01234567', 'a16e6fe8803195e1d0249ca8cf3a2dbc'],
       ['order-0000012345', '0aa246e0897944440ae4ec8522f479ba'],
-      ['a key that is longer than four blocks, ü', 'e6f30b0ae93da52b406e60714f6e8be8']] as const) {
+      ['a key that is longer than four blocks, ü', 'e6f30b0ae93da52b406e60714f6e8be8']
+    ] as const) {
       expect(hexHash(key), key).to.equal(hash)
     }
   })

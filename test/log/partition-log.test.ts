@@ -14,7 +14,10 @@ import { batch, concat, DIR, type BatchShape } from './samples.ts'
 const BATCH_BYTES = batch(0).length
 
 function logFiles({ disk }: Bench): string[] {
-  return disk.view().map(({ path }) => path).filter((path) => path.endsWith('.log'))
+  return disk
+    .view()
+    .map(({ path }) => path)
+    .filter((path) => path.endsWith('.log'))
     .map((path) => String(Number(path.slice(DIR.length + 1, -4))))
 }
 
@@ -59,11 +62,12 @@ describe('partition log, append', () => {
     expect(log.logEndOffset).to.equal(0)
   })
 
-  it('takes a leader\'s batches as they are, all or none', async () => {
+  it("takes a leader's batches as they are, all or none", async () => {
     const bench = await logBench()
     const log = await bench.open()
-    expect(log.appendReplicated(concat(batch(0, { records: 2, leaderEpoch: 3 }), batch(2, { leaderEpoch: 7 }))).ok)
-      .to.equal(true)
+    expect(
+      log.appendReplicated(concat(batch(0, { records: 2, leaderEpoch: 3 }), batch(2, { leaderEpoch: 7 }))).ok
+    ).to.equal(true)
     const damaged = batch(5)
     damaged[damaged.length - 1]! ^= 1
     const refused: readonly (readonly [string, Uint8Array])[] = [
@@ -225,8 +229,13 @@ describe('partition log, read', () => {
     expect(await log.offsetOfMaxTimestamp()).to.equal(undefined)
     for (const timestamp of [100, 300, 200, 500, 500]) append(log, { timestamp }, timestamp < 500 ? 1 : 2)
     const at = async (timestamp: number) => (await log.offsetForTimestamp(timestamp))?.offset
-    expect([await at(0), await at(101), await at(300), await at(301), await at(501)])
-      .to.deep.equal([0, 1, 1, 3, undefined])
+    expect([await at(0), await at(101), await at(300), await at(301), await at(501)]).to.deep.equal([
+      0,
+      1,
+      1,
+      3,
+      undefined
+    ])
     expect(await log.offsetOfMaxTimestamp()).to.deep.equal({ offset: 3, timestamp: 500, leaderEpoch: 2 })
     log.deleteRecordsBefore(2)
     expect(await at(0)).to.equal(2)
@@ -234,8 +243,8 @@ describe('partition log, read', () => {
 
   it('finds the largest timestamp among the remaining records after a trim', async () => {
     const log = await (await logBench()).open({}, { segmentBytes: 4 * BATCH_BYTES })
-    const buildAt = (timestamps: readonly number[]) => buildBatch(
-      timestamps.map((timestamp) => ({ key: null, value: null, headers: [], timestamp })))
+    const buildAt = (timestamps: readonly number[]) =>
+      buildBatch(timestamps.map((timestamp) => ({ key: null, value: null, headers: [], timestamp })))
     for (const timestamps of [[900, 800, 100], [200, 700], [600], [300], [500], [400]]) {
       expect(log.append(buildAt(timestamps), 0).ok).to.equal(true)
     }
@@ -275,8 +284,11 @@ describe('partition log, idempotence', () => {
     expect(logFiles(bench)).to.deep.equal(['0', '4', '8', '12'])
   })
 
-  for (const [why, hints] of [['clean', { ...CLEAN, recoveryPoint: 14 }], ['unclean', UNCLEAN],
-    ['unclean, half of it durable', { ...UNCLEAN, recoveryPoint: 9 }]] as const) {
+  for (const [why, hints] of [
+    ['clean', { ...CLEAN, recoveryPoint: 14 }],
+    ['unclean', UNCLEAN],
+    ['unclean, half of it durable', { ...UNCLEAN, recoveryPoint: 9 }]
+  ] as const) {
     it(`knows as much after a ${why} open`, async () => {
       const bench = await logBench()
       const log = await bench.open({}, { segmentBytes })
@@ -290,12 +302,17 @@ describe('partition log, idempotence', () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
-    for (const [cut, index] of [[13, 6], [8, 4], [6, 3]] as const) {
+    for (const [cut, index] of [
+      [13, 6],
+      [8, 4],
+      [6, 3]
+    ] as const) {
       await log.truncateTo(cut)
       expect(log.logEndOffset).to.equal(2 * index)
       const known = SENT.slice(Math.max(0, index - 5), index)
       expect(known.map((shape) => append(log, shape))).to.deep.equal(
-        known.map(({ baseSequence }) => `${baseSequence}-${baseSequence! + 1}`))
+        known.map(({ baseSequence }) => `${baseSequence}-${baseSequence! + 1}`)
+      )
       expect(append(log, sequence(2 * index + 2, 2))).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
     }
     for (const shape of SENT.slice(3)) append(log, shape)
@@ -344,7 +361,12 @@ describe('partition log, idempotence', () => {
     const log = await bench.open()
     append(log, SENT[0])
     const marker = buildControlBatch({
-      type: 'COMMIT', producerId: 9, producerEpoch: 1, coordinatorEpoch: 0, timestamp: 5 })
+      type: 'COMMIT',
+      producerId: 9,
+      producerEpoch: 1,
+      coordinatorEpoch: 0,
+      timestamp: 5
+    })
     expect(log.append(marker, 3).ok).to.equal(true)
     expect(partitionLeaderEpoch(marker)).to.equal(3)
     expect(append(log, SENT[1])).to.equal('INVALID_PRODUCER_EPOCH')
@@ -361,8 +383,11 @@ describe('partition log, truncation and epochs', () => {
       log.setHighWatermark(9)
       await log.truncateTo(cut)
       const end = Math.min(3 * Math.floor(cut / 3), 15)
-      expect([log.logEndOffset, log.highWatermark, log.lastLeaderEpoch], `cut ${cut}`)
-        .to.deep.equal([end, Math.min(9, end), Math.ceil(end / 3) - 1])
+      expect([log.logEndOffset, log.highWatermark, log.lastLeaderEpoch], `cut ${cut}`).to.deep.equal([
+        end,
+        Math.min(9, end),
+        Math.ceil(end / 3) - 1
+      ])
       expect(await readAll(log)).to.deep.equal(concat(...split(before).slice(0, end / 3)))
       expect(rawLog(bench.disk)).to.deep.equal(await readAll(log))
       expect(append(log, { records: 3 }, 9)).to.equal(`${end}-${end + 2}`)
@@ -375,8 +400,15 @@ describe('partition log, truncation and epochs', () => {
     const log = await bench.open()
     append(log, {}, 1)
     log.beginEpoch(5)
-    expect(endsOf((epoch) => log.endOffsetFor(epoch), 6))
-      .to.deep.equal(['0 ends at 0', '1 ends at 1', '1 ends at 1', '1 ends at 1', '1 ends at 1', '5 ends at 1', 'none'])
+    expect(endsOf((epoch) => log.endOffsetFor(epoch), 6)).to.deep.equal([
+      '0 ends at 0',
+      '1 ends at 1',
+      '1 ends at 1',
+      '1 ends at 1',
+      '1 ends at 1',
+      '5 ends at 1',
+      'none'
+    ])
     await log.prepareCheckpoint()
     bench.disk.losePower()
     expect(Buffer.from(bench.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal('0\n1\n1 0\n')
@@ -416,8 +448,15 @@ describe('partition log, truncation and epochs', () => {
 
   it('gives its memory back when it is cut, begun anew, offline or closed', async () => {
     const ends: readonly ((log: PartitionLog, bench: Bench) => Promise<unknown>)[] = [
-      (log) => log.truncateTo(1), (log) => log.truncateFullyAndStartAt(90), (log) => log.close(),
-      (log) => log.abandon(), (log, { disk }) => { disk.failNext('sync', /./, 'EIO'); return log.flushNow() }]
+      (log) => log.truncateTo(1),
+      (log) => log.truncateFullyAndStartAt(90),
+      (log) => log.close(),
+      (log) => log.abandon(),
+      (log, { disk }) => {
+        disk.failNext('sync', /./, 'EIO')
+        return log.flushNow()
+      }
+    ]
     for (const end of ends) {
       const bench = await logBench()
       const log = await bench.open()
@@ -434,8 +473,13 @@ describe('partition log, truncation and epochs', () => {
     const log = await bench.open({}, { segmentBytes: BATCH_BYTES })
     for (let count = 0; count < 4; count++) append(log, {}, 2)
     await log.truncateFullyAndStartAt(50)
-    expect([log.logStartOffset, log.logEndOffset, log.flushedOffset, log.highWatermark, log.lastLeaderEpoch])
-      .to.deep.equal([50, 50, 50, 50, -1])
+    expect([
+      log.logStartOffset,
+      log.logEndOffset,
+      log.flushedOffset,
+      log.highWatermark,
+      log.lastLeaderEpoch
+    ]).to.deep.equal([50, 50, 50, 50, -1])
     expect(logFiles(bench)).to.deep.equal(['50'])
     log.appendReplicated(batch(50, { leaderEpoch: 3 }))
     await log.close()

@@ -10,7 +10,10 @@ const SYNC = { flushMode: 'sync' } as const
 const FIRST = `${DIR}/00000000000000000000.log`
 
 function sizes({ disk }: Bench): readonly number[] {
-  return disk.view().filter(({ path }) => path.endsWith('.log')).map(({ path }) => disk.copyOf(path).length)
+  return disk
+    .view()
+    .filter(({ path }) => path.endsWith('.log'))
+    .map(({ path }) => disk.copyOf(path).length)
 }
 
 function warnings({ logger }: Bench): readonly string[] {
@@ -22,7 +25,7 @@ describe('preallocation', () => {
     const bench = await logBench()
     const log = await bench.open({}, SYNC)
     const seen = new Set<number>()
-    for (let count = 0; count < 4096 / BATCH_BYTES * 4; count++) {
+    for (let count = 0; count < (4096 / BATCH_BYTES) * 4; count++) {
       log.append(batch(0), 0)
       seen.add(sizes(bench)[0]!)
     }
@@ -34,7 +37,7 @@ describe('preallocation', () => {
     const bench = await logBench()
     const log = await bench.open({}, SYNC)
     const zeros: number[] = []
-    for (let written = 0; written < 500_000;) {
+    for (let written = 0; written < 500_000; ) {
       const bytes = batch(0, { valueBytes: 1_000 })
       written += bytes.length
       log.append(bytes, 0)
@@ -45,7 +48,10 @@ describe('preallocation', () => {
 
   it('does not follow a large append, nor any with flush.mode=replicated', async () => {
     const large = batch(0, { valueBytes: 70_000 })
-    for (const [config, bytes] of [[SYNC, large], [{}, batch(0)]] as const) {
+    for (const [config, bytes] of [
+      [SYNC, large],
+      [{}, batch(0)]
+    ] as const) {
       const bench = await logBench()
       const log = await bench.open({}, config)
       log.append(Uint8Array.from(bytes), 0)

@@ -38,15 +38,22 @@ function stateAfter(...batches: readonly Sent[]): ProducerState {
 }
 
 /** Six batches of two records each: sequences 0 to 11, offsets 100 to 111. */
-const SIX = Array.from({ length: 6 }, (_, index): Sent =>
-  ({ sequence: index * 2, records: 2, offset: 100 + index * 2, timestamp: 1000 + index }))
+const SIX = Array.from(
+  { length: 6 },
+  (_, index): Sent => ({ sequence: index * 2, records: 2, offset: 100 + index * 2, timestamp: 1000 + index })
+)
 
 describe('producer state, check', () => {
   it('lets batches of no producer and of control pass', () => {
     const state = stateAfter(...SIX)
     expect(state.check(batch(0), 0, 0)).to.deep.equal(ok(undefined))
     const marker = buildControlBatch({
-      type: 'ABORT', producerId: 7, producerEpoch: 0, coordinatorEpoch: 0, timestamp: 1 })
+      type: 'ABORT',
+      producerId: 7,
+      producerEpoch: 0,
+      coordinatorEpoch: 0,
+      timestamp: 1
+    })
     expect(state.check(marker, 0, 0)).to.deep.equal(ok(undefined))
   })
 
@@ -96,8 +103,13 @@ describe('producer state, check', () => {
   it('knows each of the last five batches again, with its own offsets', () => {
     const state = stateAfter(...SIX)
     expect(SIX.map((each) => verdict(state, each))).to.deep.equal([
-      'OUT_OF_ORDER_SEQUENCE_NUMBER', 'duplicate 102-103', 'duplicate 104-105', 'duplicate 106-107',
-      'duplicate 108-109', 'duplicate 110-111'])
+      'OUT_OF_ORDER_SEQUENCE_NUMBER',
+      'duplicate 102-103',
+      'duplicate 104-105',
+      'duplicate 106-107',
+      'duplicate 108-109',
+      'duplicate 110-111'
+    ])
     expect(state.check(sent(SIX[2]!), 0, 0)).to.have.nested.property('value.timestamp', 1003)
     // Same beginning, other end: no retry of ours.
     expect(verdict(state, { sequence: 2, records: 3 })).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
@@ -115,10 +127,17 @@ describe('producer state, check', () => {
     expect(verdict(state, { sequence: 0, epoch: 3 })).to.equal('INVALID_PRODUCER_EPOCH')
   })
 
-  it('sees a marker\'s new epoch, and no sequence in it', () => {
+  it("sees a marker's new epoch, and no sequence in it", () => {
     const state = stateAfter({ sequence: 0, offset: 10 })
-    const marker = (producerEpoch: number) => buildControlBatch({
-      type: 'ABORT', producerId: 7, producerEpoch, coordinatorEpoch: 0, timestamp: 1, baseOffset: 11 })
+    const marker = (producerEpoch: number) =>
+      buildControlBatch({
+        type: 'ABORT',
+        producerId: 7,
+        producerEpoch,
+        coordinatorEpoch: 0,
+        timestamp: 1,
+        baseOffset: 11
+      })
     state.update(marker(0), 0)
     expect(verdict(state, { sequence: 1 })).to.equal('append')
     state.update(marker(1), 0)
@@ -140,7 +159,13 @@ describe('producer state, bounds', () => {
 
   it('drops the one silent for longest beyond its limit', () => {
     const state = new ProducerState(2)
-    for (const [id, sequence] of [[1, 0], [2, 0], [1, 1], [3, 0]] as const) state.update(sent({ id, sequence }), 0)
+    for (const [id, sequence] of [
+      [1, 0],
+      [2, 0],
+      [1, 1],
+      [3, 0]
+    ] as const)
+      state.update(sent({ id, sequence }), 0)
     expect(state.count).to.equal(2)
     expect(state.active.map(({ producerId }) => producerId)).to.deep.equal([1, 3])
   })
@@ -153,11 +178,22 @@ describe('producer state, bounds', () => {
 })
 
 describe('producer state, snapshot', () => {
-  it('is Kafka\'s format, an entry for each batch', () => {
+  it("is Kafka's format, an entry for each batch", () => {
     const state = stateAfter({ id: 0x1234, epoch: 2, sequence: 5, records: 3, offset: 100, timestamp: 998 })
     const bytes = Buffer.from(state.snapshot())
-    expect(bytes.subarray(6).toString('hex')).to.equal(['00000001', '0000000000001234', '0002', '00000007',
-      '0000000000000066', '00000002', '00000000000003e8', 'ffffffff', 'ffffffffffffffff'].join(''))
+    expect(bytes.subarray(6).toString('hex')).to.equal(
+      [
+        '00000001',
+        '0000000000001234',
+        '0002',
+        '00000007',
+        '0000000000000066',
+        '00000002',
+        '00000000000003e8',
+        'ffffffff',
+        'ffffffffffffffff'
+      ].join('')
+    )
     expect(bytes.readInt16BE(0)).to.equal(1)
     expect(bytes.readUInt32BE(2)).to.equal(crc32c(bytes.subarray(6)))
   })
@@ -180,8 +216,16 @@ describe('producer state, snapshot', () => {
 
   it('keeps the epoch of a producer without batches', () => {
     const state = new ProducerState()
-    state.update(buildControlBatch({
-      type: 'ABORT', producerId: 7, producerEpoch: 3, coordinatorEpoch: 0, timestamp: 50 }), 0)
+    state.update(
+      buildControlBatch({
+        type: 'ABORT',
+        producerId: 7,
+        producerEpoch: 3,
+        coordinatorEpoch: 0,
+        timestamp: 50
+      }),
+      0
+    )
     const again = new ProducerState()
     expect(again.load(state.snapshot())).to.equal(undefined)
     expect(verdict(again, { sequence: 0, epoch: 2 })).to.equal('INVALID_PRODUCER_EPOCH')
@@ -191,8 +235,19 @@ describe('producer state, snapshot', () => {
 
   it('is read although an earlier release noted in it whom it had forgotten', () => {
     const written = stateAfter({ id: 9, sequence: 4, offset: 100 }).snapshot()
-    const forgotten = Buffer.from(['0000000000000005', 'ffff', 'ffffffff', 'ffffffffffffffff', '00000000',
-      'ffffffffffffffff', 'ffffffff', 'ffffffffffffffff'].join(''), 'hex')
+    const forgotten = Buffer.from(
+      [
+        '0000000000000005',
+        'ffff',
+        'ffffffff',
+        'ffffffffffffffff',
+        '00000000',
+        'ffffffffffffffff',
+        'ffffffff',
+        'ffffffffffffffff'
+      ].join(''),
+      'hex'
+    )
     const bytes = Uint8Array.from([...written.subarray(0, 10), ...forgotten, ...written.subarray(10)])
     writeInt32(bytes, 2, 6)
     writeInt32(bytes, crc32c(bytes.subarray(6)), 2)
@@ -222,18 +277,33 @@ describe('producer state, snapshot', () => {
       return new ProducerState().load(bytes)
     }
     expect(resealed((bytes) => bytes)).to.equal(undefined)
-    expect(resealed((bytes) => { bytes[6] = 0x7f; return bytes })).to.contain('count')
-    expect(resealed((bytes) => { bytes[6] = 0xff; return bytes })).to.contain('count')
+    expect(
+      resealed((bytes) => {
+        bytes[6] = 0x7f
+        return bytes
+      })
+    ).to.contain('count')
+    expect(
+      resealed((bytes) => {
+        bytes[6] = 0xff
+        return bytes
+      })
+    ).to.contain('count')
     expect(resealed((bytes) => Uint8Array.from([...bytes, 0]))).to.contain('too many')
-    expect(resealed((bytes) => { bytes[10] = 0x7f; return bytes })).to.contain('2^53')
+    expect(
+      resealed((bytes) => {
+        bytes[10] = 0x7f
+        return bytes
+      })
+    ).to.contain('2^53')
   })
 })
 
 describe('a former leader that has missed a marker', () => {
   it('lets no batch of the next epoch into the open transaction', () => {
     const state = new ProducerState()
-    const of = (producerEpoch: number, baseSequence: number) => (
-      batch(0, { producerId: 3, producerEpoch, baseSequence, transactional: true }))
+    const of = (producerEpoch: number, baseSequence: number) =>
+      batch(0, { producerId: 3, producerEpoch, baseSequence, transactional: true })
     state.update(of(0, 0), 0)
     expect(state.check(of(0, 1), 0, 0).ok).to.equal(true)
     expect(state.check(of(1, 0), 0, 0)).to.have.nested.property('fault.code', ErrorCode.NOT_LEADER_OR_FOLLOWER)

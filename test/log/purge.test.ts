@@ -20,19 +20,32 @@ const LIMITS = { mapBytesMax: 2 ** 16, ioBytesPerSecond: Infinity, minFreeBytes:
 
 function record(key: string, value: string | null, options: BatchOptions = {}): Uint8Array {
   return buildBatch(
-    [{ key: Buffer.from(key), value: value === null ? null : Buffer.from(value), headers: [], timestamp: 1 }], options)
+    [{ key: Buffer.from(key), value: value === null ? null : Buffer.from(value), headers: [], timestamp: 1 }],
+    options
+  )
 }
 
-const inTransaction = (producerEpoch: number, baseSequence: number) => (
-  { producerId: 7, producerEpoch, baseSequence, transactional: true })
-const marker = (type: 'ABORT' | 'COMMIT', producerEpoch: number) => (
-  buildControlBatch({ type, producerId: 7, producerEpoch, coordinatorEpoch: 0, timestamp: 1 }))
+const inTransaction = (producerEpoch: number, baseSequence: number) => ({
+  producerId: 7,
+  producerEpoch,
+  baseSequence,
+  transactional: true
+})
+const marker = (type: 'ABORT' | 'COMMIT', producerEpoch: number) =>
+  buildControlBatch({ type, producerId: 7, producerEpoch, coordinatorEpoch: 0, timestamp: 1 })
 
 /** Keys of the records, with `!` after a tombstone, and the types of the markers. */
 async function contentOf(log: PartitionLog): Promise<string> {
-  return split(await readAll(log)).flatMap((batch) => (isControl(batch, 0) ? [markerAt(batch, 0)!.type]
-    : [...recordsOf(batch, 0)].map(({ key, value }) => `${Buffer.from(key!).toString()}${value === null ? '!' : ''}`)))
-    .filter((word) => word !== 'filler').join(' ')
+  return split(await readAll(log))
+    .flatMap((batch) =>
+      isControl(batch, 0)
+        ? [markerAt(batch, 0)!.type]
+        : [...recordsOf(batch, 0)].map(
+            ({ key, value }) => `${Buffer.from(key!).toString()}${value === null ? '!' : ''}`
+          )
+    )
+    .filter((word) => word !== 'filler')
+    .join(' ')
 }
 
 /** Appends a record, seals the active segment and compacts the whole log. */
@@ -59,8 +72,13 @@ async function filled(batches: readonly Uint8Array[], needs: Partial<PartitionLo
 describe('purging tombstones and markers', () => {
   it('keeps a marker for delete.retention.ms after the pass that removed its last record', async () => {
     const { log, passAfter } = await filled([
-      record('a', '1', inTransaction(0, 0)), marker('ABORT', 0), record('b', '1', inTransaction(0, 1)),
-      marker('COMMIT', 0), record('c', '1', inTransaction(0, 2)), marker('COMMIT', 0)])
+      record('a', '1', inTransaction(0, 0)),
+      marker('ABORT', 0),
+      record('b', '1', inTransaction(0, 1)),
+      marker('COMMIT', 0),
+      record('c', '1', inTransaction(0, 2)),
+      marker('COMMIT', 0)
+    ])
     expect(await passAfter(10 * RETENTION_MS)).to.equal('first ABORT b COMMIT c COMMIT')
     expect(await passAfter(RETENTION_MS - 1)).to.equal('first ABORT b COMMIT c COMMIT')
     expect(log.aborted.within(0, Infinity)).to.have.length(1)
@@ -79,8 +97,10 @@ describe('purging tombstones and markers', () => {
 
   it('replaces a horizon that was copied from the leader while the deleted value was still here', async () => {
     const { bench, log, passAfter } = await filled([record('a', '1')])
-    const tombstone = filterBatch(record('a', null, { baseOffset: 2, leaderEpoch: 0 }), 0,
-      { keeps: () => true, horizonMs: 5 })!
+    const tombstone = filterBatch(record('a', null, { baseOffset: 2, leaderEpoch: 0 }), 0, {
+      keeps: () => true,
+      horizonMs: 5
+    })!
     expect(log.appendReplicated(concat(tombstone)).ok).to.equal(true)
     expect(await passAfter(10)).to.equal('first a!')
     expect(deleteHorizonMs(split(await readAll(log))[1]!, 0)).to.equal(bench.time.wallMs() + RETENTION_MS)
@@ -98,7 +118,10 @@ describe('purging tombstones and markers', () => {
   it('saves the purged offset before the tombstone is gone', async () => {
     const seen: string[] = []
     const { log, passAfter } = await filled([record('a', null)], {
-      saveCheckpoints: async () => { seen.push(`${log.compaction.purgedOffset}: ${await contentOf(log)}`) } })
+      saveCheckpoints: async () => {
+        seen.push(`${log.compaction.purgedOffset}: ${await contentOf(log)}`)
+      }
+    })
     await passAfter(0)
     expect([await passAfter(RETENTION_MS), seen]).to.deep.equal(['first', ['2: first a!']])
   })
@@ -117,14 +140,21 @@ describe('purging tombstones and markers', () => {
     await log.flushNow()
     log.setHighWatermark(log.logEndOffset)
     const { cleaning } = cleanerOf({ disk: bench.disk, clock: bench.time, timers: bench.time })
-    await log.compaction.run({
-      readKeys: (request, signal) => cleaning.readKeys(request, signal), end: () => { cleaning.end() },
-      rewrite: async (request, signal) => {
-        const result = await cleaning.rewrite(request, signal)
-        log.deleteRecordsBefore(1)
-        await log.applyRetention()
-        return result
-      } }, LIMITS)
+    await log.compaction.run(
+      {
+        readKeys: (request, signal) => cleaning.readKeys(request, signal),
+        end: () => {
+          cleaning.end()
+        },
+        rewrite: async (request, signal) => {
+          const result = await cleaning.rewrite(request, signal)
+          log.deleteRecordsBefore(1)
+          await log.applyRetention()
+          return result
+        }
+      },
+      LIMITS
+    )
     await passAfter(0)
     expect(await passAfter(RETENTION_MS)).to.equal('')
   })
@@ -152,8 +182,11 @@ describe('purging tombstones and markers', () => {
 
   it('repairs nothing from a replica that still has the records of a purged marker or tombstone', async () => {
     const batches = () => [
-      record('secret', '1', inTransaction(0, 0)), marker('ABORT', 0), record('b', '1', inTransaction(0, 1)),
-      marker('COMMIT', 0)]
+      record('secret', '1', inTransaction(0, 0)),
+      marker('ABORT', 0),
+      record('b', '1', inTransaction(0, 1)),
+      marker('COMMIT', 0)
+    ]
     const peer = await filled(batches())
     const { bench, log: before, passAfter } = await filled(batches())
     await passAfter(0)
@@ -166,10 +199,11 @@ describe('purging tombstones and markers', () => {
     const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 3 }
     const log = await bench.open({ clean: true, ...offsets }, { compaction: COMPACTION })
     await failureOf(readAll(log))
-    const repair = () => log.healing.repair(log.damage[0]!, async (request) => {
-      const copy = await readCopy(peer.log, request)
-      return copy.found ? copy.batches : undefined
-    })
+    const repair = () =>
+      log.healing.repair(log.damage[0]!, async (request) => {
+        const copy = await readCopy(peer.log, request)
+        return copy.found ? copy.batches : undefined
+      })
     expect(await failureOf(repair())).to.be.instanceOf(DamageError)
     await peer.passAfter(0)
     await repair()

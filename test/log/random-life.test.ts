@@ -9,7 +9,13 @@ import type { LogManager } from '../../broker/log/log-manager.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { ProducerState } from '../../broker/log/producer/producer-state.ts'
 import {
-  baseOffset, baseSequence, isControl, isTransactional, lastOffset, partitionLeaderEpoch, producerId
+  baseOffset,
+  baseSequence,
+  isControl,
+  isTransactional,
+  lastOffset,
+  partitionLeaderEpoch,
+  producerId
 } from '../../src/records/batch.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
 import { markerAt } from '../../src/records/record.ts'
@@ -22,17 +28,26 @@ const DATA = '/data/orders-0'
 /** The batches of `part` follow each other in `whole`. */
 function isWithin(part: readonly Uint8Array[], whole: readonly Uint8Array[]): boolean {
   const from = whole.findIndex((one) => baseOffset(one) === baseOffset(part[0]!))
-  return from >= 0
-    && part.every((one, index) => whole[from + index] !== undefined && Buffer.compare(one, whole[from + index]!) === 0)
+  return (
+    from >= 0 &&
+    part.every((one, index) => whole[from + index] !== undefined && Buffer.compare(one, whole[from + index]!) === 0)
+  )
 }
 
 const FIRST_TRANSACTIONAL = 4
 
-interface Ended { readonly id: number; readonly first: number; readonly marker: number; readonly isAborted: boolean }
+interface Ended {
+  readonly id: number
+  readonly first: number
+  readonly marker: number
+  readonly isAborted: boolean
+}
 
 /** First offsets of the open transactions, by producer, and those that have ended. */
-function transactionsIn(history: readonly Uint8Array[]):
-  { readonly open: Map<number, number>; readonly ended: readonly Ended[] } {
+function transactionsIn(history: readonly Uint8Array[]): {
+  readonly open: Map<number, number>
+  readonly ended: readonly Ended[]
+} {
   const open = new Map<number, number>()
   const ended: Ended[] = []
   for (const one of history) {
@@ -72,12 +87,21 @@ class Life {
 
   constructor(seed: number) {
     this.#random = seeded(seed)
-    this.#config = { segmentBytes: 700, indexIntervalBytes: 150, fileDeleteDelayMs: 3, retentionBytes: 4_000,
-      flushMode: seed % 2 === 0 ? 'sync' : 'replicated' }
+    this.#config = {
+      segmentBytes: 700,
+      indexIntervalBytes: 150,
+      fileDeleteDelayMs: 3,
+      retentionBytes: 4_000,
+      flushMode: seed % 2 === 0 ? 'sync' : 'replicated'
+    }
   }
 
-  get #why(): string { return this.#done.slice(-8).join(', ') }
-  #below(bound: number): number { return Math.floor(this.#random() * bound) }
+  get #why(): string {
+    return this.#done.slice(-8).join(', ')
+  }
+  #below(bound: number): number {
+    return Math.floor(this.#random() * bound)
+  }
 
   async run(steps: number): Promise<void> {
     await this.#start()
@@ -119,8 +143,14 @@ class Life {
     if (ending !== undefined) {
       this.#open.delete(ending)
       return buildControlBatch({
-        type: this.#below(2) === 0 ? 'ABORT' : 'COMMIT', producerId: ending, producerEpoch: 0, coordinatorEpoch: 1,
-        timestamp: 1000 + this.#below(500), baseOffset: offset, leaderEpoch: epoch })
+        type: this.#below(2) === 0 ? 'ABORT' : 'COMMIT',
+        producerId: ending,
+        producerEpoch: 0,
+        coordinatorEpoch: 1,
+        timestamp: 1000 + this.#below(500),
+        baseOffset: offset,
+        leaderEpoch: epoch
+      })
     }
     const id = this.#below(6)
     const transactional = id >= FIRST_TRANSACTIONAL
@@ -129,8 +159,12 @@ class Life {
     const sequence = this.#sequences.get(id) ?? 0
     this.#sequences.set(id, sequence + records)
     return batch(offset, {
-      records, leaderEpoch: epoch, timestamp: 1000 + this.#below(500), valueBytes: this.#below(80),
-      ...(id === 0 ? {} : { producerId: id, producerEpoch: 0, baseSequence: sequence, transactional }) })
+      records,
+      leaderEpoch: epoch,
+      timestamp: 1000 + this.#below(500),
+      valueBytes: this.#below(80),
+      ...(id === 0 ? {} : { producerId: id, producerEpoch: 0, baseSequence: sequence, transactional })
+    })
   }
 
   #lead(): void {
@@ -208,8 +242,11 @@ class Life {
     this.#bench.disk.losePower()
     await this.#start()
     expect(this.#manager.previousBrokerEpoch, this.#why).to.equal(7)
-    expect([this.#log.logStartOffset, this.#log.logEndOffset, this.#log.highWatermark], this.#why)
-      .to.deep.equal([logStartOffset, logEndOffset, highWatermark])
+    expect([this.#log.logStartOffset, this.#log.logEndOffset, this.#log.highWatermark], this.#why).to.deep.equal([
+      logStartOffset,
+      logEndOffset,
+      highWatermark
+    ])
     this.#begun = undefined
     this.#open = transactionsIn(this.#model).open
   }
@@ -256,9 +293,14 @@ class Life {
     expect(transactions.firstOffset, this.#why).to.equal(oldest)
     const from = logStartOffset + this.#below(logEndOffset - logStartOffset + 1)
     const listed = aborted.within(from, logEndOffset)
-    expect(listed.map((one) => [one.producerId, one.firstOffset, one.lastOffset]), this.#why)
-      .to.deep.equal(ended.filter(({ isAborted, marker }) => isAborted && marker >= from)
-        .map(({ first, id, marker }) => [id, first, marker]))
+    expect(
+      listed.map((one) => [one.producerId, one.firstOffset, one.lastOffset]),
+      this.#why
+    ).to.deep.equal(
+      ended
+        .filter(({ isAborted, marker }) => isAborted && marker >= from)
+        .map(({ first, id, marker }) => [id, first, marker])
+    )
     const stable = this.#log.lastStableOffset
     const limit = Math.max(Math.min(highWatermark, oldest), logStartOffset)
     expect(stable, this.#why).to.be.within(logStartOffset, limit)
@@ -278,8 +320,9 @@ class Life {
     epochs.truncateFromStart(this.#log.logStartOffset)
     // A log that was emptied may still know the epoch it ended with.
     if (this.#log.logStartOffset < this.#log.logEndOffset) {
-      expect(endsOf((epoch) => this.#log.endOffsetFor(epoch), this.#epoch + 1).join(), this.#why)
-        .to.equal(endsOf((epoch) => epochs.endOffsetFor(epoch, this.#log.logEndOffset), this.#epoch + 1).join())
+      expect(endsOf((epoch) => this.#log.endOffsetFor(epoch), this.#epoch + 1).join(), this.#why).to.equal(
+        endsOf((epoch) => epochs.endOffsetFor(epoch, this.#log.logEndOffset), this.#epoch + 1).join()
+      )
     }
     this.#checkTransactions()
     for (const one of raw.slice(-12)) {
@@ -289,7 +332,10 @@ class Life {
       const answer = isNew ? undefined : this.#log.append(Uint8Array.from(one), this.#epoch)
       if (check.ok && !isNew) {
         expect(answer?.ok && answer.value, this.#why).to.deep.equal({
-          baseOffset: baseOffset(one), lastOffset: lastOffset(one), logAppendTimeMs: -1 })
+          baseOffset: baseOffset(one),
+          lastOffset: lastOffset(one),
+          logAppendTimeMs: -1
+        })
       }
     }
     for (const [id, sequence] of this.#sequences) {
@@ -306,7 +352,7 @@ describe('partition log, random lives', () => {
       try {
         await new Life(seed).run(60)
       } catch (error) {
-        (error as Error).message = `seed ${seed}: ${(error as Error).message}`
+        ;(error as Error).message = `seed ${seed}: ${(error as Error).message}`
         throw error
       }
     }

@@ -11,7 +11,18 @@ import { failureOf } from '../support/failures.ts'
 import { CrashingDisk, NEVER } from '../support/crashing-disk.ts'
 import { seeded } from '../support/numbers.ts'
 import {
-  CLEAN, endsOf, epochEnds, logBench, orders, outline, quickDisk, rawLog, readAll, split, dirBench, type Bench,
+  CLEAN,
+  endsOf,
+  epochEnds,
+  logBench,
+  orders,
+  outline,
+  quickDisk,
+  rawLog,
+  readAll,
+  split,
+  dirBench,
+  type Bench,
   type DirBench
 } from './bench.ts'
 import { batch, concat, DIR } from './samples.ts'
@@ -23,7 +34,10 @@ const BATCH_BYTES = batch(0, PRODUCED(0)).length
 const SEGMENTS = { segmentBytes: 3 * BATCH_BYTES }
 const LAST = `${DIR}/00000000000000000012`
 
-interface Files extends Bench { readonly whole: readonly Uint8Array[]; readonly files: ReadonlyMap<string, Uint8Array> }
+interface Files extends Bench {
+  readonly whole: readonly Uint8Array[]
+  readonly files: ReadonlyMap<string, Uint8Array>
+}
 
 /** The files of a log that was stopped cleanly. */
 async function written(): Promise<Files> {
@@ -47,7 +61,11 @@ async function withFiles(files: ReadonlyMap<string, Uint8Array>): Promise<Bench>
 
 /** Opens, and expects the first `kept` batches and everything that is derived from them. */
 async function expectRecovered(
-  bench: Bench, whole: readonly Uint8Array[], kept: number, why: string, hints: Partial<LoadHints> = {},
+  bench: Bench,
+  whole: readonly Uint8Array[],
+  kept: number,
+  why: string,
+  hints: Partial<LoadHints> = {}
 ): Promise<void> {
   const log = await bench.open(hints, SEGMENTS)
   const bytes = await readAll(log)
@@ -56,7 +74,10 @@ async function expectRecovered(
   expect(log.flushedOffset, why).to.equal(2 * kept)
   const raw = rawLog(bench.disk)
   expect(Buffer.compare(raw, bytes), why).to.equal(0)
-  expect(endsOf((epoch) => log.endOffsetFor(epoch), 6), why).to.deep.equal(epochEnds(raw, log, 6))
+  expect(
+    endsOf((epoch) => log.endOffsetFor(epoch), 6),
+    why
+  ).to.deep.equal(epochEnds(raw, log, 6))
   for (let index = Math.max(0, kept - 5); index < kept; index++) {
     const again = log.append(batch(0, PRODUCED(index)), 4)
     expect(again.ok && again.value.baseOffset, `${why}, duplicate of batch ${index}`).to.equal(2 * index)
@@ -72,8 +93,10 @@ async function expectRecovered(
   expect(await log.close(), why).to.equal(true)
   bench.disk.losePower()
   const later = await bench.open({ ...CLEAN, recoveryPoint: 2 * kept + 2 }, SEGMENTS)
-  expect([later.logEndOffset, later.endOffsetFor(5)], why)
-    .to.deep.equal([2 * kept + 2, { epoch: 5, endOffset: 2 * kept + 2 }])
+  expect([later.logEndOffset, later.endOffsetFor(5)], why).to.deep.equal([
+    2 * kept + 2,
+    { epoch: 5, endOffset: 2 * kept + 2 }
+  ])
 }
 
 function lines({ logger }: Bench): readonly string[] {
@@ -88,8 +111,7 @@ describe('log recovery, torn tails', () => {
       const bench = await withFiles(new Map([...files, [`${LAST}.log`, log.subarray(0, size)]]))
       const kept = 6 + Math.floor(size / BATCH_BYTES)
       await expectRecovered(bench, whole, kept, `cut at ${size}`, { recoveryPoint: 12 })
-      expect(lines(bench), `cut at ${size}`)
-        .to.deep.equal(size % BATCH_BYTES === 0 ? [] : ['warn: torn tail cut'])
+      expect(lines(bench), `cut at ${size}`).to.deep.equal(size % BATCH_BYTES === 0 ? [] : ['warn: torn tail cut'])
     }
   })
 
@@ -106,8 +128,13 @@ describe('log recovery, torn tails', () => {
         const bench = await withFiles(new Map([...files, [`${LAST}.log`, damaged]]))
         // Base offset and leader epoch are outside the checksum; an offset below the log end is seen all the same.
         const unchanged = damaged.findIndex((byte, at) => byte !== log[at])
-        await expectRecovered(bench, whole, 6 + Math.floor((unchanged < 0 ? log.length : unchanged) / BATCH_BYTES),
-          `${kind} from ${size}`, { recoveryPoint: 12 })
+        await expectRecovered(
+          bench,
+          whole,
+          6 + Math.floor((unchanged < 0 ? log.length : unchanged) / BATCH_BYTES),
+          `${kind} from ${size}`,
+          { recoveryPoint: 12 }
+        )
         if (unchanged >= 0) expect(lines(bench), `${kind} from ${size}`).to.deep.equal(['warn: torn tail cut'])
       }
     }
@@ -115,15 +142,25 @@ describe('log recovery, torn tails', () => {
 
   it('keeps everything before appended garbage', async () => {
     const { whole, files } = await written()
-    const tails = [new Uint8Array(1), new Uint8Array(4096), new Uint8Array(70).fill(0xff),
-      batch(2 * COUNT).subarray(0, 65), batch(3)]
+    const tails = [
+      new Uint8Array(1),
+      new Uint8Array(4096),
+      new Uint8Array(70).fill(0xff),
+      batch(2 * COUNT).subarray(0, 65),
+      batch(3)
+    ]
     for (const [index, tail] of tails.entries()) {
       const log = concat(files.get(`${LAST}.log`)!, tail)
       const bench = await withFiles(new Map([...files, [`${LAST}.log`, log]]))
       await expectRecovered(bench, whole, COUNT, `tail ${index}`, { recoveryPoint: 16 })
       const line = bench.logger.lines.find(({ level }) => level === 'warn')
       expect(line?.fields).to.deep.include({
-        topic: 'orders', partition: 0, logEndOffset: 16, truncatedBytes: tail.length, segmentsDropped: 0 })
+        topic: 'orders',
+        partition: 0,
+        logEndOffset: 16,
+        truncatedBytes: tail.length,
+        segmentsDropped: 0
+      })
       expect(bench.metrics.lost).to.equal(0)
     }
   })
@@ -132,8 +169,9 @@ describe('log recovery, torn tails', () => {
     const { whole, files } = await written()
     const log = files.get(`${DIR}/00000000000000000006.log`)!
     for (const batches of [0, 1, 2]) {
-      const bench = await withFiles(new Map([
-        ...files, [`${DIR}/00000000000000000006.log`, log.subarray(0, batches * BATCH_BYTES)]]))
+      const bench = await withFiles(
+        new Map([...files, [`${DIR}/00000000000000000006.log`, log.subarray(0, batches * BATCH_BYTES)]])
+      )
       await expectRecovered(bench, whole, 3 + batches, `${batches} batches`, { recoveryPoint: 6 })
       expect(lines(bench)).to.deep.equal(['warn: torn tail cut'])
     }
@@ -145,15 +183,21 @@ describe('log recovery, files beside the log', () => {
 
   it('does without any of them, or with garbage in their place, clean or not', async () => {
     const { whole, files } = await written()
-    const paths = [...files.keys()].filter((path) => SIDE_FILES.some((kind) => path.endsWith(`.${kind}`))
-      || path.endsWith('leader-epoch-checkpoint'))
+    const paths = [...files.keys()].filter(
+      (path) => SIDE_FILES.some((kind) => path.endsWith(`.${kind}`)) || path.endsWith('leader-epoch-checkpoint')
+    )
     expect(paths.length).to.be.above(9)
     const random = seeded(11)
     const noise = (size: number) => Uint8Array.from({ length: size }, () => Math.floor(random() * 256))
     for (const path of paths) {
       const sound = files.get(path)!
-      for (const [what, bytes] of [['gone', undefined], ['empty', new Uint8Array(0)], ['torn', sound.slice(0, -1)],
-        ['zeros', new Uint8Array(sound.length)], ['noise', noise(sound.length)], ['long noise', noise(5_000)],
+      for (const [what, bytes] of [
+        ['gone', undefined],
+        ['empty', new Uint8Array(0)],
+        ['torn', sound.slice(0, -1)],
+        ['zeros', new Uint8Array(sound.length)],
+        ['noise', noise(sound.length)],
+        ['long noise', noise(5_000)]
       ] as const) {
         for (const hints of [{ clean: true }, { clean: false }, { clean: false, recoveryPoint: 0 }]) {
           const rest = new Map(files)
@@ -163,8 +207,9 @@ describe('log recovery, files beside the log', () => {
           await expectRecovered(bench, whole, COUNT, why, { recoveryPoint: 16, ...hints })
           expect(bench.metrics.lost, why).to.equal(0)
           if (path.endsWith('checkpoint') && bytes !== undefined && what !== 'torn') {
-            expect(lines(bench), why)
-              .to.deep.equal(['error: garbled leader epoch file: epochs are read from the batches'])
+            expect(lines(bench), why).to.deep.equal([
+              'error: garbled leader epoch file: epochs are read from the batches'
+            ])
           }
         }
       }
@@ -179,8 +224,14 @@ describe('log recovery, files beside the log', () => {
 
   it('sweeps what an unfinished deletion or write left', async () => {
     const { whole, files } = await written()
-    const left = ['00000000000000000000.log.deleted', '00000000000000000099.index', '00000000000000000099.timeindex',
-      'leader-epoch-checkpoint.tmp', '00000000000000000006.index.deleted', '00000000000000000000.log.cleaned']
+    const left = [
+      '00000000000000000000.log.deleted',
+      '00000000000000000099.index',
+      '00000000000000000099.timeindex',
+      'leader-epoch-checkpoint.tmp',
+      '00000000000000000006.index.deleted',
+      '00000000000000000000.log.cleaned'
+    ]
     const bench = await withFiles(new Map([...files, ...left.map((name) => [`${DIR}/${name}`, batch(0)] as const)]))
     await expectRecovered(bench, whole, COUNT, 'leftovers', { recoveryPoint: 16 })
     const names = bench.disk.view().map(({ path }) => path.slice(DIR.length + 1))
@@ -191,8 +242,12 @@ describe('log recovery, files beside the log', () => {
     const { whole, files } = await written()
     const text = (entries: readonly string[]) =>
       new TextEncoder().encode(['0', entries.length, ...entries, ''].join('\n'))
-    for (const wrong of [['0 0', '1 2', '2 6', '5 13'], ['0 0', '1 2', '2 6', '3 10', '4 12', '6 16'], ['3 9'],
-      ['0 0', '9 14']]) {
+    for (const wrong of [
+      ['0 0', '1 2', '2 6', '5 13'],
+      ['0 0', '1 2', '2 6', '3 10', '4 12', '6 16'],
+      ['3 9'],
+      ['0 0', '9 14']
+    ]) {
       const bench = await withFiles(new Map([...files, [`${DIR}/leader-epoch-checkpoint`, text(wrong)]]))
       await expectRecovered(bench, whole, COUNT, wrong.join(', '), { recoveryPoint: 0 })
     }
@@ -204,8 +259,9 @@ describe('log recovery, files beside the log', () => {
     const log = await bench.open({}, SEGMENTS)
     const ends = endsOf((epoch) => log.endOffsetFor(epoch), 6)
     bench.disk.losePower()
-    expect(Buffer.from(bench.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString())
-      .to.equal('0\n5\n0 0\n1 2\n2 6\n3 10\n4 14\n')
+    expect(Buffer.from(bench.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal(
+      '0\n5\n0 0\n1 2\n2 6\n3 10\n4 14\n'
+    )
     const again = await bench.open({ recoveryPoint: 16 }, SEGMENTS)
     expect(endsOf((epoch) => again.endOffsetFor(epoch), 6)).to.deep.equal(ends)
   })
@@ -213,7 +269,12 @@ describe('log recovery, files beside the log', () => {
 
 describe('log recovery, lost durable records', () => {
   async function expectLoss(
-    bench: Bench, whole: readonly Uint8Array[], kept: number, recoveryPoint: number, clean = false): Promise<void> {
+    bench: Bench,
+    whole: readonly Uint8Array[],
+    kept: number,
+    recoveryPoint: number,
+    clean = false
+  ): Promise<void> {
     await expectRecovered(bench, whole, kept, `${kept} of ${recoveryPoint}`, { clean, recoveryPoint })
     expect(lines(bench)).to.deep.equal(['error: durable records are lost on this disk'])
     const line = bench.logger.lines.find(({ level }) => level === 'error')
@@ -262,13 +323,16 @@ describe('log recovery, lost durable records', () => {
     const log = await (await bench.open()).open(orders(SEGMENTS))
     for (let index = 0; index < COUNT; index++) log.append(batch(0, PRODUCED(index)), 0)
     await log.flushNow()
-    const manager = await reopen(bench, async (first) => { await first.checkpoint() })
+    const manager = await reopen(bench, async (first) => {
+      await first.checkpoint()
+    })
     const dir = '/data/orders-0'
     bench.disk.put(`${dir}/00000000000000000006.log`, new Uint8Array(0))
     const short = await manager.open(orders(SEGMENTS))
     expect([short.logEndOffset, bench.metrics.lost]).to.deep.equal([6, 1])
-    expect(Buffer.from(bench.disk.copyOf('/data/recovery-point-offset-checkpoint')).toString())
-      .to.equal('0\n1\norders 0 6\n')
+    expect(Buffer.from(bench.disk.copyOf('/data/recovery-point-offset-checkpoint')).toString()).to.equal(
+      '0\n1\norders 0 6\n'
+    )
   })
 })
 
@@ -285,8 +349,13 @@ async function reopen(bench: DirBench, last: (manager: LogManager) => Promise<vo
 describe('log recovery, trouble on the way', () => {
   it('may die at any effect, and be done again', async () => {
     const { whole, files } = await written()
-    const torn = new Map([...files, [`${DIR}/00000000000000000006.log`,
-      files.get(`${DIR}/00000000000000000006.log`)!.subarray(0, 2 * BATCH_BYTES + 9)]])
+    const torn = new Map([
+      ...files,
+      [
+        `${DIR}/00000000000000000006.log`,
+        files.get(`${DIR}/00000000000000000006.log`)!.subarray(0, 2 * BATCH_BYTES + 9)
+      ]
+    ])
     const startOn = async (at: number) => {
       const disk = quickDisk()
       const crashing = new CrashingDisk(disk, { ...NEVER, at })
@@ -307,10 +376,18 @@ describe('log recovery, trouble on the way', () => {
     }
   })
 
-  it('rejects with the disk\'s error, closes what it opened, and may be tried again', async () => {
+  it("rejects with the disk's error, closes what it opened, and may be tried again", async () => {
     const { whole, files } = await written()
-    for (const [op, path] of [['open', /12\.log$/], ['open', /06\.index$/], ['read', /12\.log$/], ['list', /./],
-      ['read', /snapshot$/], ['read', /epoch/], ['sync', /12\.log$/], ['syncDir', /./]] as const) {
+    for (const [op, path] of [
+      ['open', /12\.log$/],
+      ['open', /06\.index$/],
+      ['read', /12\.log$/],
+      ['list', /./],
+      ['read', /snapshot$/],
+      ['read', /epoch/],
+      ['sync', /12\.log$/],
+      ['syncDir', /./]
+    ] as const) {
       const bench = await withFiles(files)
       bench.disk.failNext(op, path, 'EIO')
       const error = await failureOf(bench.open({ recoveryPoint: 12 }, SEGMENTS))
@@ -323,7 +400,10 @@ describe('log recovery, trouble on the way', () => {
     const { files } = await written()
     const first = files.get(`${DIR}/00000000000000000000.log`)!.slice()
     first[BATCH_BYTES + 65]! ^= 1
-    for (const [recoveryPoint, end] of [[8, 16], [2, 2]] as const) {
+    for (const [recoveryPoint, end] of [
+      [8, 16],
+      [2, 2]
+    ] as const) {
       const bench = await withFiles(new Map([...files, [`${DIR}/00000000000000000000.log`, first]]))
       const log = await bench.open({ recoveryPoint }, SEGMENTS)
       expect([log.logEndOffset, log.damage]).to.deep.equal([end, []])

@@ -6,11 +6,22 @@ import { segmentsToDelete, type RetentionQuestion } from '../../broker/log/reten
 
 /** Offsets 0-9, 10-19, 20-29 and, active, 30-39; 100 bytes each; largest timestamps 1000, 2000, 3000, 4000. */
 const SEGMENTS = [0, 1, 2, 3].map((index) => ({
-  baseOffset: index * 10, nextOffset: index * 10 + 10, sizeBytes: 100, newestMs: (index + 1) * 1000 }))
+  baseOffset: index * 10,
+  nextOffset: index * 10 + 10,
+  sizeBytes: 100,
+  newestMs: (index + 1) * 1000
+}))
 
 function gone(more: Partial<RetentionQuestion>): number {
-  return segmentsToDelete({ segments: SEGMENTS, retentionMs: -1, retentionBytes: -1, highWatermark: 40,
-    logStartOffset: 0, nowMs: 5000, ...more })
+  return segmentsToDelete({
+    segments: SEGMENTS,
+    retentionMs: -1,
+    retentionBytes: -1,
+    highWatermark: 40,
+    logStartOffset: 0,
+    nowMs: 5000,
+    ...more
+  })
 }
 
 describe('retention', () => {
@@ -20,12 +31,13 @@ describe('retention', () => {
   })
 
   it('lets go by age, to the millisecond, the active segment, too', () => {
-    expect([4000, 3999, 3000, 2999, 1000, 999, 0].map((retentionMs) => gone({ retentionMs })))
-      .to.deep.equal([0, 1, 1, 2, 3, 4, 4])
+    expect([4000, 3999, 3000, 2999, 1000, 999, 0].map((retentionMs) => gone({ retentionMs }))).to.deep.equal([
+      0, 1, 1, 2, 3, 4, 4
+    ])
   })
 
   it('stops at the first that is young enough, and at clocks ahead', () => {
-    const segments = SEGMENTS.map((segment, index) => index === 1 ? { ...segment, newestMs: 1e15 } : segment)
+    const segments = SEGMENTS.map((segment, index) => (index === 1 ? { ...segment, newestMs: 1e15 } : segment))
     expect(gone({ segments, retentionMs: 0 })).to.equal(1)
   })
 
@@ -36,13 +48,15 @@ describe('retention', () => {
   })
 
   it('lets go by size as long as the limit is still there', () => {
-    expect([400, 399, 301, 300, 299, 200, 1, 0].map((retentionBytes) => gone({ retentionBytes })))
-      .to.deep.equal([0, 0, 0, 1, 1, 2, 3, 4])
+    expect([400, 399, 301, 300, 299, 200, 1, 0].map((retentionBytes) => gone({ retentionBytes }))).to.deep.equal([
+      0, 0, 0, 1, 1, 2, 3, 4
+    ])
   })
 
   it('lets go what lies before the log start, the active segment, too: a trim makes room', () => {
-    expect([0, 9, 10, 19, 20, 30, 39, 40].map((logStartOffset) => gone({ logStartOffset })))
-      .to.deep.equal([0, 0, 1, 1, 2, 3, 3, 4])
+    expect([0, 9, 10, 19, 20, 30, 39, 40].map((logStartOffset) => gone({ logStartOffset }))).to.deep.equal([
+      0, 0, 1, 1, 2, 3, 3, 4
+    ])
   })
 
   it('takes the reasons together', () => {
@@ -52,8 +66,9 @@ describe('retention', () => {
 
   it('keeps every record at or behind the high watermark', () => {
     const all = { retentionMs: 0, retentionBytes: 0, logStartOffset: 40 }
-    expect([0, 9, 10, 29, 30, 39, 40].map((highWatermark) => gone({ ...all, highWatermark })))
-      .to.deep.equal([0, 0, 1, 2, 3, 3, 4])
+    expect([0, 9, 10, 29, 30, 39, 40].map((highWatermark) => gone({ ...all, highWatermark }))).to.deep.equal([
+      0, 0, 1, 2, 3, 3, 4
+    ])
   })
 
   it('keeps an empty active segment', () => {

@@ -14,7 +14,9 @@ const DELAY_MS = 5_000
 
 /** Two batches in each segment; batch n has the time `n` s before now less its place. All committed. */
 async function filled(
-  config: Partial<LogConfig>, count = 9): Promise<{ readonly bench: Bench; readonly log: PartitionLog }> {
+  config: Partial<LogConfig>,
+  count = 9
+): Promise<{ readonly bench: Bench; readonly log: PartitionLog }> {
   const bench = await logBench({ tailBudget: new TailBudget(0) })
   const log = await bench.open({}, { segmentBytes: 2 * BATCH_BYTES, fileDeleteDelayMs: DELAY_MS, ...config })
   for (let index = 0; index < count; index++) {
@@ -25,7 +27,10 @@ async function filled(
 }
 
 function names(bench: Bench, suffix: string): number[] {
-  return bench.disk.view().map(({ path }) => path.slice(DIR.length + 1)).filter((name) => name.endsWith(suffix))
+  return bench.disk
+    .view()
+    .map(({ path }) => path.slice(DIR.length + 1))
+    .filter((name) => name.endsWith(suffix))
     .map((name) => Number(name.slice(0, 20)))
 }
 
@@ -55,8 +60,14 @@ describe('retention of a partition log', () => {
 
   it('keeps what is not committed', async () => {
     const { bench, log } = await filled({ retentionMs: 0 })
-    const again = await (await log.close(), bench.open({ highWatermark: 5, recoveryPoint: 9 }, {
-      segmentBytes: 2 * BATCH_BYTES, retentionMs: 0 }))
+    const again = await (await log.close(),
+    bench.open(
+      { highWatermark: 5, recoveryPoint: 9 },
+      {
+        segmentBytes: 2 * BATCH_BYTES,
+        retentionMs: 0
+      }
+    ))
     await again.applyRetention()
     expect([again.logStartOffset, again.highWatermark]).to.deep.equal([4, 5])
   })

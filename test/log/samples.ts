@@ -20,9 +20,15 @@ export interface BatchShape extends BatchOptions {
 export function batch(baseOffset: number, shape: BatchShape = {}): Uint8Array {
   const { records = 1, timestamp = 1000, valueBytes = 10, ...options } = shape
   const value = new Uint8Array(valueBytes).fill(0x61)
-  return buildBatch(Array.from({ length: records }, (_, index) => ({
-    key: null, value, headers: [], timestamp: timestamp < 0 ? -1 : timestamp + index })),
-  { leaderEpoch: 0, ...options, baseOffset })
+  return buildBatch(
+    Array.from({ length: records }, (_, index) => ({
+      key: null,
+      value,
+      headers: [],
+      timestamp: timestamp < 0 ? -1 : timestamp + index
+    })),
+    { leaderEpoch: 0, ...options, baseOffset }
+  )
 }
 
 /** A batch that has lost all its records to compaction. */
@@ -30,7 +36,9 @@ export function emptyBatch(first: number, last: number): Uint8Array {
   return emptiedBatch(batch(first, { records: last - first + 1 }), 0)
 }
 
-export function concat(...parts: readonly Uint8Array[]): Uint8Array { return Uint8Array.from(Buffer.concat(parts)) }
+export function concat(...parts: readonly Uint8Array[]): Uint8Array {
+  return Uint8Array.from(Buffer.concat(parts))
+}
 
 export async function diskWithDir(): Promise<MemoryDisk> {
   const disk = new MemoryDisk()
@@ -44,7 +52,9 @@ export function place(disk: MemoryDisk, more: Partial<SegmentPlace> = {}): Segme
 
 /** A segment of these batches, and where each of them begins in the file. */
 export async function segmentOf(
-  disk: MemoryDisk, batches: readonly Uint8Array[], more: Partial<SegmentPlace> = {},
+  disk: MemoryDisk,
+  batches: readonly Uint8Array[],
+  more: Partial<SegmentPlace> = {}
 ): Promise<{ readonly segment: Segment; readonly positions: readonly number[] }> {
   const segment = Segment.createNow(place(disk, more))
   await disk.syncDir(DIR)

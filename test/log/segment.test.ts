@@ -53,15 +53,22 @@ async function seen(segment: Segment): Promise<unknown> {
     reads.push(segment.positionOf(offset), Buffer.from((await segment.read({ ...ALL, offset })).bytes).toString('hex'))
   }
   const times: unknown[] = []
-  for (let time = 890; time <= 2010; time += 5) times.push(await segment.offsetForTimestamp(time, 0) ?? 'none')
+  for (let time = 890; time <= 2010; time += 5) times.push((await segment.offsetForTimestamp(time, 0)) ?? 'none')
   return { sizeBytes, nextOffset, largestTimestamp, offsetOfLargestTimestamp, firstTimestamp, reads, times }
 }
 
 describe('segment, append', () => {
   it('begins empty', async () => {
     const segment = Segment.createNow(place(await diskWithDir()))
-    expect(segment).to.include({ baseOffset: 100, nextOffset: 100, sizeBytes: 0, largestTimestamp: -1,
-      offsetOfLargestTimestamp: 100, firstTimestamp: undefined, needsRecovery: undefined })
+    expect(segment).to.include({
+      baseOffset: 100,
+      nextOffset: 100,
+      sizeBytes: 0,
+      largestTimestamp: -1,
+      offsetOfLargestTimestamp: 100,
+      firstTimestamp: undefined,
+      needsRecovery: undefined
+    })
     expect(readNow(segment, { offset: 100 })).to.deep.equal({ bytes: new Uint8Array(0), nextOffset: 100 })
     expect(await segment.offsetForTimestamp(0, 0)).to.equal(undefined)
     expect(segment.files()).to.deep.equal([LOG, INDEX, TIME_INDEX])
@@ -70,7 +77,9 @@ describe('segment, append', () => {
   it('refuses to begin where one is', async () => {
     const disk = await diskWithDir()
     await segmentOf(disk, THREE)
-    expect(() => Segment.createNow(place(disk))).to.throw(DiskError).with.property('code', 'EEXIST')
+    expect(() => Segment.createNow(place(disk)))
+      .to.throw(DiskError)
+      .with.property('code', 'EEXIST')
     expect(disk.copyOf(LOG)).to.deep.equal(concat(...THREE))
   })
 
@@ -78,8 +87,13 @@ describe('segment, append', () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, THREE)
     expect(disk.copyOf(LOG)).to.deep.equal(concat(...THREE))
-    expect(segment).to.include({ nextOffset: 106, sizeBytes: concat(...THREE).length, largestTimestamp: 2000,
-      offsetOfLargestTimestamp: 105, firstTimestamp: 1002 })
+    expect(segment).to.include({
+      nextOffset: 106,
+      sizeBytes: concat(...THREE).length,
+      largestTimestamp: 2000,
+      offsetOfLargestTimestamp: 105,
+      firstTimestamp: 1002
+    })
   })
 
   it('takes one batch out of a larger buffer', async () => {
@@ -93,8 +107,13 @@ describe('segment, append', () => {
   it('refuses offsets that do not follow, and less than a batch', async () => {
     const { segment } = await segmentOf(await diskWithDir(), THREE)
     const wrong = [batch(105), batch(100 + 2 ** 31)]
-    for (const bytes of wrong) expect(() => { segment.append(bytes, 0, bytes.length) }).to.throw(AssertionError)
-    expect(() => { segment.append(batch(106), 0, 70) }).to.throw(AssertionError)
+    for (const bytes of wrong)
+      expect(() => {
+        segment.append(bytes, 0, bytes.length)
+      }).to.throw(AssertionError)
+    expect(() => {
+      segment.append(batch(106), 0, 70)
+    }).to.throw(AssertionError)
     expect(segment.nextOffset).to.equal(106)
     const gap = batch(500)
     segment.append(gap, 0, gap.length)
@@ -108,7 +127,8 @@ describe('segment, append', () => {
     await (await segmentOf(disk, five, { indexIntervalBytes: size })).segment.syncIndexes()
     // Two batches are more than one interval: the third and the fifth get an entry with their last offsets.
     expect(Buffer.from(disk.copyOf(INDEX)).toString('hex')).to.equal(
-      [8, size * 2, 14, size * 4].map((value) => value.toString(16).padStart(8, '0')).join(''))
+      [8, size * 2, 14, size * 4].map((value) => value.toString(16).padStart(8, '0')).join('')
+    )
     // The time rose with the first batch only.
     expect(Buffer.from(disk.copyOf(TIME_INDEX)).toString('hex')).to.equal('00000000000003ea00000002')
   })
@@ -151,8 +171,13 @@ describe('segment, open', () => {
   for (const indexIntervalBytes of [0, 100, 1e6]) {
     it(`finds what was left, with an index entry every ${indexIntervalBytes} bytes`, async () => {
       const disk = await diskWithDir()
-      const batches = chain({ records: 3 }, { timestamp: 1500 }, { records: 2, timestamp: 950 },
-        { timestamp: 1400, records: 4 }, { timestamp: -1 })
+      const batches = chain(
+        { records: 3 },
+        { timestamp: 1500 },
+        { records: 2, timestamp: 950 },
+        { timestamp: 1400, records: 4 },
+        { timestamp: -1 }
+      )
       const { segment } = await segmentOf(disk, batches, { indexIntervalBytes })
       const before = await seen(segment)
       const again = await Segment.open(place(disk, { indexIntervalBytes }))
@@ -187,24 +212,58 @@ describe('segment, open', () => {
   const damages: readonly (readonly [string, (disk: MemoryDisk) => Promise<void> | void])[] = [
     ['no offset index', (disk) => disk.remove(INDEX)],
     ['no time index', (disk) => disk.remove(TIME_INDEX)],
-    ['a torn offset index', (disk) => { disk.put(INDEX, disk.copyOf(INDEX).subarray(1)) }],
-    ['an offset index of zeros', (disk) => { disk.put(INDEX, new Uint8Array(80)) }],
-    ['an offset index of ones', (disk) => { disk.put(INDEX, new Uint8Array(80).fill(255)) }],
-    ['an offset index that is off by one offset', (disk) => {
-      const bytes = disk.copyOf(INDEX)
-      bytes[bytes.length - 5]!++
-      disk.put(INDEX, bytes)
-    }],
-    ['an offset index that is off by one byte', (disk) => {
-      const bytes = disk.copyOf(INDEX)
-      bytes[bytes.length - 1]!++
-      disk.put(INDEX, bytes)
-    }],
-    ['a time index of ones', (disk) => { disk.put(TIME_INDEX, new Uint8Array(24).fill(255)) }],
-    ['a time index that points behind the end', (disk) => {
-      disk.put(TIME_INDEX, Uint8Array.from([0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 200]))
-    }],
-    ['an index of a longer log', (disk) => { disk.put(LOG, concat(THREE[0]!)) }]
+    [
+      'a torn offset index',
+      (disk) => {
+        disk.put(INDEX, disk.copyOf(INDEX).subarray(1))
+      }
+    ],
+    [
+      'an offset index of zeros',
+      (disk) => {
+        disk.put(INDEX, new Uint8Array(80))
+      }
+    ],
+    [
+      'an offset index of ones',
+      (disk) => {
+        disk.put(INDEX, new Uint8Array(80).fill(255))
+      }
+    ],
+    [
+      'an offset index that is off by one offset',
+      (disk) => {
+        const bytes = disk.copyOf(INDEX)
+        bytes[bytes.length - 5]!++
+        disk.put(INDEX, bytes)
+      }
+    ],
+    [
+      'an offset index that is off by one byte',
+      (disk) => {
+        const bytes = disk.copyOf(INDEX)
+        bytes[bytes.length - 1]!++
+        disk.put(INDEX, bytes)
+      }
+    ],
+    [
+      'a time index of ones',
+      (disk) => {
+        disk.put(TIME_INDEX, new Uint8Array(24).fill(255))
+      }
+    ],
+    [
+      'a time index that points behind the end',
+      (disk) => {
+        disk.put(TIME_INDEX, Uint8Array.from([0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 200]))
+      }
+    ],
+    [
+      'an index of a longer log',
+      (disk) => {
+        disk.put(LOG, concat(THREE[0]!))
+      }
+    ]
   ]
   for (const [what, damage] of damages) {
     it(`asks for recovery with ${what}, and recovery repairs it`, async () => {
@@ -213,7 +272,9 @@ describe('segment, open', () => {
       await damage(disk)
       const segment = await Segment.open(place(disk))
       expect(segment.needsRecovery).to.be.a('string')
-      expect(() => { segment.append(batch(106), 0, batch(106).length) }).to.throw(AssertionError)
+      expect(() => {
+        segment.append(batch(106), 0, batch(106).length)
+      }).to.throw(AssertionError)
       expect(await segment.recover()).to.deep.equal({ truncatedBytes: 0, reason: undefined })
       expect(segment.needsRecovery).to.equal(undefined)
       const rest = await segmentOf(sound, what.includes('longer') ? [THREE[0]!] : THREE)
@@ -235,7 +296,11 @@ describe('segment, recover', () => {
       const kept = ends.findLast((end) => end <= cut)!
       if (cut !== kept) expect(segment.needsRecovery, `cut at ${cut}`).to.be.a('string')
       const bases: number[] = []
-      const recovered = await segment.recover({ onBatch: (bytes, at) => { bases.push(bytes[at + 7]!) } })
+      const recovered = await segment.recover({
+        onBatch: (bytes, at) => {
+          bases.push(bytes[at + 7]!)
+        }
+      })
       expect(recovered.truncatedBytes, `cut at ${cut}`).to.equal(cut - kept)
       expect(recovered.reason === undefined, `cut at ${cut}`).to.equal(cut === kept)
       expect(bases).to.deep.equal([100, 103, 105].slice(0, ends.indexOf(kept) + 1))
@@ -316,7 +381,11 @@ describe('segment, recover', () => {
     await segmentOf(disk, batches)
     const segment = await Segment.open(place(disk))
     let count = 0
-    const recovered = await segment.recover({ onBatch: () => { count++ } })
+    const recovered = await segment.recover({
+      onBatch: () => {
+        count++
+      }
+    })
     expect(recovered).to.deep.equal({ truncatedBytes: 0, reason: undefined })
     expect(count).to.equal(5)
     expect(disk.copyOf(LOG)).to.have.length(concat(...batches).length)
@@ -362,8 +431,9 @@ describe('segment, read', () => {
         for (let endOffset = 100; endOffset <= 111; endOffset++) {
           for (const maxBytes of [0, 70, 90, 91, 160, 200, 300, 1e6]) {
             for (const atLeastOneBatch of [true, false]) {
-              const fits = (upTo: number) => ends[upTo]! <= endOffset && ((atLeastOneBatch && upTo === first)
-                || concat(...batches.slice(first, upTo + 1)).length <= maxBytes)
+              const fits = (upTo: number) =>
+                ends[upTo]! <= endOffset &&
+                ((atLeastOneBatch && upTo === first) || concat(...batches.slice(first, upTo + 1)).length <= maxBytes)
               let last = first
               while (last < 4 && fits(last)) last++
               const read = readNow(segment, { offset, endOffset, maxBytes, atLeastOneBatch })
@@ -385,7 +455,7 @@ describe('segment, read', () => {
     expect(segment.positionOf(201)).to.equal(segment.sizeBytes)
   })
 
-  it('answers later when it is more than 64 KiB, with a buffer of the caller\'s', async () => {
+  it("answers later when it is more than 64 KiB, with a buffer of the caller's", async () => {
     const batches = chain({ valueBytes: 50_000 }, { valueBytes: 50_000 })
     const { segment } = await segmentOf(await diskWithDir(), batches)
     expect(readNow(segment, { offset: 100, maxBytes: 60_000 }).bytes).to.deep.equal(batches[0])
@@ -441,19 +511,28 @@ describe('segment, look up by time', () => {
   for (const indexIntervalBytes of [0, 100, 1e6]) {
     it(`finds the first record as late, with an index entry every ${indexIntervalBytes} bytes`, async () => {
       const gzip = codecByName('gzip')
-      const shapes = [{ records: 3, timestamp: 1000 }, { records: 3, timestamp: 900 },
-        { records: 2, timestamp: 1500, codec: gzip }, { records: 3, timestamp: 1400 }, { records: 1, timestamp: -1 },
-        { records: 3, timestamp: 1501 }]
+      const shapes = [
+        { records: 3, timestamp: 1000 },
+        { records: 3, timestamp: 900 },
+        { records: 2, timestamp: 1500, codec: gzip },
+        { records: 3, timestamp: 1400 },
+        { records: 1, timestamp: -1 },
+        { records: 3, timestamp: 1501 }
+      ]
       const { segment } = await segmentOf(await diskWithDir(), chain(...shapes), { indexIntervalBytes })
-      const records = shapes.flatMap(({ records: count, timestamp }) =>
-        Array.from({ length: count }, (_, index) => timestamp < 0 ? -1 : timestamp + index))
+      const records = shapes
+        .flatMap(({ records: count, timestamp }) =>
+          Array.from({ length: count }, (_, index) => (timestamp < 0 ? -1 : timestamp + index))
+        )
         .map((timestamp, index) => ({ offset: 100 + index, timestamp }))
       expect(segment).to.include({ largestTimestamp: 1503, offsetOfLargestTimestamp: 114 })
       for (let fromOffset = 99; fromOffset <= 116; fromOffset++) {
         for (const timestamp of records.flatMap((each) => [each.timestamp, each.timestamp + 1])) {
           const expected = records.find((each) => each.offset >= fromOffset && each.timestamp >= timestamp)
-          expect(await segment.offsetForTimestamp(timestamp, fromOffset), `${timestamp} from ${fromOffset}`)
-            .to.deep.equal(expected)
+          expect(
+            await segment.offsetForTimestamp(timestamp, fromOffset),
+            `${timestamp} from ${fromOffset}`
+          ).to.deep.equal(expected)
         }
       }
     })
@@ -467,8 +546,9 @@ describe('segment, look up by time', () => {
   })
 
   it('does not take preallocation for a batch when one is appended during a search', async () => {
-    const { segment } = await segmentOf(
-      await diskWithDir(), chain({ timestamp: 2000 }, { timestamp: 1000 }), { preallocates: true })
+    const { segment } = await segmentOf(await diskWithDir(), chain({ timestamp: 2000 }, { timestamp: 1000 }), {
+      preallocates: true
+    })
     const underWay = segment.offsetForTimestamp(1500, 101)
     segment.append(batch(102, { timestamp: 3000 }), 0, batch(102).length)
     expect(await underWay).to.equal(undefined)
@@ -486,8 +566,12 @@ describe('segment, look up by time', () => {
 describe('segment, truncate', () => {
   for (const indexIntervalBytes of [0, 100, 1e6]) {
     it(`is as if the rest had never been, with an index entry every ${indexIntervalBytes} bytes`, async () => {
-      const batches = chain({ records: 3, timestamp: 1000 }, { records: 2, timestamp: 1900 },
-        { records: 1, timestamp: 950 }, { records: 4, timestamp: 2000 })
+      const batches = chain(
+        { records: 3, timestamp: 1000 },
+        { records: 2, timestamp: 1900 },
+        { records: 1, timestamp: 950 },
+        { records: 4, timestamp: 2000 }
+      )
       const ends = [103, 105, 106, 110]
       for (let offset = 99; offset <= 111; offset++) {
         const [disk, sound] = [await diskWithDir(), await diskWithDir()]
@@ -510,7 +594,9 @@ describe('segment, truncate', () => {
   it('takes no append while it runs', async () => {
     const { segment } = await segmentOf(await diskWithDir(), THREE)
     const cut = segment.truncateTo(103)
-    expect(() => { segment.append(batch(103), 0, batch(103).length) }).to.throw(AssertionError)
+    expect(() => {
+      segment.append(batch(103), 0, batch(103).length)
+    }).to.throw(AssertionError)
     await cut
     segment.append(batch(103), 0, batch(103).length)
     expect(segment.nextOffset).to.equal(104)
@@ -522,8 +608,9 @@ describe('segment, end', () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, THREE)
     await segment.markDeleted()
-    expect(await disk.list(DIR)).to.deep.equal([LOG, INDEX, TIME_INDEX].sort()
-      .map((path) => `${path.slice(DIR.length + 1)}.deleted`))
+    expect(await disk.list(DIR)).to.deep.equal(
+      [LOG, INDEX, TIME_INDEX].sort().map((path) => `${path.slice(DIR.length + 1)}.deleted`)
+    )
     expect(segment.files().every((path) => path.endsWith('.deleted'))).to.equal(true)
     expect(readNow(segment, { offset: 100 }).nextOffset).to.equal(106)
     await segment.remove()
@@ -536,7 +623,11 @@ describe('segment, end', () => {
     await disk.syncDir('/')
     await disk.syncDir('/data')
     const { segment } = await segmentOf(disk, THREE)
-    const durable = () => disk.view().filter((file) => file.durable && file.size > 0).map(({ path }) => path)
+    const durable = () =>
+      disk
+        .view()
+        .filter((file) => file.durable && file.size > 0)
+        .map(({ path }) => path)
     expect(durable()).to.deep.equal([])
     await segment.sync()
     expect(durable()).to.deep.equal([LOG])

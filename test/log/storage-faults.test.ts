@@ -34,10 +34,14 @@ function roll(log: PartitionLog): void {
 /** A log with three batches, two of them flushed, that counts how often it says it went offline. */
 async function offlineBench(more: { readonly cacheBytes?: number } = {}) {
   const bench = await logBench({
-    tailBudget: new TailBudget(more.cacheBytes ?? 2 ** 20), flusher: new Flusher(1) })
+    tailBudget: new TailBudget(more.cacheBytes ?? 2 ** 20),
+    flusher: new Flusher(1)
+  })
   const log = await bench.open({}, { segmentBytes: 4 * BATCH_BYTES, fileDeleteDelayMs: 10, retentionBytes: 0 })
   const seen = { offline: 0 }
-  log.onOffline = () => { seen.offline++ }
+  log.onOffline = () => {
+    seen.offline++
+  }
   append(log)
   append(log)
   await log.flushNow()
@@ -46,11 +50,16 @@ async function offlineBench(more: { readonly cacheBytes?: number } = {}) {
 }
 
 async function expectOffline(
-  { bench, log, seen }: Awaited<ReturnType<typeof offlineBench>>, why: string, code = 'EIO'): Promise<void> {
+  { bench, log, seen }: Awaited<ReturnType<typeof offlineBench>>,
+  why: string,
+  code = 'EIO'
+): Promise<void> {
   expect([log.offline, seen.offline, bench.metrics.offline], why).to.deep.equal([true, 1, 1])
   const told = bench.logger.lines.filter(({ text }) => text === LOGGED)
-  expect(told.map(({ level, fields }) => [level, fields.topic, fields.partition, fields.code]), why)
-    .to.deep.equal([['error', 'orders', 0, code]])
+  expect(
+    told.map(({ level, fields }) => [level, fields.topic, fields.partition, fields.code]),
+    why
+  ).to.deep.equal([['error', 'orders', 0, code]])
   const before = { files: bench.disk.view(), flushedOffset: log.flushedOffset }
   expect(append(log), why).to.equal('KAFKA_STORAGE_ERROR')
   const refused = log.appendReplicated(batch(log.logEndOffset))
@@ -78,20 +87,84 @@ describe('partition log, storage faults', () => {
     ['roll', 'create', /04\.log$/, roll],
     ['roll, index', 'create', /04\.timeindex$/, roll],
     ['flush', 'sync', /00\.log$/, (log) => log.flushNow()],
-    ['flush, directory', 'syncDir', /./, async (log) => { roll(log); await log.flushNow() }],
+    [
+      'flush, directory',
+      'syncDir',
+      /./,
+      async (log) => {
+        roll(log)
+        await log.flushNow()
+      }
+    ],
     ['epochs', 'sync', /epoch/, (log) => log.prepareCheckpoint()],
-    ['flush of a sealed segment', 'sync', /00\.log$/, async (log) => { roll(log); await log.flushNow() }],
-    ['flush of its index', 'sync', /00\.index$/, async (log) => { roll(log); await log.flushNow() }],
-    ['snapshot', 'rename', /snapshot/, async (log) => { roll(log); await log.truncateTo(5) }],
+    [
+      'flush of a sealed segment',
+      'sync',
+      /00\.log$/,
+      async (log) => {
+        roll(log)
+        await log.flushNow()
+      }
+    ],
+    [
+      'flush of its index',
+      'sync',
+      /00\.index$/,
+      async (log) => {
+        roll(log)
+        await log.flushNow()
+      }
+    ],
+    [
+      'snapshot',
+      'rename',
+      /snapshot/,
+      async (log) => {
+        roll(log)
+        await log.truncateTo(5)
+      }
+    ],
     ['epoch', 'open', /epoch/, (log) => log.prepareCheckpoint()],
     ['truncation', 'truncate', /00\.log$/, (log) => log.truncateTo(1)],
-    ['truncation, index', 'truncate', /00\.index$/, (log) => { fillIndexes(log); return log.truncateTo(1) }],
-    ['truncation, removal', 'remove', /04\.log$/, async (log) => { roll(log); await log.truncateTo(1) }],
+    [
+      'truncation, index',
+      'truncate',
+      /00\.index$/,
+      (log) => {
+        fillIndexes(log)
+        return log.truncateTo(1)
+      }
+    ],
+    [
+      'truncation, removal',
+      'remove',
+      /04\.log$/,
+      async (log) => {
+        roll(log)
+        await log.truncateTo(1)
+      }
+    ],
     ['truncation, producers', 'list', /./, (log) => log.truncateTo(1)],
     ['new start', 'create', /50\.log$/, (log) => log.truncateFullyAndStartAt(50)],
     ['new start, removal', 'remove', /00\.log$/, (log) => log.truncateFullyAndStartAt(50)],
-    ['retention', 'rename', /00\.log$/, (log) => { log.setHighWatermark(3); return log.applyRetention() }],
-    ['retention, roll', 'create', /03\.log$/, (log) => { log.setHighWatermark(3); return log.applyRetention() }]
+    [
+      'retention',
+      'rename',
+      /00\.log$/,
+      (log) => {
+        log.setHighWatermark(3)
+        return log.applyRetention()
+      }
+    ],
+    [
+      'retention, roll',
+      'create',
+      /03\.log$/,
+      (log) => {
+        log.setHighWatermark(3)
+        return log.applyRetention()
+      }
+    ]
   ]
 
   for (const [what, op, path, act] of FAULTS) {
@@ -167,8 +240,10 @@ describe('partition log, storage faults', () => {
   it('leaves other logs alone, and writes no clean-shutdown file', async () => {
     const bench = dirBench()
     const manager = await bench.open()
-    const [bad, good] = [await manager.open(orders({ flushMode: 'sync' }, undefined, 0)),
-      await manager.open(orders({ flushMode: 'sync' }, undefined, 1))]
+    const [bad, good] = [
+      await manager.open(orders({ flushMode: 'sync' }, undefined, 0)),
+      await manager.open(orders({ flushMode: 'sync' }, undefined, 1))
+    ]
     bench.disk.failNext('sync', /orders-0\/.*\.log$/, 'EIO')
     append(bad)
     append(good)

@@ -35,7 +35,9 @@ async function filled() {
 /** Truncates the last record, and calls `act` after each microtask until that is done. */
 async function duringTruncation(log: PartitionLog, act: () => void): Promise<void> {
   let isDone = false
-  const truncation = log.truncateTo(UNREPLICATED).finally(() => { isDone = true })
+  const truncation = log.truncateTo(UNREPLICATED).finally(() => {
+    isDone = true
+  })
   for (;;) {
     await Promise.resolve()
     act()

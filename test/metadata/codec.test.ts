@@ -3,7 +3,12 @@
 import { expect } from 'chai'
 
 import {
-  MetadataCodecError, RECORD_KINDS, decodeRecord, encodeRecord, joinRecords, splitRecords
+  MetadataCodecError,
+  RECORD_KINDS,
+  decodeRecord,
+  encodeRecord,
+  joinRecords,
+  splitRecords
 } from '../../src/metadata/codec.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { seeded } from '../support/numbers.ts'
@@ -34,8 +39,10 @@ describe('metadata codec', () => {
     const registered = EACH_KIND.find(({ kind }) => kind === 'registerBroker')!
     const bytes = encodeRecord({ ...registered, kafkaAddress: '' } as MetadataRecord)
     // Version 0 ended before the Kafka address, whose length takes two bytes.
-    expect(decodeRecord(Uint8Array.of(bytes[0]!, 0, ...bytes.subarray(2, -2))))
-      .to.deep.equal({ ...registered, kafkaAddress: '' })
+    expect(decodeRecord(Uint8Array.of(bytes[0]!, 0, ...bytes.subarray(2, -2)))).to.deep.equal({
+      ...registered,
+      kafkaAddress: ''
+    })
   })
 
   it('refuses a record cut at any byte, and one with bytes too many', () => {

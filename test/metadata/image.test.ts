@@ -11,8 +11,19 @@ import { decodeSnapshot, encodeSnapshot } from '../../src/metadata/snapshot.ts'
 import { EACH_KIND, replayed } from './samples.ts'
 
 const partition = (index: number, more: Partial<PartitionRecord> = {}): PartitionRecord => ({
-  kind: 'partition', topicId: 't', partition: index, replicas: [1, 2, 3], isr: [1, 2], leader: 1, leaderEpoch: 0,
-  partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false, ...more })
+  kind: 'partition',
+  topicId: 't',
+  partition: index,
+  replicas: [1, 2, 3],
+  isr: [1, 2],
+  leader: 1,
+  leaderEpoch: 0,
+  partitionEpoch: 0,
+  adding: [],
+  removing: [],
+  leaderRecovering: false,
+  ...more
+})
 
 describe('metadata image', () => {
   it('holds what the records say', () => {
@@ -33,16 +44,35 @@ describe('metadata image', () => {
 
   it('raises the leader epoch only when the leader is set, to the same broker too', () => {
     const base = replayed([{ kind: 'topic', topicId: 't', name: 't' }, partition(0)])
-    const isrOnly = replayed([{
-      kind: 'partitionChange', topicId: 't', partition: 0, partitionEpoch: 1, isr: [1] }], base)
+    const isrOnly = replayed(
+      [
+        {
+          kind: 'partitionChange',
+          topicId: 't',
+          partition: 0,
+          partitionEpoch: 1,
+          isr: [1]
+        }
+      ],
+      base
+    )
     expect(isrOnly.topics.get('t')!.partitions[0]).to.include({ leaderEpoch: 0, partitionEpoch: 1 })
-    const again = replayed([{
-      kind: 'partitionChange', topicId: 't', partition: 0, partitionEpoch: 2, leader: 1 }], isrOnly)
+    const again = replayed(
+      [
+        {
+          kind: 'partitionChange',
+          topicId: 't',
+          partition: 0,
+          partitionEpoch: 2,
+          leader: 1
+        }
+      ],
+      isrOnly
+    )
     expect(again.topics.get('t')!.partitions[0]).to.include({ leader: 1, leaderEpoch: 1, partitionEpoch: 2 })
   })
 
-  const base: readonly MetadataRecord[] = [
-    ...EACH_KIND, { kind: 'topic', topicId: 't', name: 't' }, partition(0)]
+  const base: readonly MetadataRecord[] = [...EACH_KIND, { kind: 'topic', topicId: 't', name: 't' }, partition(0)]
   const contradictions: Record<string, MetadataRecord> = {
     'another cluster id': { kind: 'clusterId', clusterId: 'other' },
     'a topic id used before': { kind: 'topic', topicId: 't', name: 'u' },
@@ -67,14 +97,23 @@ describe('metadata image', () => {
   })
 
   it('frees the name of a removed topic within the same change', () => {
-    const next = replayed([{ kind: 'removeTopic', topicId: 't' }, { kind: 'topic', topicId: 'x', name: 't' }],
-      replayed(base))
+    const next = replayed(
+      [
+        { kind: 'removeTopic', topicId: 't' },
+        { kind: 'topic', topicId: 'x', name: 't' }
+      ],
+      replayed(base)
+    )
     expect(next.topicIdByName.get('t')).to.equal('x')
   })
 
   it('remembers the newest requests, by number and by size, and forgets the same ones in a difference', () => {
-    const request = (at: number, reply = '[]'): MetadataRecord => (
-      { kind: 'request', requestId: `q${at}`, command: 'createTopics', reply })
+    const request = (at: number, reply = '[]'): MetadataRecord => ({
+      kind: 'request',
+      requestId: `q${at}`,
+      command: 'createTopics',
+      reply
+    })
     const before = replayed(Array.from({ length: 999 }, (_unset, at) => request(at)))
     const after = replayed([request(999), request(1000)], before)
     expect([after.requests.size, after.requests.has('q0'), after.requests.has('q1')]).to.deep.equal([1000, false, true])
@@ -87,8 +126,18 @@ describe('metadata image', () => {
 
   it('shares what a change does not touch', () => {
     const before = replayed(base)
-    const after = replayed([{
-      kind: 'partitionChange', topicId: 't', partition: 0, partitionEpoch: 1, isr: [1] }], before)
+    const after = replayed(
+      [
+        {
+          kind: 'partitionChange',
+          topicId: 't',
+          partition: 0,
+          partitionEpoch: 1,
+          isr: [1]
+        }
+      ],
+      before
+    )
     expect(after.brokers).to.equal(before.brokers)
     expect(after.configs).to.equal(before.configs)
     expect(after.topicIdByName).to.equal(before.topicIdByName)
@@ -104,7 +153,8 @@ describe('metadata image', () => {
       { kind: 'removeTopic', topicId: 't1' },
       { kind: 'brokerChange', brokerId: 2, brokerEpoch: 2, fenced: false },
       { kind: 'config', scope: 'broker', name: '1', key: 'k', value: null }
-    ] as const) delta.replay(record)
+    ] as const)
+      delta.replay(record)
     expect([...delta.changedTopicIds]).to.deep.equal(['t'])
     expect([...delta.changedPartitions('t')]).to.deep.equal([0])
     expect([...delta.deletedTopics.keys()]).to.deep.equal(['t1'])

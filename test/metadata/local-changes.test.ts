@@ -8,12 +8,24 @@ import type { MetadataRecord, PartitionImage } from '../../src/metadata/records.
 import { replayed } from './samples.ts'
 
 const state = (more: Partial<PartitionImage>): PartitionImage => ({
-  replicas: [1, 2, 3], isr: [1, 2, 3], leader: 1, leaderEpoch: 5, partitionEpoch: 9, adding: [], removing: [],
-  leaderRecovering: false, ...more })
+  replicas: [1, 2, 3],
+  isr: [1, 2, 3],
+  leader: 1,
+  leaderEpoch: 5,
+  partitionEpoch: 9,
+  adding: [],
+  removing: [],
+  leaderRecovering: false,
+  ...more
+})
 
 const topic: MetadataRecord = { kind: 'topic', topicId: 't', name: 'name' }
-const partition = (index: number, image: PartitionImage): MetadataRecord => (
-  { kind: 'partition', topicId: 't', partition: index, ...image })
+const partition = (index: number, image: PartitionImage): MetadataRecord => ({
+  kind: 'partition',
+  topicId: 't',
+  partition: index,
+  ...image
+})
 
 /** The kinds that broker `id` gets when partition 0 goes from `before` to `after`. */
 function kinds(id: number, before: PartitionImage | undefined, after: PartitionImage): string[] {
@@ -55,8 +67,13 @@ describe('local changes', () => {
     }
     delta.replay({ kind: 'removeTopic', topicId: 't' })
     const changes = localChanges(1, delta, previous, delta.apply(1))
-    expect(changes.map(({ kind, topicId, topic: name, partition: index }) => [kind, topicId, name, index]))
-      .to.deep.equal([['delete', 't', 'name', 0], ['lead', 'new', 'other', 1], ['follow', 'new', 'other', 0]])
+    expect(
+      changes.map(({ kind, topicId, topic: name, partition: index }) => [kind, topicId, name, index])
+    ).to.deep.equal([
+      ['delete', 't', 'name', 0],
+      ['lead', 'new', 'other', 1],
+      ['follow', 'new', 'other', 0]
+    ])
   })
 
   it('names nothing for partitions of a changed topic that were left alone', () => {

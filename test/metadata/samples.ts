@@ -18,66 +18,164 @@ export function samplesFor(random: () => number) {
   const offset = () => [-1, 0, 1, 2 ** 32, Number.MAX_SAFE_INTEGER][below(5)]!
   const flag = () => random() < 0.5
   const ids = () => Array.from({ length: below(5) }, int)
-  const maybe = <T extends object>(part: T): T | object => flag() ? part : {}
+  const maybe = <T extends object>(part: T): T | object => (flag() ? part : {})
   const oneOf = <Name extends string>(numbers: Readonly<Record<Name, number>>) => {
     const names = Object.keys(numbers) as Name[]
     return names[below(names.length)]!
   }
   const acl = (): Acl => ({
-    resourceType: oneOf(RESOURCE_TYPES), resourceName: text(), patternType: oneOf(PATTERN_TYPES), principal: text(),
-    host: text(), operation: oneOf(OPERATIONS), permission: oneOf(PERMISSIONS) })
+    resourceType: oneOf(RESOURCE_TYPES),
+    resourceName: text(),
+    patternType: oneOf(PATTERN_TYPES),
+    principal: text(),
+    host: text(),
+    operation: oneOf(OPERATIONS),
+    permission: oneOf(PERMISSIONS)
+  })
   const bodies: { readonly [K in RecordKind]: () => Body<K> } = {
     clusterId: () => ({ clusterId: text() }),
     topic: () => ({ topicId: text(), name: text() }),
     partition: () => ({
-      topicId: text(), partition: int(), replicas: ids(), isr: ids(), leader: int(), leaderEpoch: int(),
-      partitionEpoch: int(), adding: ids(), removing: ids(), leaderRecovering: flag() }),
+      topicId: text(),
+      partition: int(),
+      replicas: ids(),
+      isr: ids(),
+      leader: int(),
+      leaderEpoch: int(),
+      partitionEpoch: int(),
+      adding: ids(),
+      removing: ids(),
+      leaderRecovering: flag()
+    }),
     partitionChange: () => ({
-      topicId: text(), partition: int(), partitionEpoch: int(), ...maybe({ isr: ids() }), ...maybe({ leader: int() }),
-      ...maybe({ leaderRecovering: flag() }), ...maybe({ replicas: ids() }), ...maybe({ adding: ids() }),
-      ...maybe({ removing: ids() }) }),
+      topicId: text(),
+      partition: int(),
+      partitionEpoch: int(),
+      ...maybe({ isr: ids() }),
+      ...maybe({ leader: int() }),
+      ...maybe({ leaderRecovering: flag() }),
+      ...maybe({ replicas: ids() }),
+      ...maybe({ adding: ids() }),
+      ...maybe({ removing: ids() })
+    }),
     removeTopic: () => ({ topicId: text() }),
     config: () => ({
-      scope: flag() ? 'topic' : 'broker', name: text(), key: text(), value: flag() ? null : text() }),
+      scope: flag() ? 'topic' : 'broker',
+      name: text(),
+      key: text(),
+      value: flag() ? null : text()
+    }),
     registerBroker: () => ({
-      brokerId: int(), brokerEpoch: offset(), incarnationId: text(), address: text(), httpAddress: text(),
-      kafkaAddress: text(), rack: text(), directoryId: text() }),
+      brokerId: int(),
+      brokerEpoch: offset(),
+      incarnationId: text(),
+      address: text(),
+      httpAddress: text(),
+      kafkaAddress: text(),
+      rack: text(),
+      directoryId: text()
+    }),
     brokerChange: () => ({
-      brokerId: int(), brokerEpoch: offset(), ...maybe({ fenced: flag() }), ...maybe({ draining: flag() }) }),
+      brokerId: int(),
+      brokerEpoch: offset(),
+      ...maybe({ fenced: flag() }),
+      ...maybe({ draining: flag() })
+    }),
     unregisterBroker: () => ({ brokerId: int(), brokerEpoch: offset() }),
     producerIds: () => ({ nextProducerId: offset() }),
     request: () => ({ requestId: text(), command: text(), reply: flag() ? text() : 'x'.repeat(40_000) }),
     credential: () => ({
-      user: text(), mechanism: flag() ? 'SCRAM-SHA-256' : 'SCRAM-SHA-512', iterations: int(), salt: text(),
-      storedKey: text(), serverKey: text() }),
+      user: text(),
+      mechanism: flag() ? 'SCRAM-SHA-256' : 'SCRAM-SHA-512',
+      iterations: int(),
+      salt: text(),
+      storedKey: text(),
+      serverKey: text()
+    }),
     removeCredential: () => ({ user: text(), mechanism: flag() ? 'SCRAM-SHA-256' : 'SCRAM-SHA-512' }),
-    acl, removeAcl: acl,
+    acl,
+    removeAcl: acl,
     quota: () => ({ entity: text(), key: text(), value: flag() ? null : text() })
   }
   return { record: (kind: RecordKind) => ({ kind, ...bodies[kind]() }) as MetadataRecord }
 }
 
 const READS: Acl = {
-  resourceType: 'TOPIC', resourceName: '*', patternType: 'LITERAL', principal: 'User:__proto__', host: '*',
-  operation: 'READ', permission: 'ALLOW' }
+  resourceType: 'TOPIC',
+  resourceName: '*',
+  patternType: 'LITERAL',
+  principal: 'User:__proto__',
+  host: '*',
+  operation: 'READ',
+  permission: 'ALLOW'
+}
 
 /** One record of each kind in an order that replays: topic `t1` stays, `t2` goes. */
 export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'clusterId', clusterId: 'c' },
-  { kind: 'registerBroker', brokerId: 1, brokerEpoch: 1, incarnationId: 'i1', address: 'h:1', httpAddress: '',
-    kafkaAddress: '', rack: 'a', directoryId: 'd1' },
-  { kind: 'registerBroker', brokerId: 2, brokerEpoch: 2, incarnationId: 'i2', address: 'h:2', httpAddress: 'h:3',
-    kafkaAddress: 'h:5', rack: '', directoryId: 'd2' },
-  { kind: 'registerBroker', brokerId: 3, brokerEpoch: 3, incarnationId: 'i3', address: 'h:4', httpAddress: '',
-    kafkaAddress: '', rack: '', directoryId: 'd3' },
+  {
+    kind: 'registerBroker',
+    brokerId: 1,
+    brokerEpoch: 1,
+    incarnationId: 'i1',
+    address: 'h:1',
+    httpAddress: '',
+    kafkaAddress: '',
+    rack: 'a',
+    directoryId: 'd1'
+  },
+  {
+    kind: 'registerBroker',
+    brokerId: 2,
+    brokerEpoch: 2,
+    incarnationId: 'i2',
+    address: 'h:2',
+    httpAddress: 'h:3',
+    kafkaAddress: 'h:5',
+    rack: '',
+    directoryId: 'd2'
+  },
+  {
+    kind: 'registerBroker',
+    brokerId: 3,
+    brokerEpoch: 3,
+    incarnationId: 'i3',
+    address: 'h:4',
+    httpAddress: '',
+    kafkaAddress: '',
+    rack: '',
+    directoryId: 'd3'
+  },
   { kind: 'brokerChange', brokerId: 1, brokerEpoch: 1, fenced: false },
   { kind: 'brokerChange', brokerId: 2, brokerEpoch: 2, draining: true },
   { kind: 'unregisterBroker', brokerId: 3, brokerEpoch: 3 },
   { kind: 'topic', topicId: 't1', name: '__proto__' },
-  { kind: 'partition', topicId: 't1', partition: 0, replicas: [1, 2], isr: [1], leader: 1, leaderEpoch: 0,
-    partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false },
-  { kind: 'partition', topicId: 't1', partition: 1, replicas: [2, 1], isr: [2, 1], leader: 2, leaderEpoch: 0,
-    partitionEpoch: 0, adding: [3], removing: [1], leaderRecovering: true },
+  {
+    kind: 'partition',
+    topicId: 't1',
+    partition: 0,
+    replicas: [1, 2],
+    isr: [1],
+    leader: 1,
+    leaderEpoch: 0,
+    partitionEpoch: 0,
+    adding: [],
+    removing: [],
+    leaderRecovering: false
+  },
+  {
+    kind: 'partition',
+    topicId: 't1',
+    partition: 1,
+    replicas: [2, 1],
+    isr: [2, 1],
+    leader: 2,
+    leaderEpoch: 0,
+    partitionEpoch: 0,
+    adding: [3],
+    removing: [1],
+    leaderRecovering: true
+  },
   { kind: 'partitionChange', topicId: 't1', partition: 0, partitionEpoch: 1, leader: -1 },
   { kind: 'topic', topicId: 't2', name: 'gone' },
   { kind: 'config', scope: 'topic', name: 't2', key: 'retention.ms', value: '1' },
@@ -86,10 +184,24 @@ export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'config', scope: 'broker', name: '', key: 'k', value: 'v' },
   { kind: 'config', scope: 'broker', name: '1', key: 'k', value: 'w' },
   { kind: 'producerIds', nextProducerId: 2000 },
-  { kind: 'credential', user: '__proto__', mechanism: 'SCRAM-SHA-256', iterations: 4096, salt: 's', storedKey: 'k',
-    serverKey: 'v' },
-  { kind: 'credential', user: 'gone', mechanism: 'SCRAM-SHA-512', iterations: 4096, salt: 's', storedKey: 'k',
-    serverKey: 'v' },
+  {
+    kind: 'credential',
+    user: '__proto__',
+    mechanism: 'SCRAM-SHA-256',
+    iterations: 4096,
+    salt: 's',
+    storedKey: 'k',
+    serverKey: 'v'
+  },
+  {
+    kind: 'credential',
+    user: 'gone',
+    mechanism: 'SCRAM-SHA-512',
+    iterations: 4096,
+    salt: 's',
+    storedKey: 'k',
+    serverKey: 'v'
+  },
   { kind: 'removeCredential', user: 'gone', mechanism: 'SCRAM-SHA-512' },
   { kind: 'acl', ...READS },
   { kind: 'acl', ...READS, permission: 'DENY' },

@@ -6,16 +6,27 @@ const found = { breaks: 'responds as Kafka does', tool: 'differential', budget: 
 
 export const COORDINATOR_MUTANTS: readonly Mutant[] = [
   {
-    id: 250, title: 'TxnOffsetCommit without a member is rejected while the group has members', ...found,
-    edits: [{
-      file: 'broker/group/group-shard.ts',
-      find: 'isTxnOffsetCommit && !namesMember ? undefined : group.checkCommit(request)',
-      replace: 'group.checkCommit(request)' }]
-  }, {
-    id: 253, title: 'ConsumerGroupDescribe describes a group with topics that the caller may not describe', ...found,
-    edits: [{
-      file: 'broker/group/group-coordinator.ts',
-      find: "visibleDescription(group, (topic) => this.#access.may(who, 'describeTopic', topic))",
-      replace: 'visibleDescription(group, () => true)' }]
+    id: 250,
+    title: 'TxnOffsetCommit without a member is rejected while the group has members',
+    ...found,
+    edits: [
+      {
+        file: 'broker/group/group-shard.ts',
+        find: 'isTxnOffsetCommit && !namesMember ? undefined : group.checkCommit(request)',
+        replace: 'group.checkCommit(request)'
+      }
+    ]
+  },
+  {
+    id: 253,
+    title: 'ConsumerGroupDescribe describes a group with topics that the caller may not describe',
+    ...found,
+    edits: [
+      {
+        file: 'broker/group/group-coordinator.ts',
+        find: "visibleDescription(group, (topic) => this.#access.may(who, 'describeTopic', topic))",
+        replace: 'visibleDescription(group, () => true)'
+      }
+    ]
   }
 ]

@@ -32,11 +32,14 @@ function table(results: readonly MutantResult[]): string {
   const rows = results.map(({ mutant, killedAfter, seeds, checker, message }) => {
     const { id, title, breaks, tool, budget } = mutant
     const end = killedAfter === undefined ? `survived ${seeds}` : String(killedAfter)
-    const why = killedAfter === undefined ? mutant.equivalent ?? '' : firstWords(message)
+    const why = killedAfter === undefined ? (mutant.equivalent ?? '') : firstWords(message)
     return `| ${id} | ${title} | ${breaks} | ${tool} | ${end} | ${budget} | ${checker} | ${why} |`
   })
-  return ['| # | Mutant | Breaks | Tool | Seeds to kill | Budget | Killer | How it showed |',
-    '|---|---|---|---|---|---|---|---|', ...rows].join('\n')
+  return [
+    '| # | Mutant | Breaks | Tool | Seeds to kill | Budget | Killer | How it showed |',
+    '|---|---|---|---|---|---|---|---|',
+    ...rows
+  ].join('\n')
 }
 
 function firstWords(message: string): string {
@@ -46,19 +49,25 @@ function firstWords(message: string): string {
 
 const results = await all()
 const killed = results.filter(({ killedAfter }) => killedAfter !== undefined)
-const closing = `${killed.length} of ${results.length} killed, median `
-  + `${median(killed.map(({ killedAfter }) => killedAfter!))} seeds`
+const closing =
+  `${killed.length} of ${results.length} killed, median ` +
+  `${median(killed.map(({ killedAfter }) => killedAfter!))} seeds`
 if (json) {
-  console.log(JSON.stringify(
-    results.map(({ mutant: { id, title, budget }, ...rest }) => ({ id, title, budget, ...rest }))))
+  console.log(
+    JSON.stringify(results.map(({ mutant: { id, title, budget }, ...rest }) => ({ id, title, budget, ...rest })))
+  )
 } else console.log(`${table(results)}\n\n${closing}`)
 if (only === undefined && process.env['SEEDS'] === undefined) {
   mkdirSync('test/mutants', { recursive: true })
-  writeFileSync(RESULTS, '# Mutants\n\n'
-    + 'Written by `make mutants`: bugs planted one at a time, and the number of seeds until a checker reported each.'
-    + '\n\n'
-    + `${table(results)}\n\n${closing}\n`)
+  writeFileSync(
+    RESULTS,
+    '# Mutants\n\n' +
+      'Written by `make mutants`: bugs planted one at a time, and the number of seeds until a checker reported each.' +
+      '\n\n' +
+      `${table(results)}\n\n${closing}\n`
+  )
 }
-const survivors = results.filter(({ mutant, killedAfter }) =>
-  killedAfter === undefined && mutant.equivalent === undefined)
+const survivors = results.filter(
+  ({ mutant, killedAfter }) => killedAfter === undefined && mutant.equivalent === undefined
+)
 process.exitCode = survivors.length === 0 ? 0 : 1

@@ -1,7 +1,11 @@
 // A mutant is a bug that a test tool must find: a small patch of production code, planted in a copy of the build.
 
 /** `find` occurs exactly once in `file`. Whitespace is ignored. */
-export interface Edit { readonly file: string; readonly find: string; readonly replace: string }
+export interface Edit {
+  readonly file: string
+  readonly find: string
+  readonly replace: string
+}
 
 export interface Mutant {
   readonly id: number

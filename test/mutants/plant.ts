@@ -21,7 +21,10 @@ export function patched(edits: readonly Edit[], root = '.'): ReadonlyMap<string,
     const pattern = ignoringWhitespace(find)
     const places = source.match(pattern)?.length ?? 0
     if (places !== 1) throw new Error(`${file} has ${places} places like this, not one:\n${find}`)
-    sources.set(file, source.replace(pattern, () => replace))
+    sources.set(
+      file,
+      source.replace(pattern, () => replace)
+    )
   }
   return sources
 }
@@ -29,7 +32,10 @@ export function patched(edits: readonly Edit[], root = '.'): ReadonlyMap<string,
 /** Compiles TypeScript as the project's build does. Throws when the source cannot be parsed. */
 export function compiled(source: string, file: string): string {
   const { code } = transformSync(source, {
-    filename: file, jsc: { target: 'es2022', parser: { syntax: 'typescript' } }, module: { type: 'es6' } })
+    filename: file,
+    jsc: { target: 'es2022', parser: { syntax: 'typescript' } },
+    module: { type: 'es6' }
+  })
   return code.replaceAll(/(from\s*|import\s*\(?)(["'][.][^"']*)[.]ts(["'])/g, '$1$2.js$3')
 }
 
@@ -51,7 +57,10 @@ export function plant(mutant: Mutant): string {
   if (mutant.tool === 'fuzz') execFileSync(process.execPath, ['dist/src/tools/bundle/main.js'], { cwd: tree })
   // A build that cannot even be loaded would count as killed by every seed.
   const entries = ['broker/server.js', 'controller/server.js', 'src/client/index.js']
-  execFileSync(process.execPath, ['--input-type=module', '--eval',
-    entries.map((entry) => `await import('./dist/${entry}')`).join('\n')], { cwd: tree })
+  execFileSync(
+    process.execPath,
+    ['--input-type=module', '--eval', entries.map((entry) => `await import('./dist/${entry}')`).join('\n')],
+    { cwd: tree }
+  )
   return tree
 }

@@ -13,12 +13,22 @@ const SEED_LIMIT_MS = 600_000
 
 /** The worker program of each tool, below dist/test. It answers a `MutantTask` with a `MutantOutcome`. */
 const WORKERS: Readonly<Record<Mutant['tool'], string>> = {
-  cluster: 'sim/worker/main.js', swarm: 'sim/worker/main.js', raft: 'sim/worker/main.js',
-  differential: 'differential/worker/main.js', fuzz: 'fuzz/worker/main.js' }
+  cluster: 'sim/worker/main.js',
+  swarm: 'sim/worker/main.js',
+  raft: 'sim/worker/main.js',
+  differential: 'differential/worker/main.js',
+  fuzz: 'fuzz/worker/main.js'
+}
 
 /** The worker is started from the build under `tree`, so what it imports has the mutant. */
-export interface MutantTask { readonly simulator: Mutant['tool']; readonly tree: string; readonly seed: number }
-export interface MutantOutcome { readonly failure: Failure | undefined }
+export interface MutantTask {
+  readonly simulator: Mutant['tool']
+  readonly tree: string
+  readonly seed: number
+}
+export interface MutantOutcome {
+  readonly failure: Failure | undefined
+}
 
 export interface MutantResult {
   readonly mutant: Mutant
@@ -33,7 +43,7 @@ export interface MutantResult {
 /** Runs seeds 1 to `seeds` in the build under `tree`. A seed that also fails without the mutant does not count. */
 export async function runMutant(mutant: Mutant, tree: string, seeds: number): Promise<MutantResult> {
   let seconds = 0
-  for (let first = 1; ;) {
+  for (let first = 1; ; ) {
     const result = await runSeeds(mutant, tree, first, seeds)
     seconds += result.seconds
     const seed = result.killedAfter
@@ -52,17 +62,23 @@ async function runSeeds(mutant: Mutant, tree: string, first: number, seeds: numb
   let killer: { readonly seed: number; readonly failure: Failure } | undefined
   try {
     const { seconds } = await runBatch(pool, {
-      what: `mutant ${mutant.id}`, total: seeds - first + 1,
-      next: () => (killer !== undefined || next > seeds ? undefined
-        : { simulator: mutant.tool, tree, seed: next++ }),
+      what: `mutant ${mutant.id}`,
+      total: seeds - first + 1,
+      next: () => (killer !== undefined || next > seeds ? undefined : { simulator: mutant.tool, tree, seed: next++ }),
       took: ({ seed }, answer) => {
         const failure = 'lost' in answer ? { checker: answer.lost, message: answer.why } : answer.result.failure
         // Seeds that began earlier may fail later; the lowest one counts.
         if (failure !== undefined && seed < (killer?.seed ?? Infinity)) killer = { seed, failure }
-      } })
+      }
+    })
     return {
-      mutant, killedAfter: killer?.seed, seeds: killer?.seed ?? seeds, checker: killer?.failure.checker ?? '',
-      message: killer?.failure.message ?? '', seconds }
+      mutant,
+      killedAfter: killer?.seed,
+      seeds: killer?.seed ?? seeds,
+      checker: killer?.failure.checker ?? '',
+      message: killer?.failure.message ?? '',
+      seconds
+    }
   } finally {
     pool.close()
   }

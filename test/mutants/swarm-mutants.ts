@@ -4,50 +4,119 @@ import type { Mutant } from './mutant.ts'
 
 export const SWARM_MUTANTS: readonly Mutant[] = [
   {
-    id: 100, title: 'compaction removes an abort marker, but fetches still list its transaction', breaks: 'W4',
-    tool: 'swarm', budget: 200,
-    edits: [{
-      file: 'broker/log/producer/aborted-transactions.ts', find: '.filter(({ lastOffset }) => markers.has(lastOffset))',
-      replace: '' }, {
-      file: 'broker/replica/committed-batches.ts', find: 'return [...found]', replace: 'return aborted' }]
-  }, {
-    id: 101, title: 'a batch that waits for recompression is appended after its abort marker', breaks: 'W2, T6',
-    tool: 'swarm', budget: 200,
+    id: 100,
+    title: 'compaction removes an abort marker, but fetches still list its transaction',
+    breaks: 'W4',
+    tool: 'swarm',
+    budget: 200,
+    edits: [
+      {
+        file: 'broker/log/producer/aborted-transactions.ts',
+        find: '.filter(({ lastOffset }) => markers.has(lastOffset))',
+        replace: ''
+      },
+      {
+        file: 'broker/replica/committed-batches.ts',
+        find: 'return [...found]',
+        replace: 'return aborted'
+      }
+    ]
+  },
+  {
+    id: 101,
+    title: 'a batch that waits for recompression is appended after its abort marker',
+    breaks: 'W2, T6',
+    tool: 'swarm',
+    budget: 200,
     edits: [{ file: 'broker/replica/produce.ts', find: 'late ?? tooLarge(', replace: 'tooLarge(' }]
-  }, {
-    id: 102, title: 'the SDK commits a transaction without the offsets of a revoked partition', breaks: 'W6',
-    tool: 'swarm', budget: 200,
-    edits: [{
-      file: 'src/client/transaction/transaction-offsets.ts',
-      find: 'if (this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition',
-      replace: 'if (this.#isLeaving && this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition' }]
-  }, {
-    id: 103, title: 'a re-created topic inherits the committed offsets of its namesake', breaks: 'W4',
-    tool: 'swarm', budget: 200,
-    edits: [{
-      file: 'broker/group/group-shard.ts', find: "return this.#context.image().topics.has(committed?.topicId ?? '')",
-      replace: 'return committed !== undefined && committed !== null' }]
-  }, {
-    id: 104, title: 'an SDK consumer without a group keeps its position in a re-created topic', breaks: 'W4',
-    tool: 'swarm', budget: 200,
-    edits: [{
-      file: 'src/client/consumer/consumer.ts', find: 'replacement.paused = deleted.paused',
-      replace: 'replacement.moveTo(deleted.position)' }]
-  }, {
-    id: 105, title: 'a leader that its followers cannot reach stays the leader', breaks: 'L6', tool: 'swarm',
+  },
+  {
+    id: 102,
+    title: 'the SDK commits a transaction without the offsets of a revoked partition',
+    breaks: 'W6',
+    tool: 'swarm',
     budget: 200,
-    edits: [{
-      file: 'controller/state/disconnected-brokers.ts', find: 'const lost = disconnections.get(old.leader)',
-      replace: 'const lost = undefined' }, {
-      file: 'broker/replica/isr.ts', find: ' && !follower.isSilent', replace: '' }]
-  }, {
-    id: 106, title: 'health is good while a hung disk stalls a partition', breaks: 'L8', tool: 'swarm', budget: 300,
-    edits: [{
-      file: 'src/client/admin/health-assessment.ts', find: 'node !== undefined && node.stalledPartitions > 0', replace: 'false' }]
-  }, {
-    id: 107, title: 'a replica that was away past delete.retention.ms is not rebuilt', breaks: 'K4, W3', tool: 'swarm',
+    edits: [
+      {
+        file: 'src/client/transaction/transaction-offsets.ts',
+        find: 'if (this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition',
+        replace: 'if (this.#isLeaving && this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition'
+      }
+    ]
+  },
+  {
+    id: 103,
+    title: 'a re-created topic inherits the committed offsets of its namesake',
+    breaks: 'W4',
+    tool: 'swarm',
     budget: 200,
-    edits: [{
-      file: 'broker/replica/follower-stream.ts', find: 'request.fetchOffset >= purgedOffset', replace: 'true' }]
+    edits: [
+      {
+        file: 'broker/group/group-shard.ts',
+        find: "return this.#context.image().topics.has(committed?.topicId ?? '')",
+        replace: 'return committed !== undefined && committed !== null'
+      }
+    ]
+  },
+  {
+    id: 104,
+    title: 'an SDK consumer without a group keeps its position in a re-created topic',
+    breaks: 'W4',
+    tool: 'swarm',
+    budget: 200,
+    edits: [
+      {
+        file: 'src/client/consumer/consumer.ts',
+        find: 'replacement.paused = deleted.paused',
+        replace: 'replacement.moveTo(deleted.position)'
+      }
+    ]
+  },
+  {
+    id: 105,
+    title: 'a leader that its followers cannot reach stays the leader',
+    breaks: 'L6',
+    tool: 'swarm',
+    budget: 200,
+    edits: [
+      {
+        file: 'controller/state/disconnected-brokers.ts',
+        find: 'const lost = disconnections.get(old.leader)',
+        replace: 'const lost = undefined'
+      },
+      {
+        file: 'broker/replica/isr.ts',
+        find: ' && !follower.isSilent',
+        replace: ''
+      }
+    ]
+  },
+  {
+    id: 106,
+    title: 'health is good while a hung disk stalls a partition',
+    breaks: 'L8',
+    tool: 'swarm',
+    budget: 300,
+    edits: [
+      {
+        file: 'src/client/admin/health-assessment.ts',
+        find: 'node !== undefined && node.stalledPartitions > 0',
+        replace: 'false'
+      }
+    ]
+  },
+  {
+    id: 107,
+    title: 'a replica that was away past delete.retention.ms is not rebuilt',
+    breaks: 'K4, W3',
+    tool: 'swarm',
+    budget: 200,
+    edits: [
+      {
+        file: 'broker/replica/follower-stream.ts',
+        find: 'request.fetchOffset >= purgedOffset',
+        replace: 'true'
+      }
+    ]
   }
 ]

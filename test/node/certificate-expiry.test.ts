@@ -11,8 +11,12 @@ describe('the check of the certificate expiry', () => {
   it('sets a metric, and warns daily during the last 14 days until the certificate is renewed', async () => {
     const [timers, logger, metrics] = [new FakeTime(), new FakeLogger(), new FakeMetrics()]
     const certificates = { daysLeft: 14 }
-    const end = watchExpiry(
-      certificates as Certificates, { timers, logger, metrics, onInternalError: failOnInternalError })
+    const end = watchExpiry(certificates as Certificates, {
+      timers,
+      logger,
+      metrics,
+      onInternalError: failOnInternalError
+    })
     const after = async (minutes: number, daysLeft: number) => {
       certificates.daysLeft = daysLeft
       await timers.advance(minutes * 60_000)
@@ -31,12 +35,18 @@ describe('the check of the certificate expiry', () => {
     const [timers, metrics] = [new FakeTime(), new FakeMetrics()]
     const reported: unknown[] = []
     let checks = 0
-    const certificates = { get daysLeft() {
-      if (++checks === 2) throw new TypeError('a bug')
-      return 100 - checks
-    } } as Certificates
+    const certificates = {
+      get daysLeft() {
+        if (++checks === 2) throw new TypeError('a bug')
+        return 100 - checks
+      }
+    } as Certificates
     const end = watchExpiry(certificates, {
-      logger: new FakeLogger(), metrics, timers, onInternalError: (error) => reported.push(error) })
+      logger: new FakeLogger(),
+      metrics,
+      timers,
+      onInternalError: (error) => reported.push(error)
+    })
     await timers.advance(120_000)
     end()
     expect(reported.map(String)).to.deep.equal(['TypeError: a bug'])

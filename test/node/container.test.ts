@@ -29,9 +29,15 @@ describe('a node without --config', () => {
 
   it('`weir quorum recover` finds the controller in the environment', () => {
     const dir = newDir()
-    const { stderr } = spawnSync(process.execPath, [CLI, 'quorum', 'recover', '--dry-run'], { env: {
-      WEIR_NODE_ID: '1', WEIR_CLUSTER_ID: 'c', WEIR_DATA_DIR: dir, WEIR_LISTEN: '127.0.0.1:1',
-      WEIR_CONTROLLERS: '1@127.0.0.1:1' } })
+    const { stderr } = spawnSync(process.execPath, [CLI, 'quorum', 'recover', '--dry-run'], {
+      env: {
+        WEIR_NODE_ID: '1',
+        WEIR_CLUSTER_ID: 'c',
+        WEIR_DATA_DIR: dir,
+        WEIR_LISTEN: '127.0.0.1:1',
+        WEIR_CONTROLLERS: '1@127.0.0.1:1'
+      }
+    })
     expect(String(stderr)).to.contain(`data.dir ${dir} holds no metadata`)
   })
 })
@@ -48,17 +54,32 @@ describe('nodes in a network namespace, configured by the environment', function
     await once(holder.stdout, 'data')
     enter = ['-t', String(holder.pid), '-U', '-n', '--preserve-credentials', process.execPath]
   })
-  afterEach(() => Promise.all(children.splice(1).map(async (child) => {
-    if (child.kill('SIGKILL')) await once(child, 'close')
-  })))
-  after(() => { children.pop()?.kill('SIGKILL') })
+  afterEach(() =>
+    Promise.all(
+      children.splice(1).map(async (child) => {
+        if (child.kill('SIGKILL')) await once(child, 'close')
+      })
+    )
+  )
+  after(() => {
+    children.pop()?.kill('SIGKILL')
+  })
 
   async function start(kind: string, settings: Readonly<Record<string, string>>): Promise<string> {
-    const child = spawn('nsenter', [...enter, CLI, kind], { env: {
-      PATH: process.env['PATH'], WEIR_NODE_ID: '1', WEIR_CLUSTER_ID: 'c', WEIR_DATA_DIR: newDir(), ...settings } })
+    const child = spawn('nsenter', [...enter, CLI, kind], {
+      env: {
+        PATH: process.env['PATH'],
+        WEIR_NODE_ID: '1',
+        WEIR_CLUSTER_ID: 'c',
+        WEIR_DATA_DIR: newDir(),
+        ...settings
+      }
+    })
     children.push(child)
     let log = ''
-    child.stderr.setEncoding('utf8').on('data', (chunk: string) => { log += chunk })
+    child.stderr.setEncoding('utf8').on('data', (chunk: string) => {
+      log += chunk
+    })
     const ready = kind === 'broker' ? '"state":"active"' : '"address"'
     await until(async () => (log.includes(ready) ? undefined : log), 20_000)
     return log
@@ -77,22 +98,30 @@ describe('nodes in a network namespace, configured by the environment', function
       await admin.fetchTopicOffsets('t')
       console.log(JSON.stringify([address, httpAddress, host]))
       process.exit()`
-    const { stderr, stdout } = spawnSync('nsenter', [...enter, '--input-type=module', '-e', script],
-      { cwd: repoPath('.'), encoding: 'utf8', timeout: PROCESS_TIMEOUT_MS })
+    const { stderr, stdout } = spawnSync('nsenter', [...enter, '--input-type=module', '-e', script], {
+      cwd: repoPath('.'),
+      encoding: 'utf8',
+      timeout: PROCESS_TIMEOUT_MS
+    })
     expect(stdout, stderr).not.to.equal('')
     return JSON.parse(stdout)
   }
 
   for (const [wildcard, controller, host] of [
-    ['0.0.0.0', '10.2.0.5', '10.2.0.5'], ['[::]', '[fd00::5]', '[fd00::5]'], ['[::]', '10.2.0.5', '10.2.0.5'],
+    ['0.0.0.0', '10.2.0.5', '10.2.0.5'],
+    ['[::]', '[fd00::5]', '[fd00::5]'],
+    ['[::]', '10.2.0.5', '10.2.0.5'],
     ['0.0.0.0', '127.0.0.1', '10.1.0.5']
   ] as const) {
     it(`on ${wildcard} with a controller at ${controller}, the broker advertises ${host}`, async () => {
       const common = { WEIR_CONTROLLERS: `1@${controller}:7101` }
       await start('controller', { ...common, WEIR_LISTEN: `${wildcard}:7101` })
       const log = await start('broker', {
-        ...common, WEIR_LISTEN: `${wildcard}:7201`,
-        WEIR_KAFKA_LISTEN: `${wildcard}:9092`, WEIR_HTTP: `${wildcard}:7301` })
+        ...common,
+        WEIR_LISTEN: `${wildcard}:7201`,
+        WEIR_KAFKA_LISTEN: `${wildcard}:9092`,
+        WEIR_HTTP: `${wildcard}:7301`
+      })
       // The only broker is where the Kafka client found it, also on the network without the controllers.
       const kafkaHost = wildcard === '[::]' ? '::ffff:10.1.0.5' : '10.1.0.5'
       expect(advertised('10.1.0.5')).to.deep.equal([`${host}:7201`, `${host}:7301`, kafkaHost])

@@ -14,8 +14,17 @@ const KEYS_MODULE = new URL('../../src/config/keys.js', import.meta.url).href
 /** `talk` runs with `logger` when the node starts. The HTTP address is the first line of stdout. */
 function start(place: string, talk: string): ChildProcess {
   const config = join(place, 'config.json')
-  writeFileSync(config, JSON.stringify({
-    'node.id': 1, 'cluster.id': 'c', 'listen': 'h:1', 'http': '127.0.0.1:0', 'data.dir': 'd', 'controllers': '1@h:1' }))
+  writeFileSync(
+    config,
+    JSON.stringify({
+      'node.id': 1,
+      'cluster.id': 'c',
+      listen: 'h:1',
+      http: '127.0.0.1:0',
+      'data.dir': 'd',
+      controllers: '1@h:1'
+    })
+  )
   const script = `const { runNode } = await import(${JSON.stringify(RUN_MODULE)})
     const { CONTROLLER_KEYS } = await import(${JSON.stringify(KEYS_MODULE)})
     await runNode({ kind: 'controller', table: CONTROLLER_KEYS, start: async (config, { logger }, http) => {
@@ -31,7 +40,7 @@ describe('a node as a process', () => {
 
   it('serves while nobody reads its log, counts the lines it loses, and says so when somebody reads', async () => {
     const child = start(dir(), `for (let n = 0; n < 3072; n++) logger.info('x'.repeat(1024), { n })`)
-    const [http] = await once(child.stdout!.setEncoding('utf8'), 'data') as [string]
+    const [http] = (await once(child.stdout!.setEncoding('utf8'), 'data')) as [string]
     const metrics = await (await fetch(`http://${http.trim()}/metrics`)).text()
     const lost = Number(/^weir_log_lines_lost_total (\d+)$/m.exec(metrics)![1])
     expect(lost).to.be.within(1000, 2048)
@@ -44,7 +53,10 @@ describe('a node as a process', () => {
     })
     child.kill('SIGTERM')
     expect((await once(child, 'close'))[0]).to.equal(0)
-    const lines = text.trimEnd().split('\n').map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>)
+    const lines = text
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>)
     const gap = lines.findIndex(({ n }) => n === undefined)
     expect(lines[gap]).to.include({ level: 'error', lines: lost, name: 'controller-1' })
     expect(lines.slice(gap + 1).map(({ msg }) => msg)).to.deep.equal(['stops', 'stopped'])
@@ -72,8 +84,13 @@ describe('a node as a process', () => {
     })
     child.kill('SIGTERM')
     await once(child, 'close')
-    const lines = text.trimEnd().split('\n').map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>)
+    const lines = text
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>)
     expect(lines.find(({ msg }) => msg === 'Node.js warns')).to.include({
-      level: 'warn', warning: 'SomeWarning: careful\nnow' })
+      level: 'warn',
+      warning: 'SomeWarning: careful\nnow'
+    })
   })
 })

@@ -15,9 +15,21 @@ function begin(lost: () => string | undefined, space: () => DiskSpace) {
   const gauges = new Map<string, number>()
   const told: string[] = []
   const directory = new DataDirectory({
-    dir: '/d', disk: { space: () => Promise.resolve(space()) }, timers: time, logger,
-    metrics: { ...noMetrics, gauge: (name, value) => { gauges.set(name, Number(value)) } },
-    lostFile: () => Promise.resolve(lost()), onLost: (path) => { told.push(path) } })
+    dir: '/d',
+    disk: { space: () => Promise.resolve(space()) },
+    timers: time,
+    logger,
+    metrics: {
+      ...noMetrics,
+      gauge: (name, value) => {
+        gauges.set(name, Number(value))
+      }
+    },
+    lostFile: () => Promise.resolve(lost()),
+    onLost: (path) => {
+      told.push(path)
+    }
+  })
   void directory.start()
   return { time, logger, gauges, told, directory }
 }
@@ -38,7 +50,10 @@ describe('data directory', () => {
 
   it('does not warn while 10 GiB are free, however large the volume is', async () => {
     let usableBytes = 10 * GIB
-    const { time, logger, directory } = begin(() => undefined, () => ({ totalBytes: 1_000 * GIB, usableBytes }))
+    const { time, logger, directory } = begin(
+      () => undefined,
+      () => ({ totalBytes: 1_000 * GIB, usableBytes })
+    )
     await time.advance(2_000)
     expect(logger.lines).to.deep.equal([])
     usableBytes--
@@ -49,16 +64,23 @@ describe('data directory', () => {
 
   it('says how full its volume is, and warns before it is full', async () => {
     let usableBytes = 50 * GIB
-    const { time, logger, gauges, directory } = begin(() => undefined, () => ({ totalBytes: 100 * GIB, usableBytes }))
+    const { time, logger, gauges, directory } = begin(
+      () => undefined,
+      () => ({ totalBytes: 100 * GIB, usableBytes })
+    )
     await time.advance(10)
-    expect([...gauges]).to.deep.equal(
-      [['weir_data_dir_total_bytes', 100 * GIB], ['weir_data_dir_usable_bytes', 50 * GIB]])
+    expect([...gauges]).to.deep.equal([
+      ['weir_data_dir_total_bytes', 100 * GIB],
+      ['weir_data_dir_usable_bytes', 50 * GIB]
+    ])
     expect(logger.lines).to.deep.equal([])
     usableBytes = 9 * GIB
     await time.advance(5_000)
     expect(logger.lines).to.have.length(1)
     expect(logger.lines[0]).to.deep.include({
-      level: 'warn', fields: { dir: '/d', totalBytes: 100 * GIB, usableBytes } })
+      level: 'warn',
+      fields: { dir: '/d', totalBytes: 100 * GIB, usableBytes }
+    })
     expect(gauges.get('weir_data_dir_usable_bytes')).to.equal(9 * GIB)
     directory.close()
     expect(time.pending).to.equal(0)

@@ -14,12 +14,17 @@ describe('startEndpoint', () => {
   let endpoint: Endpoint
   const metrics = createMetrics()
   const internalErrors: unknown[] = []
-  const onInternalError = (error: unknown) => { internalErrors.push(error) }
+  const onInternalError = (error: unknown) => {
+    internalErrors.push(error)
+  }
 
   beforeEach(async () => {
     health = () => ({ ok: true, detail: 'active' })
     endpoint = await startEndpoint({
-      address: '127.0.0.1:0', metrics, health: () => health(), onInternalError
+      address: '127.0.0.1:0',
+      metrics,
+      health: () => health(),
+      onInternalError
     })
   })
   afterEach(() => endpoint.close())
@@ -60,7 +65,9 @@ describe('startEndpoint', () => {
     const post = await ask('/health', { method: 'POST', body: 'x'.repeat(100_000) })
     expect(post.status).to.equal(405)
     expect(post.headers.get('allow')).to.equal('GET, HEAD')
-    health = () => { throw new Error('no health') }
+    health = () => {
+      throw new Error('no health')
+    }
     const failed = await ask('/health')
     expect(failed.status).to.equal(500)
     expect(await failed.json()).to.deep.equal({ error: 'an internal error occurred' })
@@ -76,7 +83,9 @@ describe('startEndpoint', () => {
   it('closes with connections open, and frees the port', async () => {
     const [host, port] = endpoint.address.split(':')
     const socket = connect(Number(port), host)
-    socket.on('error', () => { socket.destroy() })
+    socket.on('error', () => {
+      socket.destroy()
+    })
     await once(socket, 'connect')
     const closed = once(socket, 'close')
     await endpoint.close()
@@ -91,8 +100,9 @@ describe('startEndpoint', () => {
     expect(taken).to.include({ code: 'EADDRINUSE' })
     expect((taken as Error).message).to.include(endpoint.address)
     for (const address of ['', 'localhost', '127.0.0.1:', '127.0.0.1:65536', ':9', '::1:9', 'a b:9']) {
-      expect(await failureOf(startEndpoint({ address, metrics, health, onInternalError })), address)
-        .to.include({ code: 'INVALID_ADDRESS' })
+      expect(await failureOf(startEndpoint({ address, metrics, health, onInternalError })), address).to.include({
+        code: 'INVALID_ADDRESS'
+      })
     }
   })
 })

@@ -16,8 +16,11 @@ describe('internal errors', () => {
     report('not an Error', {})
     expect(metrics.counts.get('weir_internal_errors_total')).to.equal(26)
     expect(logger.lines).to.have.length(11)
-    expect(logger.lines[0]).to.deep.equal(
-      { level: 'error', text: 'internal error', fields: { request: 'Fetch', error: bug.stack } })
+    expect(logger.lines[0]).to.deep.equal({
+      level: 'error',
+      text: 'internal error',
+      fields: { request: 'Fetch', error: bug.stack }
+    })
     expect(logger.lines[10]!.fields).to.deep.equal({ error: 'not an Error', suppressed: 15 })
   })
 })

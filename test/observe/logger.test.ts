@@ -6,7 +6,11 @@ import { createLogger, type LogLevel } from '../../src/observe/logger.ts'
 
 function capture(level: LogLevel, name?: string) {
   const lines: string[] = []
-  const destination = { write: (line: string) => { lines.push(line) } }
+  const destination = {
+    write: (line: string) => {
+      lines.push(line)
+    }
+  }
   const logger = createLogger({ level, destination, ...(name === undefined ? {} : { name }) })
   return { logger, lines, parsed: () => lines.map((line) => JSON.parse(line) as Record<string, unknown>) }
 }
@@ -19,16 +23,24 @@ describe('createLogger', () => {
     expect(lines[0]).to.match(/^\{[^\n]*\}\n$/)
     const { time, ...rest } = parsed()[0]!
     expect(rest).to.deep.equal({
-      level: 'info', name: 'broker', msg: 'partition is online',
-      topic: 'a\nb', partition: 3, leader: null, fenced: false
+      level: 'info',
+      name: 'broker',
+      msg: 'partition is online',
+      topic: 'a\nb',
+      partition: 3,
+      leader: null,
+      fenced: false
     })
     expect(time).to.match(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[.]\d{3}Z$/)
   })
 
   it('writes levels from the given one up', () => {
     const expected: Readonly<Record<LogLevel, string[]>> = {
-      debug: ['debug', 'info', 'warn', 'error'], info: ['info', 'warn', 'error'], warn: ['warn', 'error'],
-      error: ['error'], silent: []
+      debug: ['debug', 'info', 'warn', 'error'],
+      info: ['info', 'warn', 'error'],
+      warn: ['warn', 'error'],
+      error: ['error'],
+      silent: []
     }
     for (const [level, written] of Object.entries(expected)) {
       const { logger, parsed } = capture(level as LogLevel)
@@ -36,7 +48,10 @@ describe('createLogger', () => {
       logger.info('i')
       logger.warn('w')
       logger.error('e')
-      expect(parsed().map((line) => line['level']), level).to.deep.equal(written)
+      expect(
+        parsed().map((line) => line['level']),
+        level
+      ).to.deep.equal(written)
     }
   })
 

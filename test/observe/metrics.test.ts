@@ -25,9 +25,15 @@ describe('createMetrics', () => {
     metrics.observe('weir_wait_ms', 50)
     const lines = (await metrics.render()).split('\n')
     expect(lines).to.include.members([
-      '# HELP weir_things_total Things.', '# TYPE weir_things_total counter', 'weir_things_total 5', 'weir_level -2.5',
-      'weir_wait_ms_bucket{le="1"} 1', 'weir_wait_ms_bucket{le="10"} 2', 'weir_wait_ms_bucket{le="+Inf"} 3',
-      'weir_wait_ms_sum 55.5', 'weir_wait_ms_count 3'
+      '# HELP weir_things_total Things.',
+      '# TYPE weir_things_total counter',
+      'weir_things_total 5',
+      'weir_level -2.5',
+      'weir_wait_ms_bucket{le="1"} 1',
+      'weir_wait_ms_bucket{le="10"} 2',
+      'weir_wait_ms_bucket{le="+Inf"} 3',
+      'weir_wait_ms_sum 55.5',
+      'weir_wait_ms_count 3'
     ])
     expect(metrics.contentType).to.match(/^text\/plain/)
   })
@@ -36,8 +42,11 @@ describe('createMetrics', () => {
     const metrics = createMetrics()
     await metrics.render()
     const text = await metrics.render()
-    for (const name of ['weir_process_cpu_seconds_total', 'weir_process_resident_memory_bytes',
-      'weir_nodejs_eventloop_lag_p99_seconds']) {
+    for (const name of [
+      'weir_process_cpu_seconds_total',
+      'weir_process_resident_memory_bytes',
+      'weir_nodejs_eventloop_lag_p99_seconds'
+    ]) {
       expect(text).to.match(new RegExp(`^${name} \\S+$`, 'm'))
     }
   })
@@ -60,10 +69,18 @@ describe('createMetrics', () => {
 
   it('refuses a name that is not in the table, or not of that kind', () => {
     const metrics = createMetrics(ROWS)
-    expect(() => { metrics.count('weir_unknown_total') }).to.throw('weir_unknown_total is a counter')
-    expect(() => { metrics.count('weir_level') }).to.throw('weir_level is a counter')
-    expect(() => { metrics.gauge('weir_things_total', 1) }).to.throw('weir_things_total is a gauge')
-    expect(() => { metrics.observe('weir_level', 1) }).to.throw('weir_level is a histogram')
+    expect(() => {
+      metrics.count('weir_unknown_total')
+    }).to.throw('weir_unknown_total is a counter')
+    expect(() => {
+      metrics.count('weir_level')
+    }).to.throw('weir_level is a counter')
+    expect(() => {
+      metrics.gauge('weir_things_total', 1)
+    }).to.throw('weir_things_total is a gauge')
+    expect(() => {
+      metrics.observe('weir_level', 1)
+    }).to.throw('weir_level is a histogram')
     expect(() => createMetrics([...ROWS, ...ROWS])).to.throw('has one row')
   })
 

@@ -11,7 +11,9 @@ import { scratch } from '../support/scratch.ts'
 describe('bundle', () => {
   const newDir = scratch('bundle')
   let dir = ''
-  const write = (value: number) => { writeFileSync(join(dir, 'one.js'), `module.exports = ${value}`) }
+  const write = (value: number) => {
+    writeFileSync(join(dir, 'one.js'), `module.exports = ${value}`)
+  }
   const load = () => loadBundle(pathToFileURL(join(dir, 'one.js')))
   let cache = ''
   beforeEach(async () => {

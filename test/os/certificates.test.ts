@@ -30,9 +30,13 @@ describe('certificates', () => {
     writeFileSync(text, 'no certificate')
     expect(new Certificates({ cert, key: cert, ca, crl: '' }).daysLeft).to.equal(0)
     for (const files of [
-      { cert: missing, key: cert }, { cert: text, key: cert }, { cert, key: ca }]) {
+      { cert: missing, key: cert },
+      { cert: text, key: cert },
+      { cert, key: ca }
+    ]) {
       expect(() => new Certificates({ ...files, ca, crl: '' }))
-        .to.throw(/\.pem/).with.property('name', 'INVALID_CONFIG')
+        .to.throw(/\.pem/)
+        .with.property('name', 'INVALID_CONFIG')
     }
   })
 })

@@ -18,16 +18,18 @@ const WRITE_MUCH = `const line = (n) => String(n).padStart(1023, '0') + '\\n'
 function start(body: string, stderr: 'pipe' | number, env: Readonly<Record<string, string>> = {}): ChildProcess {
   const script = `const errors = await import(${JSON.stringify(MODULE)}); ${body}`
   return spawn(process.execPath, ['--input-type=module', '-e', script], {
-    stdio: ['ignore', 'pipe', stderr], env: { ...process.env, ...env } })
+    stdio: ['ignore', 'pipe', stderr],
+    env: { ...process.env, ...env }
+  })
 }
 
 async function said(child: ChildProcess): Promise<string> {
-  const [text] = await once(child.stdout!.setEncoding('utf8'), 'data') as [string]
+  const [text] = (await once(child.stdout!.setEncoding('utf8'), 'data')) as [string]
   return text
 }
 
 async function exitCode(child: ChildProcess): Promise<number | null> {
-  const [code] = await once(child, 'exit') as [number | null]
+  const [code] = (await once(child, 'exit')) as [number | null]
   return code
 }
 
@@ -35,10 +37,13 @@ describe('stderr', () => {
   const dir = scratch('error-output')
 
   it('does not block the process when nobody reads, and reports the gap later', async () => {
-    const child = start(`${WRITE_MUCH}
+    const child = start(
+      `${WRITE_MUCH}
       setTimeout(() => { console.log('goes on') }, 1)
       const alive = setInterval(() => {}, 60_000)
-      process.once('SIGTERM', () => { errors.writeError('last\\n'); process.exit(0) })`, 'pipe')
+      process.once('SIGTERM', () => { errors.writeError('last\\n'); process.exit(0) })`,
+      'pipe'
+    )
     expect(await said(child)).to.equal('goes on\n')
     let text = ''
     const gap = new Promise<void>((resolve) => {
@@ -58,14 +63,19 @@ describe('stderr', () => {
   })
 
   it('writes the last lines before an exit when the reader is slow', async () => {
-    const child = start(`errors.writeError('x'.repeat(500_000)); errors.writeError('last')
+    const child = start(
+      `errors.writeError('x'.repeat(500_000)); errors.writeError('last')
       process.on('exit', () => {})
       console.log('exits')
-      process.exit(3)`, 'pipe')
+      process.exit(3)`,
+      'pipe'
+    )
     await said(child)
     let text = ''
-    child.stderr!.setEncoding('latin1').on('data', (chunk: string) => { text += chunk })
-    const [code] = await once(child, 'close') as [number | null]
+    child.stderr!.setEncoding('latin1').on('data', (chunk: string) => {
+      text += chunk
+    })
+    const [code] = (await once(child, 'close')) as [number | null]
     expect(code).to.equal(3)
     expect(text.length).to.equal(500_004)
     expect(text.slice(-4)).to.equal('last')
@@ -91,9 +101,13 @@ describe('stderr', () => {
     const LINES = 22 * 1024
     for (const from of [0, LINES]) {
       const file = openSync(path, 'a')
-      const child = start(`for (let n = 0; n < ${LINES}; n++) {
+      const child = start(
+        `for (let n = 0; n < ${LINES}; n++) {
         errors.writeError(String(${from} + n).padStart(1023, '0') + '\\n')
-      }`, file, { [LOG_FILE_VARIABLE]: path })
+      }`,
+        file,
+        { [LOG_FILE_VARIABLE]: path }
+      )
       closeSync(file)
       expect(await exitCode(child)).to.equal(0)
     }

@@ -22,7 +22,9 @@ async function holderOf(path: string, scheme: LockScheme): Promise<ChildProcess>
   const child = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['ignore', 'pipe', 'inherit'] })
   await Promise.race([
     once(child.stdout, 'data'),
-    once(child, 'exit').then(() => { throw new Error('the other process did not get the lock') })
+    once(child, 'exit').then(() => {
+      throw new Error('the other process did not get the lock')
+    })
   ])
   return child
 }
@@ -67,7 +69,7 @@ for (const scheme of ['kernel', 'file'] as const) {
       const path = `${newDir()}/lock`
       const other = await holderOf(path, scheme)
       try {
-        const refused = await failureOf(takeLock(path, scheme)) as DiskError
+        const refused = (await failureOf(takeLock(path, scheme))) as DiskError
         expect(refused).to.include({ code: 'EBUSY', path })
         expect(refused.message).to.include(`process ${other.pid}`)
       } finally {

@@ -15,11 +15,14 @@ class Place {
   lost = 0
   readonly gaps: number[] = []
   readonly writer = new LineWriter((bytes) => this.#take(bytes), {
-    lost: () => { this.lost++ },
+    lost: () => {
+      this.lost++
+    },
     recovered: (lines) => {
       this.gaps.push(lines)
       this.writer.write(`${lines} lost\n`)
-    } })
+    }
+  })
 
   #take(bytes: Uint8Array): number {
     this.calls++

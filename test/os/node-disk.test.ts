@@ -93,7 +93,11 @@ describe('nodeDisk', () => {
     const closed = file.close()
     await Promise.all([sync, closed, file.close()])
     const into = new Uint8Array(1)
-    expect(throwing(() => { file.writeNow([bytes('x')], 0) })).to.include({ code: 'EBADF', path })
+    expect(
+      throwing(() => {
+        file.writeNow([bytes('x')], 0)
+      })
+    ).to.include({ code: 'EBADF', path })
     expect(throwing(() => file.readNow(into, 0))).to.include({ code: 'EBADF', path })
     for (const call of [() => file.sync(), () => file.read(into, 0), () => file.truncate(0)]) {
       expect(await failureOf(call())).to.include({ code: 'EBADF', path })
@@ -102,7 +106,11 @@ describe('nodeDisk', () => {
 
   it('passes programmer errors through', async () => {
     const file = disk.createNow(`${newDir()}/log`)
-    expect(throwing(() => { file.writeNow([bytes('x')], -1) })).to.not.be.instanceOf(DiskError)
+    expect(
+      throwing(() => {
+        file.writeNow([bytes('x')], -1)
+      })
+    ).to.not.be.instanceOf(DiskError)
     await file.close()
   })
 
@@ -149,7 +157,9 @@ describe('nodeDisk', () => {
     expect(await disk.identityOf(`${dir}/a`)).to.equal(undefined)
     await disk.remove(`${dir}/b`)
     writeFileSync(`${dir}/b`, '')
-    expect(await disk.identityOf(`${dir}/b`)).to.be.a('string').and.not.equal(identity)
+    expect(await disk.identityOf(`${dir}/b`))
+      .to.be.a('string')
+      .and.not.equal(identity)
     expect(await disk.identityOf(`${dir}/b/below-a-file`)).to.equal(undefined)
     await file.close()
   })

@@ -57,8 +57,11 @@ describe('faked platforms', () => {
       const lock = (script: string, content: string) => {
         const dir = newDir()
         writeFileSync(join(dir, 'lock'), content)
-        return evaluate({ name, patch: WITHOUT_PROC, commands: { [command]: script } },
-          `disk.lock(dir + '/lock').then(() => 'locked')`, dir)
+        return evaluate(
+          { name, patch: WITHOUT_PROC, commands: { [command]: script } },
+          `disk.lock(dir + '/lock').then(() => 'locked')`,
+          dir
+        )
       }
       // Earlier releases wrote no time.
       for (const content of [`${process.pid} \n`, `${process.pid} @${Date.UTC(2020, 0)}\n`]) {
@@ -70,8 +73,8 @@ describe('faked platforms', () => {
   }
 
   it('on macOS the open-file limit is the lower of ulimit and kern.maxfilesperproc', () => {
-    const limit = (commands: Readonly<Record<string, string>>) => (
-      evaluate({ name: 'darwin', patch: WITHOUT_PROC, commands }, 'disk.openFilesMax()'))
+    const limit = (commands: Readonly<Record<string, string>>) =>
+      evaluate({ name: 'darwin', patch: WITHOUT_PROC, commands }, 'disk.openFilesMax()')
     expect(limit({ sh: 'echo 256', sysctl: 'echo 61440' })).to.equal('256')
     expect(limit({ sh: 'echo 1048575', sysctl: 'echo 61440' })).to.equal('61440')
     expect(limit({ sh: 'echo unlimited', sysctl: 'echo 61440' })).to.equal('61440')
@@ -83,10 +86,15 @@ describe('faked platforms', () => {
   })
 
   it('free space is counted in fragments where the block size differs, as on a Docker Desktop mount', () => {
-    const space = (more: string, commands = {}) => evaluate({
-      name: 'linux', commands,
-      patch: `fs.promises.statfs = async () => ({ bsize: 1048576, blocks: 1000000, bavail: 1000, ${more} })`
-    }, 'disk.space(dir).then(Object.values)')
+    const space = (more: string, commands = {}) =>
+      evaluate(
+        {
+          name: 'linux',
+          commands,
+          patch: `fs.promises.statfs = async () => ({ bsize: 1048576, blocks: 1000000, bavail: 1000, ${more} })`
+        },
+        'disk.space(dir).then(Object.values)'
+      )
     const df = `echo 'Filesystem 1024-blocks Used Available Capacity Mounted on'
       echo '/run/host 2 mark 4000012 3996012 4000 100% /my data'`
     expect(space('', { df })).to.equal('4096000000,4096000')

@@ -11,7 +11,9 @@ describe('PortReservations', () => {
   const owner = new PortReservations()
   let port: number
 
-  beforeEach(async () => { port = await owner.reserve() })
+  beforeEach(async () => {
+    port = await owner.reserve()
+  })
   afterEach(() => owner.release())
 
   it('reserves a port below the ephemeral range, on which a server can listen', async () => {
@@ -21,7 +23,9 @@ describe('PortReservations', () => {
 
   it('skips a port that is reserved although nothing listens on it, until it is released', async () => {
     const other = new PortReservations(() => port)
-    expect(String(await failureOf(other.reserve()))).to.include('found no free port').and.include('EADDRINUSE')
+    expect(String(await failureOf(other.reserve())))
+      .to.include('found no free port')
+      .and.include('EADDRINUSE')
     await owner.release()
     expect(await other.reserve()).to.equal(port)
     await other.release()

@@ -10,7 +10,11 @@ const PROCESS_MODULE = new URL('../../src/os/process.js', import.meta.url).href
 const ERRORS_MODULE = new URL('../../src/os/error-output.js', import.meta.url).href
 const LOGGER_MODULE = new URL('../../src/observe/logger.js', import.meta.url).href
 
-interface Ended { readonly code: number | null; readonly out: string; readonly err: string }
+interface Ended {
+  readonly code: number | null
+  readonly out: string
+  readonly err: string
+}
 
 /** Runs `body` as a module that sees the file under test as `os`; sends a signal at each line that says `signal`. */
 async function run(body: string): Promise<Ended> {
@@ -26,8 +30,10 @@ async function run(body: string): Promise<Ended> {
     out += chunk
     for (const line of chunk.split('\n')) if (line.startsWith('signal ')) child.kill(line.slice(7) as NodeJS.Signals)
   })
-  child.stderr.setEncoding('utf8').on('data', (chunk: string) => { err += chunk })
-  const [code] = await once(child, 'close') as [number | null]
+  child.stderr.setEncoding('utf8').on('data', (chunk: string) => {
+    err += chunk
+  })
+  const [code] = (await once(child, 'close')) as [number | null]
   return { code, out, err }
 }
 
@@ -91,14 +97,26 @@ describe('onSignals', () => {
 
 describe('the crash policy', () => {
   const CRASHES: readonly (readonly [string, string, object])[] = [
-    ['an uncaught exception', `setTimeout(() => { throw new TypeError('bug') })`,
-      { reason: 'uncaught exception', error: 'bug' }],
-    ['an unhandled rejection', `void Promise.reject(new Error('lost', { cause: new Error('root') }))`,
-      { reason: 'unhandled rejection', error: 'lost' }],
-    ['a thrown value that is no error', `setTimeout(() => { throw 'text' })`,
-      { reason: 'uncaught exception', error: 'text' }],
-    ['die', `os.dieWith(logger)('raft state not written', new Error('EIO'))`,
-      { reason: 'raft state not written', error: 'EIO' }],
+    [
+      'an uncaught exception',
+      `setTimeout(() => { throw new TypeError('bug') })`,
+      { reason: 'uncaught exception', error: 'bug' }
+    ],
+    [
+      'an unhandled rejection',
+      `void Promise.reject(new Error('lost', { cause: new Error('root') }))`,
+      { reason: 'unhandled rejection', error: 'lost' }
+    ],
+    [
+      'a thrown value that is no error',
+      `setTimeout(() => { throw 'text' })`,
+      { reason: 'uncaught exception', error: 'text' }
+    ],
+    [
+      'die',
+      `os.dieWith(logger)('raft state not written', new Error('EIO'))`,
+      { reason: 'raft state not written', error: 'EIO' }
+    ],
     ['die without a cause', `os.dieWith(logger)('broken')`, { reason: 'broken' }]
   ]
   for (const [what, body, line] of CRASHES) {

@@ -16,7 +16,9 @@ describe('listenForSockets', () => {
   beforeEach(async () => {
     accepted = []
     listener = await listenForSockets('127.0.0.1:0', (socket) => {
-      socket.on('error', () => { socket.destroy() })
+      socket.on('error', () => {
+        socket.destroy()
+      })
       accepted.push(socket)
     })
   })
@@ -24,7 +26,9 @@ describe('listenForSockets', () => {
 
   const dial = async (): Promise<Socket> => {
     const socket = connect(parseAddress(listener.address)!)
-    socket.on('error', () => { socket.destroy() })
+    socket.on('error', () => {
+      socket.destroy()
+    })
     await once(socket, 'connect')
     while (accepted.length === 0) await new Promise(setImmediate)
     return socket

@@ -27,16 +27,24 @@ describe('systemTimers', () => {
   it('fires not before the delay has passed', async () => {
     for (const delayMs of [0, 0.4, 1.7, 5]) {
       const start = performance.now()
-      await new Promise<void>((resolve) => { timers.after(delayMs, resolve) })
+      await new Promise<void>((resolve) => {
+        timers.after(delayMs, resolve)
+      })
       expect(performance.now() - start).to.be.at.least(delayMs)
     }
   })
 
   it('does not take a delay beyond 2^31 ms, or an endless one, for none', async () => {
     let fired = 0
-    const long = timers.after(2 ** 31 + 5, () => { fired++ })
-    const endless = timers.after(Number.POSITIVE_INFINITY, () => { fired++ })
-    await new Promise<void>((resolve) => { timers.after(10, resolve) })
+    const long = timers.after(2 ** 31 + 5, () => {
+      fired++
+    })
+    const endless = timers.after(Number.POSITIVE_INFINITY, () => {
+      fired++
+    })
+    await new Promise<void>((resolve) => {
+      timers.after(10, resolve)
+    })
     timers.cancel(long)
     timers.cancel(endless)
     expect(fired).to.equal(0)
@@ -44,11 +52,15 @@ describe('systemTimers', () => {
 
   it('does not fire once cancelled; cancelling again, or late, does nothing', async () => {
     let fired = 0
-    const cancelled = timers.after(1, () => { fired++ })
+    const cancelled = timers.after(1, () => {
+      fired++
+    })
     timers.cancel(cancelled)
     timers.cancel(cancelled)
     const late = await new Promise<ReturnType<typeof timers.after>>((resolve) => {
-      const timer = timers.after(5, () => { resolve(timer) })
+      const timer = timers.after(5, () => {
+        resolve(timer)
+      })
     })
     timers.cancel(late)
     timers.cancel({ id: undefined })
@@ -56,17 +68,31 @@ describe('systemTimers', () => {
   })
 
   it('refuses a negative delay', () => {
-    expect(() => timers.after(-1, () => { throw new Error('fired') })).to.throw('>= 0')
-    expect(() => timers.after(Number.NaN, () => { throw new Error('fired') })).to.throw('>= 0')
+    expect(() =>
+      timers.after(-1, () => {
+        throw new Error('fired')
+      })
+    ).to.throw('>= 0')
+    expect(() =>
+      timers.after(Number.NaN, () => {
+        throw new Error('fired')
+      })
+    ).to.throw('>= 0')
   })
 
   it('runs `soon` in call order, after this turn and its promises', async () => {
     const order: string[] = []
     await new Promise<void>((resolve) => {
-      timers.soon(() => { order.push('first') })
-      timers.soon(() => { order.push('second') })
+      timers.soon(() => {
+        order.push('first')
+      })
+      timers.soon(() => {
+        order.push('second')
+      })
       timers.soon(resolve)
-      void Promise.resolve().then(() => { order.push('promise') })
+      void Promise.resolve().then(() => {
+        order.push('promise')
+      })
       order.push('now')
     })
     expect(order).to.deep.equal(['now', 'promise', 'first', 'second'])
@@ -76,7 +102,9 @@ describe('systemTimers', () => {
     const file = `${newDir()}/file`
     writeFileSync(file, 'x')
     let done = false
-    readFile(file, () => { done = true })
+    readFile(file, () => {
+      done = true
+    })
     await new Promise<void>((resolve) => {
       const step = () => {
         if (done) resolve()

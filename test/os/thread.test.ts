@@ -12,9 +12,12 @@ import { failureOf } from '../support/failures.ts'
 serveThread(import.meta.url, () => ({
   double: (request: number) => Promise.resolve(request * 2),
   failDisk: () => Promise.reject(new DiskError('ENOSPC', '/data', 'full')),
-  wait: (_request: undefined, signal) => new Promise((_resolve, reject) => {
-    signal.addEventListener('abort', () => { reject(new Error('heard it')) })
-  }),
+  wait: (_request: undefined, signal) =>
+    new Promise((_resolve, reject) => {
+      signal.addEventListener('abort', () => {
+        reject(new Error('heard it'))
+      })
+    }),
   niceness: () => {
     lowerThreadPriority()
     return Promise.resolve(nicenesses())
@@ -24,22 +27,26 @@ serveThread(import.meta.url, () => ({
     lowerThreadPriority()
     return Promise.resolve(getPriority(0))
   },
-  exit: () => { process.exit(1) }
+  exit: () => {
+    process.exit(1)
+  }
 }))
 
 /** Nice value of each thread of this process, in ascending order. */
 function nicenesses(): readonly number[] {
   const tasks = '/proc/self/task'
-  return readdirSync(tasks).flatMap((id) => {
-    try {
-      const stat = readFileSync(`${tasks}/${id}/stat`, 'utf8')
-      return [Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[16])]
-    } catch (error) {
-      // The thread has ended meanwhile. A file that is open by then says ESRCH.
-      if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code!)) return []
-      throw error
-    }
-  }).sort((a, b) => a - b)
+  return readdirSync(tasks)
+    .flatMap((id) => {
+      try {
+        const stat = readFileSync(`${tasks}/${id}/stat`, 'utf8')
+        return [Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[16])]
+      } catch (error) {
+        // The thread has ended meanwhile. A file that is open by then says ESRCH.
+        if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code!)) return []
+        throw error
+      }
+    })
+    .sort((a, b) => a - b)
 }
 
 // The thread loads this file, too, and has no test runner.
@@ -48,7 +55,7 @@ if (typeof describe === 'function') {
     it('returns values, and errors of the disk as such', async () => {
       const thread = new CalledThread(import.meta.url)
       expect(await Promise.all([thread.call('double', 4), thread.call('double', 5)])).to.deep.equal([8, 10])
-      const error = await failureOf(thread.call('failDisk', undefined)) as DiskError
+      const error = (await failureOf(thread.call('failDisk', undefined))) as DiskError
       expect(error).to.be.instanceOf(DiskError)
       expect([error.code, error.path, error.message]).to.deep.equal(['ENOSPC', '/data', 'full'])
       thread.end()
@@ -76,7 +83,7 @@ if (typeof describe === 'function') {
       if (platform() !== 'linux') this.skip()
       const thread = new CalledThread(import.meta.url)
       const before = nicenesses()
-      const after = await thread.call('niceness', undefined) as readonly number[]
+      const after = (await thread.call('niceness', undefined)) as readonly number[]
       expect(after.filter((value) => value === 10)).to.have.length(1)
       expect(after[0]).to.equal(before[0])
       thread.end()

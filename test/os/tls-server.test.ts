@@ -26,13 +26,28 @@ describe('a server with TLS', () => {
     dir = newDir()
     await secureNodes(dir, 'c1', [{ kind: 'broker', id: 1, hosts: ['127.0.0.1'] }], 1)
     ;[ca, own] = [join(dir, 'ca.pem'), join(dir, 'broker-1.pem')]
-    server = createServer(acceptTls({
-      certificates: new Certificates({ ca, cert: own, key: own, crl: '' }), allowsPlain: false,
-      needsCertificate: false, onRefused: (_, why) => { refusals.push(why) }
-    }, (socket) => { accepted(socket) }))
-    await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
+    server = createServer(
+      acceptTls(
+        {
+          certificates: new Certificates({ ca, cert: own, key: own, crl: '' }),
+          allowsPlain: false,
+          needsCertificate: false,
+          onRefused: (_, why) => {
+            refusals.push(why)
+          }
+        },
+        (socket) => {
+          accepted(socket)
+        }
+      )
+    )
+    await new Promise<void>((resolve) => {
+      server.listen(0, '127.0.0.1', resolve)
+    })
   })
-  after(() => { server.close() })
+  after(() => {
+    server.close()
+  })
   const place = () => ({ host: '127.0.0.1', port: (server.address() as AddressInfo).port })
 
   it('knows no name of a client without certificate, also when it takes up its session again', async () => {
@@ -44,14 +59,21 @@ describe('a server with TLS', () => {
     }
 
     /** Whether the session was taken up again, and the session for the next time. */
-    const visit = (more: object) => new Promise<{ readonly reused: boolean; readonly session: Buffer }>((resolve) => {
-      let session: Buffer
-      let reused = false
-      const socket: TLSSocket = connect({ ...place(), ca: readFileSync(ca), ...more })
-      socket.on('session', (given: Buffer) => { session = given })
-      socket.once('secureConnect', () => { reused = socket.isSessionReused() })
-      socket.resume().once('close', () => { resolve({ reused, session }) })
-    })
+    const visit = (more: object) =>
+      new Promise<{ readonly reused: boolean; readonly session: Buffer }>((resolve) => {
+        let session: Buffer
+        let reused = false
+        const socket: TLSSocket = connect({ ...place(), ca: readFileSync(ca), ...more })
+        socket.on('session', (given: Buffer) => {
+          session = given
+        })
+        socket.once('secureConnect', () => {
+          reused = socket.isSessionReused()
+        })
+        socket.resume().once('close', () => {
+          resolve({ reused, session })
+        })
+      })
     const { session } = await visit({})
     expect((await visit({ session })).reused).to.equal(true)
     const alice = readFileSync(join(dir, 'clients', 'alice.pem'))
@@ -68,9 +90,12 @@ describe('a server with TLS', () => {
     }
     const silent = Array.from({ length: 250 }, () => connectPlainly(place()))
     await Promise.all(silent.map((socket) => once(socket, 'connect')))
-    const visit = () => new Promise((resolve) => {
-      connect({ ...place(), ca: readFileSync(ca) }).on('error', noop).once('close', resolve)
-    })
+    const visit = () =>
+      new Promise((resolve) => {
+        connect({ ...place(), ca: readFileSync(ca) })
+          .on('error', noop)
+          .once('close', resolve)
+      })
     await visit()
     expect([served.length, refusals]).to.deep.equal([0, ['250 others from its address are in their handshake']])
     await Promise.all(silent.map((socket) => once(socket.destroy(), 'close')))

@@ -34,12 +34,12 @@ const PROGRAM = `
   main(process.argv.slice(2))`
 
 /** What esbuild's users add to an ES module bundle that has CommonJS packages. */
-const BANNER = 'import { createRequire } from \'node:module\'; const require = createRequire(import.meta.url);'
+const BANNER = "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);"
 
 const BUNDLES: Readonly<Record<string, BuildOptions>> = {
-  'commonjs': { format: 'cjs' },
+  commonjs: { format: 'cjs' },
   'commonjs-minified': { format: 'cjs', minify: true },
-  'esm': { format: 'esm' },
+  esm: { format: 'esm' },
   'esm-with-banner': { format: 'esm', banner: { js: BANNER } }
 }
 
@@ -47,7 +47,9 @@ describe('the SDK in an esbuild bundle', () => {
   const newDirectory = scratch('esbuild')
   let cluster: Cluster
 
-  before(async () => { cluster = await startCluster({ controllers: 1, brokers: 1 }) })
+  before(async () => {
+    cluster = await startCluster({ controllers: 1, brokers: 1 })
+  })
   after(() => cluster.close())
 
   for (const [topic, options] of Object.entries(BUNDLES)) {
@@ -60,11 +62,19 @@ describe('the SDK in an esbuild bundle', () => {
       const cwd = newDirectory()
       const outfile = join(cwd, options.format === 'esm' ? 'handler.mjs' : 'handler.cjs')
       await build({
-        stdin: { contents: PROGRAM, resolveDir: repoPath('.') }, bundle: true, platform: 'node', outfile,
-        logLevel: 'error', ...options })
+        stdin: { contents: PROGRAM, resolveDir: repoPath('.') },
+        bundle: true,
+        platform: 'node',
+        outfile,
+        logLevel: 'error',
+        ...options
+      })
 
-      const { stdout, stderr } = await promisify(execFile)(
-        process.execPath, [outfile, cluster.bootstrap[0]!, topic], { cwd, env: {}, timeout: PROCESS_TIMEOUT_MS })
+      const { stdout, stderr } = await promisify(execFile)(process.execPath, [outfile, cluster.bootstrap[0]!, topic], {
+        cwd,
+        env: {},
+        timeout: PROCESS_TIMEOUT_MS
+      })
 
       const expected = ['package', 'bundle'].flatMap((writer) => CODEC_NAMES.map((codec) => `${writer}-${codec}`))
       expect(stdout.trim().split('\n')).to.deep.equal(expected)

@@ -34,10 +34,22 @@ export interface FaultProfile {
 export function drawFaultProfile(random: SeededRandom): FaultProfile {
   const one = (...values: readonly number[]) => values[random.below(values.length)]!
   return {
-    voters: one(3, 3, 3, 3, 5, 5, 1), wireMax: one(15, 40, 80), loss: one(0, 2, 10, 30), duplicates: one(0, 5, 20),
-    reorders: one(0, 10, 50), delays: one(0, 0, 10, 30), wipesAfterPromise: one(0, 0, 0, 0, 4),
+    voters: one(3, 3, 3, 3, 5, 5, 1),
+    wireMax: one(15, 40, 80),
+    loss: one(0, 2, 10, 30),
+    duplicates: one(0, 5, 20),
+    reorders: one(0, 10, 50),
+    delays: one(0, 0, 10, 30),
+    wipesAfterPromise: one(0, 0, 0, 0, 4),
     crashes: one(0, 5, 15, 40),
-    partitions: one(0, 10, 25), wipes: one(0, 0, 4, 12), diskFaults: one(0, 0, 3), transfers: one(0, 3, 20),
-    linkReports: one(5, 20), leaderIsolations: one(0, 60, 150), io: one(30, 70, 100), ticks: one(15, 25, 40),
-    proposals: one(5, 15, 40) }
+    partitions: one(0, 10, 25),
+    wipes: one(0, 0, 4, 12),
+    diskFaults: one(0, 0, 3),
+    transfers: one(0, 3, 20),
+    linkReports: one(5, 20),
+    leaderIsolations: one(0, 60, 150),
+    io: one(30, 70, 100),
+    ticks: one(15, 25, 40),
+    proposals: one(5, 15, 40)
+  }
 }

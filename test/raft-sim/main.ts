@@ -14,7 +14,15 @@ async function single(seed: number): Promise<boolean> {
   return failure === undefined
 }
 
-const good = one !== undefined ? await single(Number(one)) : await runSeedBatch({
-  ...world, from: Number(from ?? 1), runs: Number(runs ?? 10_000), keepGoing: keep === '1', json: format === 'json',
-  commands: (seed) => [`make sim-raft SEED=${seed}${steps === undefined ? '' : ` STEPS=${steps}`}`] })
+const good =
+  one !== undefined
+    ? await single(Number(one))
+    : await runSeedBatch({
+        ...world,
+        from: Number(from ?? 1),
+        runs: Number(runs ?? 10_000),
+        keepGoing: keep === '1',
+        json: format === 'json',
+        commands: (seed) => [`make sim-raft SEED=${seed}${steps === undefined ? '' : ` STEPS=${steps}`}`]
+      })
 process.exitCode = good ? 0 : 1

@@ -23,17 +23,21 @@ export interface Watched {
   readonly promised: PromisedState
   /** Stores of this node that were emptied. Their acknowledgements may still arrive and count. */
   readonly emptiedStores: readonly PromisedState[]
-  readonly status: { readonly term: number, readonly role: string, readonly commit: number, readonly applied: number }
+  readonly status:
+    | { readonly term: number; readonly role: string; readonly commit: number; readonly applied: number }
     | undefined
   /** Highest commit and applied index since the process started. */
-  seen: { commit: number, applied: number }
+  seen: { commit: number; applied: number }
   /** A write of Raft state failed since the process started. */
   readonly failed: boolean
   /** The state record that would survive a power loss now. */
   durableState(): Uint8Array | undefined
 }
 
-export interface Applied { readonly index: number, readonly hash: number }
+export interface Applied {
+  readonly index: number
+  readonly hash: number
+}
 
 const TERMS = 2 ** 16
 
@@ -48,7 +52,7 @@ export class RaftOracle {
   /** Term → candidate → voters whose vote was sent to it. */
   readonly #grants = new Map<number, Map<number, Set<number>>>()
   /** Index and term → the entry's value, and the term of the entry before. */
-  readonly #slots = new Map<number, { readonly value: number, readonly previous: number }>()
+  readonly #slots = new Map<number, { readonly value: number; readonly previous: number }>()
   /** Store and term → the candidate that it voted for. */
   readonly #votes = new Map<string, number>()
 
@@ -57,8 +61,12 @@ export class RaftOracle {
     this.#majority = Math.floor(nodes.length / 2) + 1
   }
 
-  get committed(): number { return this.#terms.length }
-  get leaders(): number { return this.#leaders.size }
+  get committed(): number {
+    return this.#terms.length
+  }
+  get leaders(): number {
+    return this.#leaders.size
+  }
 
   // ---- after each event -------------------------------------------------------------------------------------
 
@@ -67,16 +75,20 @@ export class RaftOracle {
     if (status === undefined) return
     const { commit, applied, term, role } = status
     // R7
-    assert(commit >= seen.commit && applied >= seen.applied && applied <= commit,
-      () => `R7: node ${id} went from commit ${seen.commit}, applied ${seen.applied} to ${commit}, ${applied}`)
+    assert(
+      commit >= seen.commit && applied >= seen.applied && applied <= commit,
+      () => `R7: node ${id} went from commit ${seen.commit}, applied ${seen.applied} to ${commit}, ${applied}`
+    )
     node.seen = { commit, applied }
     assert(term >= promised.term, () => `R9: node ${id} is in term ${term}, its disk in ${promised.term}`)
     if (role === 'leader') {
       this.#checkLeader(node, term)
       if (commit > this.#terms.length) this.#checkCommit(node, commit, term)
     }
-    assert(commit <= this.#terms.length,
-      () => `R5: node ${id} takes ${commit} for committed, ${this.#terms.length} are`)
+    assert(
+      commit <= this.#terms.length,
+      () => `R5: node ${id} takes ${commit} for committed, ${this.#terms.length} are`
+    )
   }
 
   /** R1; for a new leader also R4. */
@@ -86,11 +98,15 @@ export class RaftOracle {
     if (known !== undefined) return
     this.#leaders.set(term, id)
     const granted = this.#grantsOf(term, id).add(id)
-    assert(granted.size >= this.#majority,
-      () => `R1: node ${id} leads in term ${term} with the votes of ${[...granted].join()}`)
+    assert(
+      granted.size >= this.#majority,
+      () => `R1: node ${id} leads in term ${term} with the votes of ${[...granted].join()}`
+    )
     for (let at = 0; at < this.#terms.length; at++) {
-      assert(promised.terms[at] === this.#terms[at] && promised.values[at] === this.#values[at],
-        () => `R4: leader ${id} of term ${term} lacks the committed entry ${at + 1}/${this.#terms[at]}`)
+      assert(
+        promised.terms[at] === this.#terms[at] && promised.values[at] === this.#values[at],
+        () => `R4: leader ${id} of term ${term} lacks the committed entry ${at + 1}/${this.#terms[at]}`
+      )
     }
   }
 
@@ -99,8 +115,10 @@ export class RaftOracle {
     const at = commit - 1
     const holds = ({ voterState, terms }: PromisedState) => voterState.canVote && terms[at] === term
     const holders = this.#nodes.flatMap(({ promised, emptiedStores }) => [promised, ...emptiedStores].find(holds) ?? [])
-    assert(holders.length >= this.#majority,
-      () => `R2, R8: node ${id} of term ${term} committed ${commit}, which ${holders.length} voters have of that term`)
+    assert(
+      holders.length >= this.#majority,
+      () => `R2, R8: node ${id} of term ${term} committed ${commit}, which ${holders.length} voters have of that term`
+    )
     const { terms, values } = holders[0]!
     for (let next = this.#terms.length; next < commit; next++) {
       this.#terms.push(terms[next]!)
@@ -117,20 +135,28 @@ export class RaftOracle {
       const { term } = hardState
       assert(term >= promised.term, () => `R9: node ${id} writes term ${term} after ${promised.term}`)
     }
-    assert(voterState?.storeId === undefined || voterState.storeId === promised.voterState.storeId,
-      () => `R14: node ${id} changes its store id to ${voterState?.storeId}`)
+    assert(
+      voterState?.storeId === undefined || voterState.storeId === promised.voterState.storeId,
+      () => `R14: node ${id} changes its store id to ${voterState?.storeId}`
+    )
     const first = entries[0]?.index
     if (first === undefined || status === undefined) return
     for (let at = first - 1; at < Math.min(promised.terms.length, this.#terms.length); at++) {
-      assert(promised.terms[at] !== this.#terms[at] || entries[at + 1 - first]?.term === promised.terms[at],
-        () => `R5: node ${id} overwrites ${at + 1}/${promised.terms[at]}, which is committed`)
+      assert(
+        promised.terms[at] !== this.#terms[at] || entries[at + 1 - first]?.term === promised.terms[at],
+        () => `R5: node ${id} overwrites ${at + 1}/${promised.terms[at]}, which is committed`
+      )
     }
-    assert(status.role !== 'leader' || first > promised.terms.length || entries[0]!.term < status.term,
-      () => `R6: leader ${id} overwrites ${first} of ${promised.terms.length}`)
+    assert(
+      status.role !== 'leader' || first > promised.terms.length || entries[0]!.term < status.term,
+      () => `R6: leader ${id} overwrites ${first} of ${promised.terms.length}`
+    )
   }
 
   /** Called when a write is acknowledged. */
-  saved(node: Watched, change: Change): void { this.#apply(node.promised, change, node.id) }
+  saved(node: Watched, change: Change): void {
+    this.#apply(node.promised, change, node.id)
+  }
 
   #apply(promised: PromisedState, { hardState, entries, snapshot, voterState }: Change, id: number): void {
     if (hardState !== undefined) {
@@ -159,17 +185,21 @@ export class RaftOracle {
     const slot = this.#slots.get(key)
     if (slot === undefined) this.#slots.set(key, { value, previous })
     else {
-      assert(slot.value === value && slot.previous === previous,
-        () => `R3: entry ${index}/${term} of node ${id} is ${value} after ${previous}, elsewhere `
-          + JSON.stringify(slot))
+      assert(
+        slot.value === value && slot.previous === previous,
+        () =>
+          `R3: entry ${index}/${term} of node ${id} is ${value} after ${previous}, elsewhere ` + JSON.stringify(slot)
+      )
     }
     promised.terms.push(term)
     promised.values.push(value)
   }
 
   #checkSnapshot(index: number, term: number, id: number): void {
-    assert(this.#terms[index - 1] === term,
-      () => `R10: node ${id} has a snapshot ${index}/${term}, committed is term ${this.#terms[index - 1]}`)
+    assert(
+      this.#terms[index - 1] === term,
+      () => `R10: node ${id} has a snapshot ${index}/${term}, committed is term ${this.#terms[index - 1]}`
+    )
   }
 
   /**
@@ -180,17 +210,30 @@ export class RaftOracle {
     const begin = entries[0]?.index ?? (snapshot?.index ?? 0) + 1
     if (snapshot !== undefined) this.#checkSnapshot(snapshot.index, snapshot.term, id)
     assert(begin <= (snapshot?.index ?? 0) + 1, () => `R10: the log of node ${id} begins at ${begin}`)
-    const fits = (wanted: PromisedState) => hardState.term === wanted.term && hardState.vote === wanted.vote
-      && voterState.storeId === wanted.voterState.storeId && voterState.canVote === wanted.voterState.canVote
-      && begin + entries.length - 1 === wanted.terms.length && (snapshot?.index ?? 0) <= wanted.terms.length
-      && entries.every(({ index, term, data }) => (
-        wanted.terms[index - 1] === term && wanted.values[index - 1] === valueOf(data)))
+    const fits = (wanted: PromisedState) =>
+      hardState.term === wanted.term &&
+      hardState.vote === wanted.vote &&
+      voterState.storeId === wanted.voterState.storeId &&
+      voterState.canVote === wanted.voterState.canVote &&
+      begin + entries.length - 1 === wanted.terms.length &&
+      (snapshot?.index ?? 0) <= wanted.terms.length &&
+      entries.every(
+        ({ index, term, data }) => wanted.terms[index - 1] === term && wanted.values[index - 1] === valueOf(data)
+      )
     if (fits(promised)) return
-    assert(pending !== undefined, () => `R2: node ${id} came back with ${summary(hardState, entries)}, it had promised `
-      + `term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}/${promised.terms.at(-1)}`)
+    assert(
+      pending !== undefined,
+      () =>
+        `R2: node ${id} came back with ${summary(hardState, entries)}, it had promised ` +
+        `term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}/${promised.terms.at(-1)}`
+    )
     this.#apply(promised, pending, id)
-    assert(fits(promised), () => `R2: node ${id} came back with ${summary(hardState, entries)}, neither before nor `
-      + `after a write that leads to term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}`)
+    assert(
+      fits(promised),
+      () =>
+        `R2: node ${id} came back with ${summary(hardState, entries)}, neither before nor ` +
+        `after a write that leads to term ${promised.term}, vote ${promised.vote}, last ${promised.terms.length}`
+    )
   }
 
   // ---- messages ---------------------------------------------------------------------------------------------
@@ -207,26 +250,32 @@ export class RaftOracle {
     if (reject || kind === 'pre-vote' || kind === 'pre-vote-reply') return
     const bytes = node.durableState()
     const state = bytes === undefined ? undefined : stateOf(bytes)
-    assert(state !== undefined && state.hardState.term >= term,
-      () => `R2: ${rendered(message)} left with term ${state?.hardState.term ?? 0} on disk`)
+    assert(
+      state !== undefined && state.hardState.term >= term,
+      () => `R2: ${rendered(message)} left with term ${state?.hardState.term ?? 0} on disk`
+    )
     if (kind === 'vote' || kind === 'vote-reply') {
       const candidate = kind === 'vote' ? from : to
-      assert(state.hardState.term > term || state.hardState.vote === candidate,
-        () => `R2: ${rendered(message)} left with a vote for ${state.hardState.vote} on disk`)
+      assert(
+        state.hardState.term > term || state.hardState.vote === candidate,
+        () => `R2: ${rendered(message)} left with a vote for ${state.hardState.vote} on disk`
+      )
       this.#checkVote(from, promised.voterState, term, candidate)
       this.#grantsOf(term, candidate).add(from)
     }
     if (kind === 'append-reply' || kind === 'snapshot-reply') {
-      assert(state.hardState.term > term || (state.lastIndex >= index && promised.terms.length >= index),
-        () => `R2: ${rendered(message)} left with entries up to ${state.lastIndex} on disk`)
+      assert(
+        state.hardState.term > term || (state.lastIndex >= index && promised.terms.length >= index),
+        () => `R2: ${rendered(message)} left with entries up to ${state.lastIndex} on disk`
+      )
     }
   }
 
   #grantsOf(term: number, candidate: number): Set<number> {
     let byCandidate = this.#grants.get(term)
-    if (byCandidate === undefined) this.#grants.set(term, byCandidate = new Map<number, Set<number>>())
+    if (byCandidate === undefined) this.#grants.set(term, (byCandidate = new Map<number, Set<number>>()))
     let grants = byCandidate.get(candidate)
-    if (grants === undefined) byCandidate.set(candidate, grants = new Set())
+    if (grants === undefined) byCandidate.set(candidate, (grants = new Set()))
     return grants
   }
 
@@ -243,9 +292,12 @@ export class RaftOracle {
   applied(id: number, before: Applied, { index, term, data }: Entry): Applied {
     assert(index === before.index + 1, () => `R7: node ${id} applies ${index} after ${before.index}`)
     const value = valueOf(data)
-    assert(this.#terms[index - 1] === term && this.#values[index - 1] === value,
-      () => `R5: node ${id} applies ${index}/${term} ${value}, committed is ${this.#terms[index - 1]} `
-        + `${this.#values[index - 1]}`)
+    assert(
+      this.#terms[index - 1] === term && this.#values[index - 1] === value,
+      () =>
+        `R5: node ${id} applies ${index}/${term} ${value}, committed is ${this.#terms[index - 1]} ` +
+        `${this.#values[index - 1]}`
+    )
     return { index, hash: chained(before.hash, term, value) }
   }
 
@@ -282,6 +334,6 @@ function stateOf(bytes: Uint8Array): StoreState {
   return decoded.value
 }
 
-function summary({ term, vote }: { readonly term: number, readonly vote: number }, entries: readonly Entry[]): string {
+function summary({ term, vote }: { readonly term: number; readonly vote: number }, entries: readonly Entry[]): string {
   return `term ${term}, vote ${vote}, last ${entries.at(-1)?.index ?? '-'}/${entries.at(-1)?.term ?? '-'}`
 }

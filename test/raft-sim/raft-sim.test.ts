@@ -8,9 +8,23 @@ const SEEDS = 2_000
 const STEPS = 150
 /** Each event must have happened at least once in so many seeds, on average. */
 const EXPECTED: Readonly<Record<string, number>> = {
-  leaders: 1, committed: 1, bootstrapped: 1, promoted: 20, installed: 20, snapshots: 1, replaced: 100, reads: 2,
-  transfers: 20, partitions: 3, leaderIsolations: 3, lostWrites: 3, failedWrites: 50, wipes: 20,
-  wipesAfterPromise: 50, levelDbCopies: 500 }
+  leaders: 1,
+  committed: 1,
+  bootstrapped: 1,
+  promoted: 20,
+  installed: 20,
+  snapshots: 1,
+  replaced: 100,
+  reads: 2,
+  transfers: 20,
+  partitions: 3,
+  leaderIsolations: 3,
+  lostWrites: 3,
+  failedWrites: 50,
+  wipes: 20,
+  wipesAfterPromise: 50,
+  levelDbCopies: 500
+}
 
 describe('simulated Raft', () => {
   it(`${SEEDS} seeds: R1 to R14 hold after each event, and after the faults all agree @slow`, async () => {

@@ -77,20 +77,40 @@ export class SimVoter implements Watched {
   }
 
   /** The node may vote, and its store was not restored from an older copy. */
-  get trusted(): boolean { return this.promised.voterState.canVote && !this.#restored }
-  get driver(): RaftDriver | undefined { return this.#driver }
-  get status() { return this.#driver?.status() }
-  get pendingIo(): number { return this.#diskIo.length + this.#kvIo.length }
-  get pendingTurns(): number { return this.#turns.length }
+  get trusted(): boolean {
+    return this.promised.voterState.canVote && !this.#restored
+  }
+  get driver(): RaftDriver | undefined {
+    return this.#driver
+  }
+  get status() {
+    return this.#driver?.status()
+  }
+  get pendingIo(): number {
+    return this.#diskIo.length + this.#kvIo.length
+  }
+  get pendingTurns(): number {
+    return this.#turns.length
+  }
 
-  durableState(): Uint8Array | undefined { return this.#stores.durable(META, STATE_KEY) }
+  durableState(): Uint8Array | undefined {
+    return this.#stores.durable(META, STATE_KEY)
+  }
 
   // ---- life -------------------------------------------------------------------------------------------------
 
   /** Empties the data directory. Only while the node is down. */
   wipe(): void {
-    this.#disk = new MemoryDisk({ defer: (done) => { this.#diskIo.push(done) } })
-    this.#stores = memoryStores({ defer: (done) => { this.#kvIo.push(done) } })
+    this.#disk = new MemoryDisk({
+      defer: (done) => {
+        this.#diskIo.push(done)
+      }
+    })
+    this.#stores = memoryStores({
+      defer: (done) => {
+        this.#kvIo.push(done)
+      }
+    })
     if (this.promised.voterState.canVote) this.emptiedStores.push(this.promised)
     this.promised = nothingPromised()
     this.#pending = undefined
@@ -108,10 +128,23 @@ export class SimVoter implements Watched {
     this.seen = { commit: 0, applied: 0 }
     this.machine = { index: 0, hash: 0 }
     const opening = RaftStore.open({
-      disk: this.#disk, openKeyValueStore: this.#stores.open, dir: DIR, nodeId: this.id, clusterId: 'c',
-      votersHash: settings.voters.join(), logger: silent, random, timers: this.#timers() })
-    opening.then((store) => { if (life === this.#life) this.#run(store, life) })
-      .catch((error: unknown) => { if (life === this.#life) this.#refused(error) })
+      disk: this.#disk,
+      openKeyValueStore: this.#stores.open,
+      dir: DIR,
+      nodeId: this.id,
+      clusterId: 'c',
+      votersHash: settings.voters.join(),
+      logger: silent,
+      random,
+      timers: this.#timers()
+    })
+    opening
+      .then((store) => {
+        if (life === this.#life) this.#run(store, life)
+      })
+      .catch((error: unknown) => {
+        if (life === this.#life) this.#refused(error)
+      })
   }
 
   #refused(error: unknown): void {
@@ -139,37 +172,50 @@ export class SimVoter implements Watched {
     this.#needs.oracle().opened(this, store.loaded, this.#pending)
     this.#pending = undefined
     this.#record(store, life)
-    this.#driver = new RaftDriver({
-      nodeId: this.id, voters: settings.voters, timers: this.#timers(), random, logger: silent, metrics: noMetrics,
-      store, heartbeatIntervalMs: 3 * TICK_MS, electionTimeoutMs: settings.electionMs, snapshotBytes: 1e9,
-      snapshotEntries: settings.snapshotEntries, tuning: settings.tuning ?? {},
-      send: (messages) => {
-        for (const message of messages) {
-          this.#needs.oracle().leaves(this, message)
-          this.#needs.sent(message)
+    this.#driver = new RaftDriver(
+      {
+        nodeId: this.id,
+        voters: settings.voters,
+        timers: this.#timers(),
+        random,
+        logger: silent,
+        metrics: noMetrics,
+        store,
+        heartbeatIntervalMs: 3 * TICK_MS,
+        electionTimeoutMs: settings.electionMs,
+        snapshotBytes: 1e9,
+        snapshotEntries: settings.snapshotEntries,
+        tuning: settings.tuning ?? {},
+        send: (messages) => {
+          for (const message of messages) {
+            this.#needs.oracle().leaves(this, message)
+            this.#needs.sent(message)
+          }
+        },
+        die: (_reason, cause) => {
+          if (cause instanceof DiskError) {
+            this.#needs.cover('failedWrites')
+            this.failed = true
+          } else this.#needs.broken(cause)
         }
       },
-      die: (_reason, cause) => {
-        if (cause instanceof DiskError) {
-          this.#needs.cover('failedWrites')
-          this.failed = true
-        } else this.#needs.broken(cause)
+      {
+        leadershipChanged: noop,
+        committed: (entries) => {
+          const oracle = this.#needs.oracle()
+          oracle.check(this)
+          for (const entry of entries) this.machine = oracle.applied(this.id, this.machine, entry)
+        },
+        takeSnapshot: () => {
+          this.#needs.cover('snapshots')
+          return { index: this.machine.index, data: new TextEncoder().encode(JSON.stringify(this.machine)) }
+        },
+        restore: (_index, data) => {
+          this.machine = JSON.parse(new TextDecoder().decode(data)) as Applied
+          this.#needs.oracle().restored(this.id, this.machine)
+        }
       }
-    }, {
-      leadershipChanged: noop,
-      committed: (entries) => {
-        const oracle = this.#needs.oracle()
-        oracle.check(this)
-        for (const entry of entries) this.machine = oracle.applied(this.id, this.machine, entry)
-      },
-      takeSnapshot: () => {
-        this.#needs.cover('snapshots')
-        return { index: this.machine.index, data: new TextEncoder().encode(JSON.stringify(this.machine)) }
-      },
-      restore: (_index, data) => {
-        this.machine = JSON.parse(new TextDecoder().decode(data)) as Applied
-        this.#needs.oracle().restored(this.id, this.machine)
-      } })
+    )
     this.state = 'up'
     this.#driver.start()
   }
@@ -251,7 +297,9 @@ export class SimVoter implements Watched {
     fire?.()
   }
 
-  runTurns(): void { for (const turn of this.#turns.splice(0)) turn() }
+  runTurns(): void {
+    for (const turn of this.#turns.splice(0)) turn()
+  }
 
   /** Completes the oldest I/O of the disk (0) or of LevelDB (1), or of the other if that has none. */
   completeIo(which: number): void {
@@ -265,11 +313,16 @@ export class SimVoter implements Watched {
     const oracle = this.#needs.oracle()
     const floor = oracle.committed
     const life = this.#life
-    driver?.readBarrier().then(() => {
-      if (life !== this.#life) return
-      this.#needs.cover('reads')
-      oracle.read(this.id, floor, this.machine)
-    }, noop).catch((error: unknown) => { this.#needs.broken(error) })
+    driver
+      ?.readBarrier()
+      .then(() => {
+        if (life !== this.#life) return
+        this.#needs.cover('reads')
+        oracle.read(this.id, floor, this.machine)
+      }, noop)
+      .catch((error: unknown) => {
+        this.#needs.broken(error)
+      })
   }
 
   #timers(): Timers {
@@ -282,8 +335,12 @@ export class SimVoter implements Watched {
         } else if (delayMs < READ_TIMEOUT_MS) this.#turns.push(fire)
         return { id: fire }
       },
-      cancel: ({ id }) => { if (this.#tick === id) this.#tick = undefined },
-      soon: (run) => { this.#turns.push(run) }
+      cancel: ({ id }) => {
+        if (this.#tick === id) this.#tick = undefined
+      },
+      soon: (run) => {
+        this.#turns.push(run)
+      }
     }
   }
 }

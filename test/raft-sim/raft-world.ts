@@ -52,13 +52,28 @@ export class RaftWorld {
     const voters = Array.from({ length: this.#profile.voters }, (_unset, at) => at + 1)
     const { below } = { below: (bound: number) => this.#random.below(bound) }
     const settings: VoterSettings = {
-      voters, electionMs: 4 + below(5), snapshotEntries: [3, 8, 1e6][below(3)]!,
-      tuning: { maxInflightMessages: 1 + below(4), maxAppendBytes: 1 + below(3) * 60, tailEntries: below(6) } }
-    this.#nodes = voters.map((id) => new SimVoter(id, {
-      settings, random: this.#random.fork(`node ${id}`), oracle: () => this.#oracle,
-      sent: (message) => { this.#send(message) },
-      cover: (event) => { this.#cover(event) },
-      broken: (error) => { this.#failure ??= error instanceof Error ? error : new Error(String(error)) } }))
+      voters,
+      electionMs: 4 + below(5),
+      snapshotEntries: [3, 8, 1e6][below(3)]!,
+      tuning: { maxInflightMessages: 1 + below(4), maxAppendBytes: 1 + below(3) * 60, tailEntries: below(6) }
+    }
+    this.#nodes = voters.map(
+      (id) =>
+        new SimVoter(id, {
+          settings,
+          random: this.#random.fork(`node ${id}`),
+          oracle: () => this.#oracle,
+          sent: (message) => {
+            this.#send(message)
+          },
+          cover: (event) => {
+            this.#cover(event)
+          },
+          broken: (error) => {
+            this.#failure ??= error instanceof Error ? error : new Error(String(error))
+          }
+        })
+    )
     this.#oracle = new RaftOracle(this.#nodes)
   }
 
@@ -114,17 +129,25 @@ export class RaftWorld {
       edge += width
       return drawn < edge && drawn >= edge - width
     }
-    if (within(crashes)) this.#someNode((node) => { this.#crash(node) })
+    if (within(crashes))
+      this.#someNode((node) => {
+        this.#crash(node)
+      })
     else if (within(crashes * 3)) await this.#restartSome()
     else if (within(2 * partitions)) this.#partition()
     else if (within(wipes)) this.#loseStore()
-    else if (within(diskFaults)) this.#someNode((node) => { node.injectDiskFault(this.#random.below(4)) })
+    else if (within(diskFaults))
+      this.#someNode((node) => {
+        node.injectDiskFault(this.#random.below(4))
+      })
     else if (within(transfers)) this.#transfer()
     else if (within(linkReports)) this.#reportLink()
     else if (within(leaderIsolations)) this.#isolateLeader()
   }
 
-  #chance(percent: number): boolean { return this.#random.below(100) < percent }
+  #chance(percent: number): boolean {
+    return this.#random.below(100) < percent
+  }
 
   #someNode(act: (node: SimVoter) => void): void {
     const node = this.#nodes[this.#random.below(this.#nodes.length)]!
@@ -137,7 +160,9 @@ export class RaftWorld {
     return leaders[this.#random.below(Math.max(leaders.length, 1))]
   }
 
-  #leaders(): SimVoter[] { return this.#nodes.filter(({ status }) => status?.role === 'leader') }
+  #leaders(): SimVoter[] {
+    return this.#nodes.filter(({ status }) => status?.role === 'leader')
+  }
 
   #propose(node: SimVoter | undefined): void {
     for (let left = this.#random.below(3); left >= 0; left--) {
@@ -292,7 +317,9 @@ export class RaftWorld {
 
   /** Runs all pending promise callbacks, then ends the nodes whose disk failed. */
   async #flush(): Promise<void> {
-    await new Promise<void>((resolve) => { setImmediate(resolve) })
+    await new Promise<void>((resolve) => {
+      setImmediate(resolve)
+    })
     if (this.#failure !== undefined) throw this.#failure
     for (const node of this.#nodes) {
       if (!node.failed) continue
@@ -301,9 +328,13 @@ export class RaftWorld {
     }
   }
 
-  #check(): void { for (const node of this.#nodes) this.#oracle.check(node) }
+  #check(): void {
+    for (const node of this.#nodes) this.#oracle.check(node)
+  }
 
-  #cover(what: string): void { this.#coverage.set(what, (this.#coverage.get(what) ?? 0) + 1) }
+  #cover(what: string): void {
+    this.#coverage.set(what, (this.#coverage.get(what) ?? 0) + 1)
+  }
 
   #note(line: () => string): void {
     if (this.#trace === undefined) return
@@ -331,8 +362,12 @@ export class RaftWorld {
       }
       if (done(round)) return
     }
-    const states = this.#nodes.map(({ state, status, pendingIo, promised }) => (
-      { state, pendingIo, ...status, voterState: promised.voterState }))
+    const states = this.#nodes.map(({ state, status, pendingIo, promised }) => ({
+      state,
+      pendingIo,
+      ...status,
+      voterState: promised.voterState
+    }))
     assert(false, `L: no agreement after ${SETTLE_ROUNDS} rounds: ${JSON.stringify(states)}`)
   }
 
@@ -359,5 +394,5 @@ export class RaftWorld {
 export async function runRaftSeed(seed: number, steps = STEPS): Promise<RaftRun> {
   const { coverage, failure } = await new RaftWorld(seed, false, steps).run()
   if (failure === undefined) return { seed, coverage, failure, trace: [] }
-  return { seed, ...await new RaftWorld(seed, true, steps).run() }
+  return { seed, ...(await new RaftWorld(seed, true, steps).run()) }
 }

@@ -111,8 +111,12 @@ describe('known Raft failures: elections, reads, voters', () => {
   it('A19 one of several voters never elects itself alone, whatever state it restarts with', () => {
     const image = { index: 3, term: 1, data: bytes('image') }
     const found: readonly Partial<RaftOptions>[] = [
-      {}, { voterState: { storeId: 1, canVote: false, initialVoters: [] } }, { hardState: hard(4, 1, 0) },
-      { hardState: hard(4, 1, 2), entries: log(1, 1, 2) }, { hardState: hard(4, 0, 3), snapshot: image, applied: 3 }]
+      {},
+      { voterState: { storeId: 1, canVote: false, initialVoters: [] } },
+      { hardState: hard(4, 1, 0) },
+      { hardState: hard(4, 1, 2), entries: log(1, 1, 2) },
+      { hardState: hard(4, 0, 3), snapshot: image, applied: 3 }
+    ]
     for (const options of found) {
       const node = single(options)
       for (let tick = 0; tick < 300; tick++) {
@@ -191,7 +195,7 @@ describe('known Raft failures: elections, reads, voters', () => {
       const { members, node, lead, settle, applied, tick, away } = cluster(3, { maxAppendBytes })
       lead(1)
       away.add(3)
-      for (let at = 0; at < 30; at++) node(1).propose([bytes('x'.repeat(1 + (at * 37) % 200))])
+      for (let at = 0; at < 30; at++) node(1).propose([bytes('x'.repeat(1 + ((at * 37) % 200)))])
       settle()
       away.clear()
       tick(60, 1)

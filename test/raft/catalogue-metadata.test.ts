@@ -24,12 +24,29 @@ import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { powerLossAtEachIo } from './power-loss.ts'
 
-const turn = () => new Promise<void>((resolve) => { setImmediate(resolve) })
+const turn = () =>
+  new Promise<void>((resolve) => {
+    setImmediate(resolve)
+  })
 const topic = (name: string): MetadataRecord => ({ kind: 'topic', topicId: name.padEnd(32, '-'), name })
 const batch = (
-  fromOffset: number, toOffset: number, records: readonly MetadataRecord[], image = false): WatchResponse => ({
-  fromOffset, toOffset, image, records: records.map(encodeRecord), controllerEpoch: 1, controllerId: 1, status: null,
-  fenced: false, shouldShutdown: false, hasMore: false, recordsBefore: 0 })
+  fromOffset: number,
+  toOffset: number,
+  records: readonly MetadataRecord[],
+  image = false
+): WatchResponse => ({
+  fromOffset,
+  toOffset,
+  image,
+  records: records.map(encodeRecord),
+  controllerEpoch: 1,
+  controllerId: 1,
+  status: null,
+  fenced: false,
+  shouldShutdown: false,
+  hasMore: false,
+  recordsBefore: 0
+})
 
 /** Controller 1 on a Raft log that commits when the test says so. */
 function controllerBench() {
@@ -37,14 +54,22 @@ function controllerBench() {
   let committed = 0
   let term = 0
   const controller = new ActiveController({
-    nodeId: 1, logger: new FakeLogger(), metrics: noMetrics, queueMax: 100, addressOf: () => 'c:1',
+    nodeId: 1,
+    logger: new FakeLogger(),
+    metrics: noMetrics,
+    queueMax: 100,
+    addressOf: () => 'c:1',
     propose: (data) => {
       entries.push({ index: entries.length + 1, term, data })
       return true
     },
-    lastIndex: () => entries.length, readBarrier: () => Promise.resolve(),
-    activated: () => undefined, deactivated: () => undefined,
-    applied: () => undefined, restored: () => undefined })
+    lastIndex: () => entries.length,
+    readBarrier: () => Promise.resolve(),
+    activated: () => undefined,
+    deactivated: () => undefined,
+    applied: () => undefined,
+    restored: () => undefined
+  })
   const commit = (upTo = entries.length) => {
     const from = committed
     committed = upTo
@@ -54,7 +79,9 @@ function controllerBench() {
     controller.leadershipChanged({ leaderId: 1, term: ++term })
     entries.push({ index: entries.length + 1, term, data: new Uint8Array(0) })
   }
-  const depose = () => { controller.leadershipChanged({ leaderId: 2, term: ++term }) }
+  const depose = () => {
+    controller.leadershipChanged({ leaderId: 2, term: ++term })
+  }
   return { controller, entries, commit, elect, depose }
 }
 
@@ -99,7 +126,9 @@ describe('known metadata failures', () => {
     let store = await place.open()
     await store.save(change({ hardState: hard(1, 1, 6), entries: run(1, 6, 1) }))
     let error: unknown
-    await store.compactTo(snapshot(3, 1), 5).catch((reason: unknown) => { error = reason })
+    await store.compactTo(snapshot(3, 1), 5).catch((reason: unknown) => {
+      error = reason
+    })
     expect(error).to.be.instanceOf(AssertionError)
     await store.close()
     store = await place.open()
@@ -118,7 +147,9 @@ describe('known metadata failures', () => {
     const store = await memoryBench().open()
     await store.save(change({ hardState: hard(2, 1, 4), entries: run(1, 5, 1) }))
     let error: unknown
-    await store.save(change({ entries: [entry(4, 2)] })).catch((reason: unknown) => { error = reason })
+    await store.save(change({ entries: [entry(4, 2)] })).catch((reason: unknown) => {
+      error = reason
+    })
     expect(error).to.be.instanceOf(AssertionError)
     await store.close()
   })
@@ -126,8 +157,11 @@ describe('known metadata failures', () => {
   it('C05 a new active controller carries out no command before it has applied all committed entries', async () => {
     const { controller, entries, commit, elect } = controllerBench()
     // An earlier leader created the topic. This node has the entry but does not know that it is committed.
-    entries.push({ index: 1, term: 0, data: joinRecords([{ kind: 'clusterId', clusterId: 'c' } as const, topic('a')]
-      .map(encodeRecord)) })
+    entries.push({
+      index: 1,
+      term: 0,
+      data: joinRecords([{ kind: 'clusterId', clusterId: 'c' } as const, topic('a')].map(encodeRecord))
+    })
     elect()
     const immediate = creation([newTopic('b')])
     expect(await failureOf(controller.submit(immediate))).to.include({ name: 'NOT_CONTROLLER' })
@@ -174,8 +208,11 @@ describe('known metadata failures', () => {
         await store.compactTo(snapshot(3, 1), 4)
         await store.save(change({ hardState: hard(3, 2, 8), snapshot: snapshot(8, 2) }))
         await store.save(change({ hardState: hard(3, 2, 8), entries: run(9, 10, 3) }))
-      })
-    for (const { loaded: { hardState, snapshot: image, entries } } of results) {
+      }
+    )
+    for (const {
+      loaded: { hardState, snapshot: image, entries }
+    } of results) {
       const begin = image?.index ?? 0
       expect(hardState.commit).to.be.at.least(begin)
       expect(entries[0]?.index ?? begin + 1).to.be.at.most(begin + 1)
@@ -228,7 +265,7 @@ describe('known metadata failures', () => {
     const whole = place.readFile(name)
     for (let at = 0; at < whole.length; at++) {
       const bad = whole.slice()
-      bad[at]! ^= 1 << at % 8
+      bad[at]! ^= 1 << (at % 8)
       place.writeFile(name, bad)
       expect((await refusal(place.open())).name, `byte ${at}`).to.equal('KAFKA_STORAGE_ERROR')
     }
@@ -276,30 +313,33 @@ describe('known metadata failures', () => {
     expect(metadata.publishedOffset).to.equal(2)
   })
 
-  it('C13 a deposed controller confirms no uncommitted command, and its successor sees committed entries only',
-    async () => {
-      const { controller, commit, elect, depose, entries } = controllerBench()
-      elect()
-      commit()
-      void controller.submit({ kind: 'formCluster', clusterId: 'c' })
-      commit()
-      void controller.submit(registration(1))
-      commit()
-      await turn()
-      const { length } = entries
-      let state = 'waits'
-      const reply = failureOf(controller.submit(registration(2)).then(() => { state = 'answered' }))
-      await turn()
-      expect(state).to.equal('waits')
-      depose()
-      expect(await reply).to.be.instanceOf(OutcomeUnknown)
-      expect(controller.image.brokers.has(2)).to.equal(false)
-      // The next leader truncated the entry.
-      entries.length = length
-      elect()
-      commit()
-      expect([...controller.image.brokers.keys()]).to.deep.equal([1])
-    })
+  it('C13 a deposed controller confirms no uncommitted command, and its successor sees committed entries only', async () => {
+    const { controller, commit, elect, depose, entries } = controllerBench()
+    elect()
+    commit()
+    void controller.submit({ kind: 'formCluster', clusterId: 'c' })
+    commit()
+    void controller.submit(registration(1))
+    commit()
+    await turn()
+    const { length } = entries
+    let state = 'waits'
+    const reply = failureOf(
+      controller.submit(registration(2)).then(() => {
+        state = 'answered'
+      })
+    )
+    await turn()
+    expect(state).to.equal('waits')
+    depose()
+    expect(await reply).to.be.instanceOf(OutcomeUnknown)
+    expect(controller.image.brokers.has(2)).to.equal(false)
+    // The next leader truncated the entry.
+    entries.length = length
+    elect()
+    commit()
+    expect([...controller.image.brokers.keys()]).to.deep.equal([1])
+  })
 
   it('C14 a node whose log does not begin at index 1 restores the snapshot before it', async () => {
     bench = await new RaftBench(3, { snapshotEntries: 4, tuning: { tailEntries: 0 } }).start()

@@ -29,14 +29,22 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     let release: (() => void) | undefined
     const save = follower!.store.save.bind(follower!.store)
     follower!.store.save = async (what) => {
-      await new Promise<void>((resolve) => { release = resolve })
+      await new Promise<void>((resolve) => {
+        release = resolve
+      })
       return save(what)
     }
     follower!.sent = []
     provoke(bench, follower!.id)
     await bench.time.until('it writes', () => release !== undefined)
     const before = [...follower!.sent]
-    return { follower: follower!, before, release: () => { release!() } }
+    return {
+      follower: follower!,
+      before,
+      release: () => {
+        release!()
+      }
+    }
   }
 
   it('A01 a vote is not sent before it is durable, nor when its write has failed', async () => {
@@ -47,8 +55,9 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     const { before, follower, release } = await heldWrite(ask)
     expect(before.filter(({ kind }) => kind === 'vote-reply')).to.deep.equal([])
     release()
-    await bench!.time.until('it votes', () => (
-      follower.sent.some(({ kind, reject }) => kind === 'vote-reply' && !reject)))
+    await bench!.time.until('it votes', () =>
+      follower.sent.some(({ kind, reject }) => kind === 'vote-reply' && !reject)
+    )
     expect(follower.store.saved).to.include({ term: 7 })
     await bench!.stop()
 
@@ -135,12 +144,15 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   })
 
   it('A04 an append is not acknowledged before it is durable', async () => {
-    const { before, follower, release } = await heldWrite(({ leader }) => { leader!.driver.propose(bytes('b')) })
+    const { before, follower, release } = await heldWrite(({ leader }) => {
+      leader!.driver.propose(bytes('b'))
+    })
     expect(before.filter(({ kind }) => kind === 'append-reply')).to.deep.equal([])
     release()
     const { last } = bench!.leader!.driver.status()
-    await bench!.time.until('it acknowledges', () => (
-      follower.sent.some(({ kind, index, reject }) => kind === 'append-reply' && !reject && index === last)))
+    await bench!.time.until('it acknowledges', () =>
+      follower.sent.some(({ kind, index, reject }) => kind === 'append-reply' && !reject && index === last)
+    )
   })
 
   for (const nodes of [1, 3]) {
@@ -172,14 +184,21 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     node.step(plainMessage('append', 2, 1, 3, { index: 1, logTerm: 1, commit: 2, entries: log(1, 1).slice(1) }))
     node.step(plainMessage('append', 2, 1, 3, { index: 2, logTerm: 1, commit: 2 }))
     expect(done(node).messages.map(({ kind, index, reject }) => [kind, index, reject])).to.deep.equal([
-      ['snapshot-reply', 2, false], ['append-reply', 2, false], ['append-reply', 2, false]])
+      ['snapshot-reply', 2, false],
+      ['append-reply', 2, false],
+      ['append-reply', 2, false]
+    ])
     expect(node.status()).to.include({ commit: 2, last: 5 })
   })
 
   it('A07 a delayed or repeated append does not truncate the log', () => {
     const node = single({ hardState: hard(1, 0, 0), entries: log(1, 1, 1, 1) })
-    const append = (from: number, to: number) => plainMessage('append', 2, 1, 1, {
-      index: from - 1, logTerm: from === 1 ? 0 : 1, entries: log(1, 1, 1, 1, 1, 1, 1, 1).slice(from - 1, to) })
+    const append = (from: number, to: number) =>
+      plainMessage('append', 2, 1, 1, {
+        index: from - 1,
+        logTerm: from === 1 ? 0 : 1,
+        entries: log(1, 1, 1, 1, 1, 1, 1, 1).slice(from - 1, to)
+      })
     node.step(append(5, 8))
     expect(done(node).messages.map(({ index }) => index)).to.deep.equal([8])
     for (const late of [append(5, 6), append(2, 3), append(5, 8), append(9, 8)]) node.step(late)
@@ -201,7 +220,12 @@ describe('known Raft failures: durability, logs, snapshots', () => {
 
   it('A09 a rejected append changes neither the commit index nor the log', () => {
     const node = single({ hardState: hard(2, 0, 3), entries: log(1, 1, 1, 1), applied: 3 })
-    for (const [index, logTerm] of [[4, 2], [9, 1], [2, 2], [0, 0]] as const) {
+    for (const [index, logTerm] of [
+      [4, 2],
+      [9, 1],
+      [2, 2],
+      [0, 0]
+    ] as const) {
       node.step(plainMessage('append', 2, 1, 2, { index, logTerm, commit: 0 }))
       node.step(plainMessage('heartbeat', 2, 1, 2, { commit: 0 }))
       done(node)
@@ -247,9 +271,14 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   it('A11 the log continues the snapshot after a power loss at any moment of its installation', async () => {
     const results = await powerLossAtEachIo(
       (store) => store.save(change({ hardState: hard(2, 1, 3), entries: run(1, 6, 2) })),
-      (store) => store.save(change({ hardState: hard(4, 0, 9), snapshot: snapshot(9, 3), entries: run(10, 12, 4) })))
-    const found = new Set(results.map(({ loaded: { hardState, snapshot: image, entries } }) => (
-      `${hardState.term} ${image?.index ?? 0} ${entries[0]?.index}-${entries.at(-1)?.index}`)))
+      (store) => store.save(change({ hardState: hard(4, 0, 9), snapshot: snapshot(9, 3), entries: run(10, 12, 4) }))
+    )
+    const found = new Set(
+      results.map(
+        ({ loaded: { hardState, snapshot: image, entries } }) =>
+          `${hardState.term} ${image?.index ?? 0} ${entries[0]?.index}-${entries.at(-1)?.index}`
+      )
+    )
     expect([...found].sort((a, b) => a.length - b.length)).to.deep.equal(['2 0 1-6', '4 9 10-12'])
     expect(results.length).to.be.above(4)
   })
@@ -257,8 +286,11 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   it('A12 entries are deleted only when the snapshot that replaces them is durable', async () => {
     const results = await powerLossAtEachIo(
       (store) => store.save(change({ hardState: hard(2, 1, 6), entries: run(1, 6, 2) })),
-      (store) => store.compactTo(snapshot(5, 2), 6))
-    for (const { loaded: { snapshot: image, entries } } of results) {
+      (store) => store.compactTo(snapshot(5, 2), 6)
+    )
+    for (const {
+      loaded: { snapshot: image, entries }
+    } of results) {
       expect(image === undefined ? entries[0]?.index : entries[0]!.index).to.equal(image === undefined ? 1 : 6)
       expect(image?.index ?? 5).to.equal(5)
       expect(entries.at(-1)?.index).to.equal(6)
@@ -287,8 +319,14 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   it('A14 after a snapshot at i the next entry applied is i + 1, once', async () => {
     const node = single({ hardState: hard(1, 0, 0) })
     node.step(snapshotMessage(2, 1, 1, { index: 5, term: 1, data: bytes('image') }))
-    node.step(plainMessage('append', 2, 1, 1, {
-      index: 5, logTerm: 1, commit: 7, entries: log(1, 1, 1, 1, 1, 1, 1).slice(5) }))
+    node.step(
+      plainMessage('append', 2, 1, 1, {
+        index: 5,
+        logTerm: 1,
+        commit: 7,
+        entries: log(1, 1, 1, 1, 1, 1, 1).slice(5)
+      })
+    )
     expect(done(node)).to.deep.include({ committed: [] })
     expect(done(node).committed.map(({ index }) => index)).to.deep.equal([6, 7])
     // The same after a restart, with a snapshot at each index.
@@ -315,10 +353,13 @@ describe('known failures of Raft and metadata', () => {
     const read = (name: string) => readFileSync(repoPath(`test/raft/${name}`), 'utf8')
     const tests = FILES.map(read).join('\n')
     const reasons = read('CATALOGUE.md')
-    const ids = [...Array.from({ length: 27 }, (_unset, at) => `A${String(at + 1).padStart(2, '0')}`),
-      ...Array.from({ length: 14 }, (_unset, at) => `C${String(at + 1).padStart(2, '0')}`)]
-    const missing = ids.filter((id) =>
-      !new RegExp(`^ +it\\(['"\`]${id} `, 'm').test(tests) && !reasons.includes(`| ${id} |`))
+    const ids = [
+      ...Array.from({ length: 27 }, (_unset, at) => `A${String(at + 1).padStart(2, '0')}`),
+      ...Array.from({ length: 14 }, (_unset, at) => `C${String(at + 1).padStart(2, '0')}`)
+    ]
+    const missing = ids.filter(
+      (id) => !new RegExp(`^ +it\\(['"\`]${id} `, 'm').test(tests) && !reasons.includes(`| ${id} |`)
+    )
     expect(missing).to.deep.equal([])
   })
 })

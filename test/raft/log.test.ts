@@ -11,7 +11,9 @@ function entries(first: number, ...terms: readonly number[]): Entry[] {
   return terms.map((term, at) => ({ index: first + at, term, data: bytes(`${first + at}/${term}`) }))
 }
 
-function snapshot(index: number, term: number): Snapshot { return { index, term, data: bytes('image') } }
+function snapshot(index: number, term: number): Snapshot {
+  return { index, term, data: bytes('image') }
+}
 
 function termsOf(log: RaftLog): (number | undefined)[] {
   return Array.from({ length: log.last - log.compacted }, (_, at) => log.termAt(log.compacted + 1 + at))

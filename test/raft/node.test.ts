@@ -8,16 +8,37 @@ import { bytes, Member, type ClusterOptions } from './raft-cluster.ts'
 
 function options(overrides: Partial<RaftOptions> = {}): RaftOptions {
   return {
-    id: 1, voters: [1, 2, 3], electionTicks: 10, heartbeatTicks: 3, maxInflightMessages: 4, maxAppendBytes: 1024,
-    random: () => 0, hardState: { term: 0, vote: 0, commit: 0 }, snapshot: undefined, entries: [], applied: 0,
-    ...overrides }
+    id: 1,
+    voters: [1, 2, 3],
+    electionTicks: 10,
+    heartbeatTicks: 3,
+    maxInflightMessages: 4,
+    maxAppendBytes: 1024,
+    random: () => 0,
+    hardState: { term: 0, vote: 0, commit: 0 },
+    snapshot: undefined,
+    entries: [],
+    applied: 0,
+    ...overrides
+  }
 }
 
 function threeNodes() {
   const wire: Message[] = []
   const clusterOptions: ClusterOptions = {
-    nodes: 3, electionTicks: 10, heartbeatTicks: 3, maxInflightMessages: 4, maxAppendBytes: 1024, tailEntries: 5,
-    random: (id) => id, took: () => undefined, sent: (message) => { wire.push(message) }, applied: () => undefined }
+    nodes: 3,
+    electionTicks: 10,
+    heartbeatTicks: 3,
+    maxInflightMessages: 4,
+    maxAppendBytes: 1024,
+    tailEntries: 5,
+    random: (id) => id,
+    took: () => undefined,
+    sent: (message) => {
+      wire.push(message)
+    },
+    applied: () => undefined
+  }
   const members = [1, 2, 3].map((id) => new Member(id, clusterOptions))
   const settle = () => {
     do {
@@ -176,8 +197,9 @@ describe('RaftNode', () => {
     next()
     node.step(plainMessage('append-reply', 2, 1, 2, { index: 4, reject: true, rejectHint: 0 }))
     expect(next()).to.deep.equal([snapshotMessage(1, 2, 2, snapshot)])
-    expect(node.status().followers).to.deep.equal([{ id: 2, match: 0, next: 5, state: 'snapshot', recentActive: true,
-      canVote: true }])
+    expect(node.status().followers).to.deep.equal([
+      { id: 2, match: 0, next: 5, state: 'snapshot', recentActive: true, canVote: true }
+    ])
   })
 
   it('hands out one Ready at a time', () => {

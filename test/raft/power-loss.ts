@@ -12,7 +12,9 @@ const DIR = '/data'
  * after each. What `prepare` writes is durable before. Rejects when a start is refused.
  */
 export async function powerLossAtEachIo(
-  prepare: (store: RaftStore) => Promise<void>, act: (store: RaftStore) => Promise<unknown>): Promise<RaftStore[]> {
+  prepare: (store: RaftStore) => Promise<void>,
+  act: (store: RaftStore) => Promise<unknown>
+): Promise<RaftStore[]> {
   const found: RaftStore[] = []
   for (let syncs = 0; ; syncs++) {
     let left = Infinity
@@ -28,7 +30,13 @@ export async function powerLossAtEachIo(
     await prepare(store)
     left = syncs
     const interrupted = await Promise.race([
-      act(store).then(() => false), new Promise<boolean>((resolve) => { stopped = () => { resolve(true) } })])
+      act(store).then(() => false),
+      new Promise<boolean>((resolve) => {
+        stopped = () => {
+          resolve(true)
+        }
+      })
+    ])
     disk.losePower()
     stores.losePower(`${DIR}/meta`)
     left = Infinity

@@ -30,11 +30,16 @@ export class Disk {
   entries: Entry[] = []
   voterState: VoterState
 
-  constructor(storeId: number, canVote: boolean) { this.voterState = { storeId, canVote, initialVoters: [] } }
+  constructor(storeId: number, canVote: boolean) {
+    this.voterState = { storeId, canVote, initialVoters: [] }
+  }
 
-  persist(
-    { hardState, voterState, snapshot, entries }: Pick<Ready, 'hardState' | 'voterState' | 'snapshot' | 'entries'>
-  ): void {
+  persist({
+    hardState,
+    voterState,
+    snapshot,
+    entries
+  }: Pick<Ready, 'hardState' | 'voterState' | 'snapshot' | 'entries'>): void {
     if (snapshot !== undefined) {
       this.snapshot = snapshot
       this.entries = []
@@ -51,8 +56,12 @@ export class Disk {
   }
 }
 
-export function text(data: Uint8Array): string { return Buffer.from(data).toString() }
-export function bytes(data: string): Uint8Array { return new Uint8Array(Buffer.from(data)) }
+export function text(data: Uint8Array): string {
+  return Buffer.from(data).toString()
+}
+export function bytes(data: string): Uint8Array {
+  return new Uint8Array(Buffer.from(data))
+}
 
 export class Member {
   readonly id: number
@@ -63,7 +72,7 @@ export class Member {
   /** Everything applied, `term:data` by index − 1; a snapshot is its JSON. */
   machine: string[] = []
   /** Contexts of reads that were answered, with the applied index at that moment. */
-  answered: { readonly context: number, readonly applied: number }[] = []
+  answered: { readonly context: number; readonly applied: number }[] = []
   #taken: Ready | undefined
 
   constructor(id: number, options: ClusterOptions) {
@@ -73,16 +82,29 @@ export class Member {
     this.start()
   }
 
-  get taken(): Ready | undefined { return this.#taken }
+  get taken(): Ready | undefined {
+    return this.#taken
+  }
 
   start(): void {
     const { nodes, electionTicks, heartbeatTicks, maxInflightMessages, maxAppendBytes, tailEntries } = this.#options
     const { hardState, voterState, snapshot, entries } = this.disk
     this.machine = snapshot === undefined ? [] : restored(snapshot)
     this.node = new RaftNode({
-      id: this.id, voters: Array.from({ length: nodes }, (_, at) => at + 1), electionTicks, heartbeatTicks,
-      maxInflightMessages, maxAppendBytes, tailEntries, random: (bound) => this.#options.random(this.id, bound),
-      hardState, voterState, snapshot, entries: [...entries], applied: this.machine.length })
+      id: this.id,
+      voters: Array.from({ length: nodes }, (_, at) => at + 1),
+      electionTicks,
+      heartbeatTicks,
+      maxInflightMessages,
+      maxAppendBytes,
+      tailEntries,
+      random: (bound) => this.#options.random(this.id, bound),
+      hardState,
+      voterState,
+      snapshot,
+      entries: [...entries],
+      applied: this.machine.length
+    })
   }
 
   /** Loses what was not persisted. */
@@ -92,7 +114,9 @@ export class Member {
   }
 
   /** Empties its data directory while it is down. The new store has the next id. */
-  wipe(): void { this.disk = new Disk(this.disk.voterState.storeId + 1, false) }
+  wipe(): void {
+    this.disk = new Disk(this.disk.voterState.storeId + 1, false)
+  }
 
   /** First half of a turn: takes a Ready and sends its immediate messages. False when there is nothing to do. */
   take(): boolean {

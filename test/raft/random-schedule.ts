@@ -10,8 +10,10 @@ const WIRE_MAX = 30
 const SETTLE_ROUNDS = 400
 
 /** Counts events. A test over many histories checks that each event was reached. */
-export type Coverage = Record<'leaders' | 'applied' | 'installed' | 'replaced' | 'transferred' | 'reads' | 'lostReadys'
-  | 'steppedDown', number>
+export type Coverage = Record<
+  'leaders' | 'applied' | 'installed' | 'replaced' | 'transferred' | 'reads' | 'lostReadys' | 'steppedDown',
+  number
+>
 
 export class RandomSchedule {
   readonly #random: SeededRandom
@@ -36,12 +38,23 @@ export class RandomSchedule {
     this.#coverage = coverage
     const nodes = [1, 2, 3, 3, 3, 5, 5][random.below(7)]!
     const options = {
-      nodes, electionTicks: 4, heartbeatTicks: 1, maxInflightMessages: 1 + random.below(4),
-      maxAppendBytes: 1 + random.below(100), tailEntries: random.below(4),
+      nodes,
+      electionTicks: 4,
+      heartbeatTicks: 1,
+      maxInflightMessages: 1 + random.below(4),
+      maxAppendBytes: 1 + random.below(100),
+      tailEntries: random.below(4),
       random: (_id: number, bound: number) => random.below(bound),
-      took: (id: number, ready: Ready) => { this.#note(id, ready) },
-      sent: (message: Message) => { this.#send(message) },
-      applied: (id: number, entry: Entry) => { this.#checkApplied(id, entry) } }
+      took: (id: number, ready: Ready) => {
+        this.#note(id, ready)
+      },
+      sent: (message: Message) => {
+        this.#send(message)
+      },
+      applied: (id: number, entry: Entry) => {
+        this.#checkApplied(id, entry)
+      }
+    }
     this.#members = Array.from({ length: nodes }, (_, at) => new Member(at + 1, options))
     this.#groups = this.#members.map(() => 0)
   }
@@ -80,14 +93,27 @@ export class RandomSchedule {
   #rare(member: Member): void {
     const peer = 1 + this.#random.below(this.#members.length)
     switch (this.#random.below(10)) {
-      case 0: this.#groups = this.#members.map(() => this.#random.below(2)); return
-      case 1: this.#groups = this.#members.map((_, at) => Number(at === member.id - 1)); return
+      case 0:
+        this.#groups = this.#members.map(() => this.#random.below(2))
+        return
+      case 1:
+        this.#groups = this.#members.map((_, at) => Number(at === member.id - 1))
+        return
       case 2:
-      case 9: this.#groups = this.#members.map(() => 0); return
-      case 3: if (this.#leaderOr(member).node?.transfer(peer) === true) this.#coverage.transferred++; return
-      case 4: member.node?.reportUnreachable(peer); return
-      case 5: member.node?.reportSnapshot(peer, this.#random.below(2) === 0); return
-      default: if (member.taken === undefined) member.compact()
+      case 9:
+        this.#groups = this.#members.map(() => 0)
+        return
+      case 3:
+        if (this.#leaderOr(member).node?.transfer(peer) === true) this.#coverage.transferred++
+        return
+      case 4:
+        member.node?.reportUnreachable(peer)
+        return
+      case 5:
+        member.node?.reportSnapshot(peer, this.#random.below(2) === 0)
+        return
+      default:
+        if (member.taken === undefined) member.compact()
     }
   }
 
@@ -185,8 +211,10 @@ export class RandomSchedule {
     this.#coverage.leaders++
     const log = onDisk(member)
     this.#committed.forEach((entry, at) => {
-      assert(log[at] === entry,
-        () => `leader ${member.id} of term ${term} has ${log[at]}, committed at ${at + 1} is ${entry}`)
+      assert(
+        log[at] === entry,
+        () => `leader ${member.id} of term ${term} has ${log[at]}, committed at ${at + 1} is ${entry}`
+      )
     })
   }
 
@@ -229,8 +257,10 @@ export class RandomSchedule {
       assert(given === undefined || given === candidate, () => `${from} voted for ${given} and ${candidate} in ${term}`)
       this.#voteOf.set(`${from} ${term}`, candidate)
       const { hardState } = disk
-      assert(hardState.term > term || hardState.vote === candidate,
-        () => `${rendered(message)} left before the vote was durable`)
+      assert(
+        hardState.term > term || hardState.vote === candidate,
+        () => `${rendered(message)} left before the vote was durable`
+      )
     }
     if ((kind === 'append-reply' && !reject) || kind === 'snapshot-reply') {
       const { length } = onDisk(this.#members[from - 1]!)
@@ -292,7 +322,7 @@ export class RandomSchedule {
 
 /** The log on disk as `term:data`, by index − 1. The part that a snapshot covers comes from the snapshot. */
 function onDisk({ disk }: Member): string[] {
-  const before = disk.snapshot === undefined ? [] : JSON.parse(text(disk.snapshot.data)) as string[]
+  const before = disk.snapshot === undefined ? [] : (JSON.parse(text(disk.snapshot.data)) as string[])
   return [...before, ...disk.entries.map(({ term, data }) => `${term}:${text(data)}`)]
 }
 

@@ -11,7 +11,15 @@ const STEPS = 800
 describe('Raft under faults', () => {
   it(`keeps its invariants in ${SCHEDULES} random histories`, () => {
     const coverage: Coverage = {
-      leaders: 0, applied: 0, installed: 0, replaced: 0, transferred: 0, reads: 0, lostReadys: 0, steppedDown: 0 }
+      leaders: 0,
+      applied: 0,
+      installed: 0,
+      replaced: 0,
+      transferred: 0,
+      reads: 0,
+      lostReadys: 0,
+      steppedDown: 0
+    }
     const first = Number(process.env['SEED'] ?? 1)
     const count = process.env['SEED'] === undefined ? SCHEDULES : 1
     for (let seed = first; seed < first + count; seed++) {

@@ -12,9 +12,22 @@ export function cluster(nodes = 3, more: Partial<ClusterOptions> = {}) {
   const away = new Set<number>()
   const applied = new Map<number, number[]>()
   const options: ClusterOptions = {
-    nodes, electionTicks: 10, heartbeatTicks: 3, maxInflightMessages: 4, maxAppendBytes: 1024, tailEntries: 2,
-    random: (id, bound) => id % bound, took: () => undefined, sent: (message) => { wire.push(message) },
-    applied: (id, { index }) => { applied.set(id, [...applied.get(id) ?? [], index]) }, ...more }
+    nodes,
+    electionTicks: 10,
+    heartbeatTicks: 3,
+    maxInflightMessages: 4,
+    maxAppendBytes: 1024,
+    tailEntries: 2,
+    random: (id, bound) => id % bound,
+    took: () => undefined,
+    sent: (message) => {
+      wire.push(message)
+    },
+    applied: (id, { index }) => {
+      applied.set(id, [...(applied.get(id) ?? []), index])
+    },
+    ...more
+  }
   const members = Array.from({ length: nodes }, (_unset, at) => new Member(at + 1, options))
   const node = (id: number): RaftNode => members[id - 1]!.node!
   const settle = () => {
@@ -42,8 +55,19 @@ export function cluster(nodes = 3, more: Partial<ClusterOptions> = {}) {
 
 export function single(more: Partial<RaftOptions> = {}): RaftNode {
   return new RaftNode({
-    id: 1, voters: [1, 2, 3], electionTicks: 10, heartbeatTicks: 3, maxInflightMessages: 4, maxAppendBytes: 1024,
-    random: () => 0, hardState: hard(0, 0, 0), snapshot: undefined, entries: [], applied: 0, ...more })
+    id: 1,
+    voters: [1, 2, 3],
+    electionTicks: 10,
+    heartbeatTicks: 3,
+    maxInflightMessages: 4,
+    maxAppendBytes: 1024,
+    random: () => 0,
+    hardState: hard(0, 0, 0),
+    snapshot: undefined,
+    entries: [],
+    applied: 0,
+    ...more
+  })
 }
 
 /** Takes a Ready and confirms it at once. */
@@ -53,5 +77,9 @@ export function done(node: RaftNode) {
   return ready
 }
 
-export const log = (...terms: readonly number[]): Entry[] => terms.map((term, at) => ({
-  index: at + 1, term, data: bytes(`${at + 1}/${term}`) }))
+export const log = (...terms: readonly number[]): Entry[] =>
+  terms.map((term, at) => ({
+    index: at + 1,
+    term,
+    data: bytes(`${at + 1}/${term}`)
+  }))

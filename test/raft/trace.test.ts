@@ -10,9 +10,13 @@ import { runTrace } from './trace.ts'
 const DIR = repoPath('test/raft/traces')
 
 describe('Raft traces', () => {
-  const names = readdirSync(DIR).filter((name) => name.endsWith('.txt')).sort()
+  const names = readdirSync(DIR)
+    .filter((name) => name.endsWith('.txt'))
+    .sort()
 
-  it('exist', () => { expect(names.length).to.be.greaterThanOrEqual(10) })
+  it('exist', () => {
+    expect(names.length).to.be.greaterThanOrEqual(10)
+  })
 
   for (const name of names) {
     it(name.replace('.txt', ''), () => {

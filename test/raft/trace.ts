@@ -31,34 +31,79 @@ class Trace {
   readonly #held = new Set<number>()
   #output: string[] = []
   readonly #commands: Readonly<Record<string, Command>> = {
-    nodes: (words) => { this.#create(words) },
-    disk: ([id, ...words]) => { this.#prepare(this.#member(id), words) },
-    campaign: ([id]) => { this.#node(id).campaign() },
-    propose: ([id, ...datas]) => { this.#answer('propose', this.#node(id).propose(datas.map(bytes))) },
-    read: ([id, context]) => { this.#answer('read', this.#node(id).readIndex(Number(context))) },
-    transfer: ([id, to]) => { this.#answer('transfer', this.#node(id).transfer(Number(to))) },
-    compact: ([id]) => { this.#member(id).compact() },
-    tick: ([id, count]) => { this.#tick(id ?? 'all', Number(count ?? 1)) },
-    deliver: ([to]) => { this.#deliver(to === undefined ? undefined : Number(to)) },
-    settle: ([rounds]) => { this.#settle(Number(rounds ?? SETTLE_ROUNDS)) },
-    drop: (words) => { this.#drop(words.map(Number)) },
-    duplicate: () => { this.#wire = this.#wire.flatMap((message) => [message, message]) },
-    partition: (words) => {
-      this.#groups = words.join(' ').split('|').map((group) => group.trim().split(' ').map(Number))
+    nodes: (words) => {
+      this.#create(words)
     },
-    heal: () => { this.#groups = [] },
-    hold: ([id]) => { this.#held.add(Number(id)) },
-    release: ([id]) => { this.#release(this.#member(id)) },
-    crash: ([id]) => { this.#member(id).crash() },
+    disk: ([id, ...words]) => {
+      this.#prepare(this.#member(id), words)
+    },
+    campaign: ([id]) => {
+      this.#node(id).campaign()
+    },
+    propose: ([id, ...datas]) => {
+      this.#answer('propose', this.#node(id).propose(datas.map(bytes)))
+    },
+    read: ([id, context]) => {
+      this.#answer('read', this.#node(id).readIndex(Number(context)))
+    },
+    transfer: ([id, to]) => {
+      this.#answer('transfer', this.#node(id).transfer(Number(to)))
+    },
+    compact: ([id]) => {
+      this.#member(id).compact()
+    },
+    tick: ([id, count]) => {
+      this.#tick(id ?? 'all', Number(count ?? 1))
+    },
+    deliver: ([to]) => {
+      this.#deliver(to === undefined ? undefined : Number(to))
+    },
+    settle: ([rounds]) => {
+      this.#settle(Number(rounds ?? SETTLE_ROUNDS))
+    },
+    drop: (words) => {
+      this.#drop(words.map(Number))
+    },
+    duplicate: () => {
+      this.#wire = this.#wire.flatMap((message) => [message, message])
+    },
+    partition: (words) => {
+      this.#groups = words
+        .join(' ')
+        .split('|')
+        .map((group) => group.trim().split(' ').map(Number))
+    },
+    heal: () => {
+      this.#groups = []
+    },
+    hold: ([id]) => {
+      this.#held.add(Number(id))
+    },
+    release: ([id]) => {
+      this.#release(this.#member(id))
+    },
+    crash: ([id]) => {
+      this.#member(id).crash()
+    },
     wipe: ([id]) => {
       this.#member(id).crash()
       this.#member(id).wipe()
     },
-    restart: ([id]) => { this.#member(id).start() },
-    unreachable: ([id, to]) => { this.#node(id).reportUnreachable(Number(to)) },
-    'snapshot-sent': ([id, to, outcome]) => { this.#node(id).reportSnapshot(Number(to), outcome === 'ok') },
-    status: () => { for (const member of this.#members) this.#output.push(status(member)) },
-    logs: () => { for (const member of this.#members) this.#output.push(logOf(member)) }
+    restart: ([id]) => {
+      this.#member(id).start()
+    },
+    unreachable: ([id, to]) => {
+      this.#node(id).reportUnreachable(Number(to))
+    },
+    'snapshot-sent': ([id, to, outcome]) => {
+      this.#node(id).reportSnapshot(Number(to), outcome === 'ok')
+    },
+    status: () => {
+      for (const member of this.#members) this.#output.push(status(member))
+    },
+    logs: () => {
+      for (const member of this.#members) this.#output.push(logOf(member))
+    }
   }
 
   run(line: string): string[] {
@@ -75,14 +120,23 @@ class Trace {
     const setting = settingsOf(words)
     const nodes = Number(words[0])
     const options = {
-      nodes, electionTicks: setting('election', 10), heartbeatTicks: setting('heartbeat', 3),
-      maxInflightMessages: setting('inflight', 4), maxAppendBytes: setting('append', 1000),
-      tailEntries: setting('tail', 2), fresh: words.includes('fresh'),
+      nodes,
+      electionTicks: setting('election', 10),
+      heartbeatTicks: setting('heartbeat', 3),
+      maxInflightMessages: setting('inflight', 4),
+      maxAppendBytes: setting('append', 1000),
+      tailEntries: setting('tail', 2),
+      fresh: words.includes('fresh'),
       // The election timer of node 1 expires first.
       random: (id: number, bound: number) => (2 * (id - 1)) % bound,
-      took: (id: number, ready: Ready) => { this.#output.push(turn(id, ready)) },
-      sent: (message: Message) => { this.#send(message) },
-      applied: () => undefined }
+      took: (id: number, ready: Ready) => {
+        this.#output.push(turn(id, ready))
+      },
+      sent: (message: Message) => {
+        this.#send(message)
+      },
+      applied: () => undefined
+    }
     this.#members = Array.from({ length: nodes }, (_, at) => new Member(at + 1, options))
   }
 
@@ -158,8 +212,9 @@ class Trace {
   }
 
   #drop([from, to]: readonly number[]): void {
-    this.#wire = this.#wire.filter((message) =>
-      (from !== undefined && message.from !== from) || (to !== undefined && message.to !== to))
+    this.#wire = this.#wire.filter(
+      (message) => (from !== undefined && message.from !== from) || (to !== undefined && message.to !== to)
+    )
   }
 }
 
@@ -193,10 +248,14 @@ function status({ id, node }: Member): string {
   const { role, term, leaderId, applied, commit, stable, last, transferee, canVote, followers } = node.status()
   const pointers = `applied ${applied} commit ${commit} stable ${stable} last ${last}`
   const line = `${id} ${canVote ? '' : 'non-voting '}${role} t${term} leader ${leaderId}: ${pointers}`
-  return [line, ...(transferee === 0 ? [] : [`transferring to ${transferee}`]), ...followers.map((follower) => {
-    const { state, match, next } = follower
-    return `${follower.id}: ${follower.canVote ? '' : 'non-voting '}${state} match ${match} next ${next}`
-  })].join(' | ')
+  return [
+    line,
+    ...(transferee === 0 ? [] : [`transferring to ${transferee}`]),
+    ...followers.map((follower) => {
+      const { state, match, next } = follower
+      return `${follower.id}: ${follower.canVote ? '' : 'non-voting '}${state} match ${match} next ${next}`
+    })
+  ].join(' | ')
 }
 
 function logOf({ id, disk }: Member): string {

@@ -35,8 +35,14 @@ describe('batch: header fields', () => {
 
   it('reads a batch in the middle of a buffer, with every field its own value', () => {
     const made = buildBatch([record('a', { timestamp: 5 }), record('b', { timestamp: 9 })], {
-      codec: codecByName('gzip'), producerId: MAX, producerEpoch: 32_767, baseSequence: 2_147_483_647,
-      transactional: true, baseOffset: 2 ** 40, leaderEpoch: 77 })
+      codec: codecByName('gzip'),
+      producerId: MAX,
+      producerEpoch: 32_767,
+      baseSequence: 2_147_483_647,
+      transactional: true,
+      baseOffset: 2 ** 40,
+      leaderEpoch: 77
+    })
     const bytes = Buffer.concat([GOLDEN, made, GOLDEN])
     const at = GOLDEN.length
     expect(batch.batchBytes(bytes, at)).to.equal(made.length)
@@ -60,7 +66,9 @@ describe('batch: header fields', () => {
     expect(() => batch.baseOffset(bytes)).to.throw(RangeError)
     expect(() => batch.lastOffset(bytes)).to.throw(RangeError)
     expect(batch.checkBatch(bytes, 0, bytes.length)).to.contain('2^53')
-    expect(() => { batch.setBaseOffset(bytes, 0, 2 ** 53) }).to.throw(RangeError)
+    expect(() => {
+      batch.setBaseOffset(bytes, 0, 2 ** 53)
+    }).to.throw(RangeError)
   })
 })
 
@@ -110,13 +118,55 @@ describe('batch: checkBatch', () => {
 
   it('finds numbers that lie under a right checksum', () => {
     const lies: [string, (bytes: Uint8Array) => void, string][] = [
-      ['negative delta', (bytes) => { writeInt32(bytes, -1, 23) }, 'delta -1'],
-      ['negative count', (bytes) => { writeInt32(bytes, -1, 57) }, 'count -1'],
-      ['more records than offsets', (bytes) => { writeInt32(bytes, 4, 57) }, 'count 4'],
-      ['negative base offset', (bytes) => { writeInt64(bytes, -1, 0) }, 'offset -1'],
-      ['base timestamp', (bytes) => { bytes[27] = 0x7f }, '2^53'],
-      ['max timestamp', (bytes) => { bytes[35] = 0x7f }, '2^53'],
-      ['producer id', (bytes) => { bytes[43] = 0x7f }, '2^53']
+      [
+        'negative delta',
+        (bytes) => {
+          writeInt32(bytes, -1, 23)
+        },
+        'delta -1'
+      ],
+      [
+        'negative count',
+        (bytes) => {
+          writeInt32(bytes, -1, 57)
+        },
+        'count -1'
+      ],
+      [
+        'more records than offsets',
+        (bytes) => {
+          writeInt32(bytes, 4, 57)
+        },
+        'count 4'
+      ],
+      [
+        'negative base offset',
+        (bytes) => {
+          writeInt64(bytes, -1, 0)
+        },
+        'offset -1'
+      ],
+      [
+        'base timestamp',
+        (bytes) => {
+          bytes[27] = 0x7f
+        },
+        '2^53'
+      ],
+      [
+        'max timestamp',
+        (bytes) => {
+          bytes[35] = 0x7f
+        },
+        '2^53'
+      ],
+      [
+        'producer id',
+        (bytes) => {
+          bytes[43] = 0x7f
+        },
+        '2^53'
+      ]
     ]
     for (const [what, lie, part] of lies) {
       const bytes = resealed(GOLDEN, lie)
@@ -134,14 +184,21 @@ describe('batch: checkBatch', () => {
 
   it('accepts what compaction leaves: fewer records than offsets, none at all', () => {
     for (const count of [0, 1, 2]) {
-      const bytes = resealed(GOLDEN, (copy) => { writeInt32(copy, count, 57) })
+      const bytes = resealed(GOLDEN, (copy) => {
+        writeInt32(copy, count, 57)
+      })
       expect(batch.checkBatch(bytes, 0, bytes.length)).to.equal(undefined)
     }
   })
 
   it('accepts a control batch', () => {
     const marker = buildControlBatch({
-      type: 'ABORT', producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, timestamp: NOW })
+      type: 'ABORT',
+      producerId: 1,
+      producerEpoch: 0,
+      coordinatorEpoch: 0,
+      timestamp: NOW
+    })
     expect(batch.checkBatch(marker, 0, marker.length)).to.equal(undefined)
     expect(batch.isControl(marker)).to.equal(true)
   })

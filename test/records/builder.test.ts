@@ -4,15 +4,18 @@ import { expect } from 'chai'
 
 import { AssertionError } from '../../src/base/assert.ts'
 import * as batch from '../../src/records/batch.ts'
-import {
-  BatchBuilder, buildBatch, buildControlBatch, recordSizeUpperBound
-} from '../../src/records/builder.ts'
+import { BatchBuilder, buildBatch, buildControlBatch, recordSizeUpperBound } from '../../src/records/builder.ts'
 import { CODECS } from '../../src/records/compression.ts'
 import { markerAt, recordsIn } from '../../src/records/record.ts'
 import { GOLDEN, GOLDEN_RECORDS, NOW, hex, record, text } from './samples.ts'
 
 const MARKER = {
-  producerId: 1000, producerEpoch: 0, coordinatorEpoch: 3, timestamp: NOW, baseOffset: 7, leaderEpoch: 5
+  producerId: 1000,
+  producerEpoch: 0,
+  coordinatorEpoch: 3,
+  timestamp: NOW,
+  baseOffset: 7,
+  leaderEpoch: 5
 }
 
 describe('builder', () => {
@@ -26,8 +29,10 @@ describe('builder', () => {
   })
 
   it('writes the golden markers', () => {
-    const commit = hex('0000000000000007 00000042 00000005 02 954be106 0030 00000000 0000018bcfe56800' +
-      '0000018bcfe56800 00000000000003e8 0000 ffffffff 00000001 20 00 00 00 08 00000001 0c 000000000003 00')
+    const commit = hex(
+      '0000000000000007 00000042 00000005 02 954be106 0030 00000000 0000018bcfe56800' +
+        '0000018bcfe56800 00000000000003e8 0000 ffffffff 00000001 20 00 00 00 08 00000001 0c 000000000003 00'
+    )
     expect(buildControlBatch({ type: 'COMMIT', ...MARKER })).to.deep.equal(commit)
     const abort = buildControlBatch({ type: 'ABORT', ...MARKER })
     expect(batch.crcOf(abort)).to.equal(0x6175374e)
@@ -37,10 +42,16 @@ describe('builder', () => {
 
   it('no record is larger than its bound, and a batch never outgrows its declared size', () => {
     for (const one of [
-      record(null), record(new Uint8Array(70_000), { key: text('k'.repeat(300)) }),
+      record(null),
+      record(new Uint8Array(70_000), { key: text('k'.repeat(300)) }),
       record('v', { timestamp: Number.MAX_SAFE_INTEGER }),
       record('v', { headers: Array.from({ length: 200 }, () => ({ key: '€'.repeat(50), value: text('x') })) }),
-      record('v', { headers: [{ key: '\ud800', value: null }, { key: '😀', value: text('') }] })
+      record('v', {
+        headers: [
+          { key: '\ud800', value: null },
+          { key: '😀', value: text('') }
+        ]
+      })
     ]) {
       const builder = new BatchBuilder(0)
       builder.append(record('first', { timestamp: 0 }))
@@ -72,7 +83,9 @@ describe('builder', () => {
     const builder = new BatchBuilder()
     builder.append(record('a'))
     for (const timestamp of [-2, 1.5, NaN, 2 ** 53, Infinity]) {
-      expect(() => { builder.append(record('b', { timestamp })) }).to.throw(RangeError)
+      expect(() => {
+        builder.append(record('b', { timestamp }))
+      }).to.throw(RangeError)
     }
     expect(builder.count).to.equal(1)
     expect([...recordsIn(builder.build())].length).to.equal(1)

@@ -14,25 +14,47 @@ import { GOLDEN_RECORDS, NOW, record, resealed, text } from './samples.ts'
 const HORIZON = NOW + 86_400_000
 const OPTIONS = { baseOffset: 100, leaderEpoch: 3, producerId: 7, producerEpoch: 1, baseSequence: 40 }
 
-function keeping(keeps: (walk: RecordWalk) => boolean): RecordFilter { return { keeps, horizonMs: HORIZON } }
+function keeping(keeps: (walk: RecordWalk) => boolean): RecordFilter {
+  return { keeps, horizonMs: HORIZON }
+}
 
 /** Keeps the records at these offsets. */
-function only(...offsets: readonly number[]): RecordFilter { return keeping(({ offset }) => offsets.includes(offset)) }
+function only(...offsets: readonly number[]): RecordFilter {
+  return keeping(({ offset }) => offsets.includes(offset))
+}
 
 /** Everything in the header that must outlive a change of the records. */
 function identity(bytes: Uint8Array): readonly number[] {
-  return [batch.baseOffset(bytes), batch.lastOffset(bytes), batch.partitionLeaderEpoch(bytes), batch.producerId(bytes),
-    batch.producerEpoch(bytes), batch.baseSequence(bytes)]
+  return [
+    batch.baseOffset(bytes),
+    batch.lastOffset(bytes),
+    batch.partitionLeaderEpoch(bytes),
+    batch.producerId(bytes),
+    batch.producerEpoch(bytes),
+    batch.baseSequence(bytes)
+  ]
 }
 
 describe('filter batch', () => {
-  const values = (count: number) => Array.from({ length: count }, (_unset, index): NewRecord => record(`value ${index}`,
-    { key: text(`k${index}`), timestamp: NOW + index, headers: [{ key: 'h', value: text('x') }] }))
+  const values = (count: number) =>
+    Array.from(
+      { length: count },
+      (_unset, index): NewRecord =>
+        record(`value ${index}`, {
+          key: text(`k${index}`),
+          timestamp: NOW + index,
+          headers: [{ key: 'h', value: text('x') }]
+        })
+    )
 
   it('returns the very bytes when nothing changes', () => {
     const bytes = buildBatch(values(3), OPTIONS)
     const padded = Uint8Array.from([9, 9, ...bytes, 9])
-    const left = filterBatch(padded, 2, keeping(() => true))
+    const left = filterBatch(
+      padded,
+      2,
+      keeping(() => true)
+    )
     expect(left?.buffer).to.equal(padded.buffer)
     expect(left).to.deep.equal(bytes)
   })
@@ -41,11 +63,25 @@ describe('filter batch', () => {
     const records = [record(new Uint8Array(64 * 2 ** 20 - 20)), record(null)]
     const bytes = buildBatch(records, { codec: CODECS[3] })
     expect(new RecordWalk(bytes, 0).bytes.length).to.equal(64 * 2 ** 20)
-    expect([...recordsIn(filterBatch(bytes, 0, keeping(() => true))!)]).to.have.length(2)
+    expect([
+      ...recordsIn(
+        filterBatch(
+          bytes,
+          0,
+          keeping(() => true)
+        )!
+      )
+    ]).to.have.length(2)
   })
 
   it('returns nothing when no record stays', () => {
-    expect(filterBatch(buildBatch(values(3), OPTIONS), 0, keeping(() => false))).to.equal(undefined)
+    expect(
+      filterBatch(
+        buildBatch(values(3), OPTIONS),
+        0,
+        keeping(() => false)
+      )
+    ).to.equal(undefined)
   })
 
   it('keeps records, offsets, sequence numbers and codec, for any choice', () => {
@@ -72,16 +108,28 @@ describe('filter batch', () => {
   it('sets a delete horizon where a record without a value stays, and leaves the timestamps as they are', () => {
     const bytes = buildBatch([...GOLDEN_RECORDS, record(null, { key: text('gone'), timestamp: NOW - 5 })], OPTIONS)
     expect(batch.deleteHorizonMs(bytes, 0)).to.equal(undefined)
-    const left = filterBatch(bytes, 0, keeping(() => true))!
+    const left = filterBatch(
+      bytes,
+      0,
+      keeping(() => true)
+    )!
     expect(batch.checkBatch(left, 0, left.length)).to.equal(undefined)
     expect(batch.deleteHorizonMs(left, 0)).to.equal(HORIZON)
     expect([...recordsIn(left)]).to.deep.equal([...recordsIn(bytes)])
-    expect(filterBatch(left, 0, keeping(() => true))).to.deep.equal(left)
+    expect(
+      filterBatch(
+        left,
+        0,
+        keeping(() => true)
+      )
+    ).to.deep.equal(left)
     const later = filterBatch(left, 0, { keeps: () => true, horizonMs: HORIZON + 1 })!
     expect([batch.deleteHorizonMs(later, 0), [...recordsIn(later)]]).to.deep.equal([HORIZON + 1, [...recordsIn(bytes)]])
     const fewer = filterBatch(left, 0, only(100, 103))!
-    expect([...recordsIn(fewer)].map(({ offset, timestamp }) => [offset, timestamp]))
-      .to.deep.equal([[100, NOW], [103, NOW - 5]])
+    expect([...recordsIn(fewer)].map(({ offset, timestamp }) => [offset, timestamp])).to.deep.equal([
+      [100, NOW],
+      [103, NOW - 5]
+    ])
     expect(batch.deleteHorizonMs(fewer, 0)).to.equal(HORIZON)
   })
 
@@ -106,15 +154,20 @@ describe('record walk', () => {
         expect(walk.next()).to.equal(true)
         const found = walk.keyLength < 0 ? null : walk.bytes.slice(walk.keyFrom, walk.keyFrom + walk.keyLength)
         expect(found).to.deep.equal(key === null ? null : Uint8Array.from(key))
-        expect([walk.offset, walk.hasValue, batch.baseTimestamp(bytes) + walk.timestampDelta])
-          .to.deep.equal([offset, value !== null, timestamp])
+        expect([walk.offset, walk.hasValue, batch.baseTimestamp(bytes) + walk.timestampDelta]).to.deep.equal([
+          offset,
+          value !== null,
+          timestamp
+        ])
       }
       expect(walk.next()).to.equal(false)
     }
   })
 
   it('refuses records that lie about their length', () => {
-    const bytes = resealed(buildBatch([record('value', { key: text('key') })]), (copy) => { copy[61] = 0x7e })
+    const bytes = resealed(buildBatch([record('value', { key: text('key') })]), (copy) => {
+      copy[61] = 0x7e
+    })
     expect(() => new RecordWalk(bytes, 0).next()).to.throw(/record 0 of 1/)
   })
 })

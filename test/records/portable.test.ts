@@ -14,8 +14,9 @@ import { compressSnappy, decompressSnappy } from '../../src/records/portable/sna
 const random = seededRandom(1)
 const SIZES = [...Array.from({ length: 70 }, (_, size) => size), 270, 274, 275, 4_096, 65_535, 65_536, 65_537, 200_000]
 /** Constant, repetitive and incompressible data of each size. */
-const SAMPLES = SIZES.flatMap((length) => [1, 3, 256].map((alphabet) => (
-  Buffer.from(Uint8Array.from({ length }, () => random.below(alphabet))))))
+const SAMPLES = SIZES.flatMap((length) =>
+  [1, 3, 256].map((alphabet) => Buffer.from(Uint8Array.from({ length }, () => random.below(alphabet))))
+)
 const TEXT = Buffer.from(Array.from({ length: 2_000 }, (_, index) => `{"flight":${index},"origin":"OAK"}`).join())
 
 function expectSame(actual: Uint8Array | string, expected: Buffer): void {
@@ -39,9 +40,44 @@ describe('JavaScript fallbacks', () => {
 
   it('read LZ4 with linked blocks, a content size and checksums', () => {
     const checksum = [0, 0, 0, 0]
-    const frame = Uint8Array.of(0x04, 0x22, 0x4d, 0x18, 0x5c, 0x40, 9, 0, 0, 0, 0, 0, 0, 0, 0,
-      4, 0, 0, 0x80, ...Buffer.from('abcd'), ...checksum, 5, 0, 0, 0, 0x00, 4, 0, 0x10, 0x65, ...checksum,
-      0, 0, 0, 0, ...checksum)
+    const frame = Uint8Array.of(
+      0x04,
+      0x22,
+      0x4d,
+      0x18,
+      0x5c,
+      0x40,
+      9,
+      0,
+      0,
+      0,
+      0,
+      0,
+      0,
+      0,
+      0,
+      4,
+      0,
+      0,
+      0x80,
+      ...Buffer.from('abcd'),
+      ...checksum,
+      5,
+      0,
+      0,
+      0,
+      0x00,
+      4,
+      0,
+      0x10,
+      0x65,
+      ...checksum,
+      0,
+      0,
+      0,
+      0,
+      ...checksum
+    )
     expectSame(decompressLz4(frame), Buffer.from('abcdabcde'))
   })
 

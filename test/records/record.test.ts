@@ -15,10 +15,13 @@ const MARKER = { type: 'COMMIT', producerId: 1, producerEpoch: 0, coordinatorEpo
 
 /** As values that compare by content. */
 function shown(records: Iterable<StoredRecord | NewRecord>): unknown[] {
-  const bytes = (value: Uint8Array | null) => value === null ? null : Buffer.from(value).toString('latin1')
+  const bytes = (value: Uint8Array | null) => (value === null ? null : Buffer.from(value).toString('latin1'))
   return Array.from(records, ({ key, value, headers, timestamp }) => ({
-    key: bytes(key), value: bytes(value), timestamp,
-    headers: headers.map((header) => [header.key, bytes(header.value)]) }))
+    key: bytes(key),
+    value: bytes(value),
+    timestamp,
+    headers: headers.map((header) => [header.key, bytes(header.value)])
+  }))
 }
 
 function refusal(bytes: Uint8Array): WeirError {
@@ -41,9 +44,16 @@ function randomRecords(random: () => number): NewRecord[] {
   }
   const names = ['', 'h', 'trace-id', '€😀', 'x'.repeat(130), '__proto__', '\ufeffbom']
   return Array.from({ length: 1 + Math.floor(random() * 12) }, () => ({
-    key: bytes(), value: bytes(), timestamp: random() < 0.1 ? -1 : Math.abs(integer(random, 53)),
-    headers: random() < 0.6 ? [] : Array.from({ length: Math.floor(random() * 70) }, () => ({
-      key: names[Math.floor(random() * names.length)]!, value: bytes() }))
+    key: bytes(),
+    value: bytes(),
+    timestamp: random() < 0.1 ? -1 : Math.abs(integer(random, 53)),
+    headers:
+      random() < 0.6
+        ? []
+        : Array.from({ length: Math.floor(random() * 70) }, () => ({
+            key: names[Math.floor(random() * names.length)]!,
+            value: bytes()
+          }))
   }))
 }
 
@@ -94,7 +104,9 @@ describe('record', () => {
     // The second record of the golden batch, alone.
     const kept = new Uint8Array(Buffer.concat([GOLDEN.subarray(0, 61), GOLDEN.subarray(70, 77)]))
     writeInt32(kept, kept.length - 12, 8)
-    const bytes = resealed(kept, (copy) => { writeInt32(copy, 1, 57) })
+    const bytes = resealed(kept, (copy) => {
+      writeInt32(copy, 1, 57)
+    })
     batch.setBaseOffset(bytes, 0, 100)
     expect(batch.checkBatch(bytes, 0, bytes.length)).to.equal(undefined)
     expect([...recordsIn(bytes)].map(({ offset, timestamp }) => [offset, timestamp])).to.deep.equal([[101, NOW + 1]])
@@ -113,7 +125,9 @@ describe('record', () => {
     }
     const seen: number[] = []
     const torn = new Uint8Array(Buffer.concat([GOLDEN, GOLDEN.subarray(0, 80)]))
-    expect(() => { for (const { offset } of recordsIn(torn)) seen.push(offset) }).to.throw(WeirError, 'byte 91')
+    expect(() => {
+      for (const { offset } of recordsIn(torn)) seen.push(offset)
+    }).to.throw(WeirError, 'byte 91')
     expect(seen).to.deep.equal([0, 1, 2])
   })
 

@@ -9,24 +9,38 @@ import { errorName } from '../../src/base/error-code.ts'
 export const NOW = 1_700_000_000_000
 
 export const LIMITS: BatchLimits = {
-  maxMessageBytes: 2 ** 30, maxDecompressedRecordBytes: 2 ** 30, expansionBudget: { isSpent: false, spend: () => {} },
-  nowMs: NOW, timestampBeforeMaxMs: 2 ** 53 - 1, timestampAfterMaxMs: 3_600_000,
-  timestampType: 'CreateTime', needsKeys: false
+  maxMessageBytes: 2 ** 30,
+  maxDecompressedRecordBytes: 2 ** 30,
+  expansionBudget: { isSpent: false, spend: () => {} },
+  nowMs: NOW,
+  timestampBeforeMaxMs: 2 ** 53 - 1,
+  timestampAfterMaxMs: 3_600_000,
+  timestampType: 'CreateTime',
+  needsKeys: false
 }
 
 /**
  * Written by kafka-python, checked by kafkajs: k = v; null = ''; '' = null with headers h = x and n = null; timestamps
  * NOW, NOW + 1 and NOW + 2.
  */
-export const GOLDEN = hex('0000000000000000 0000004f ffffffff 02 cf9a3bfa 0000 00000002 0000018bcfe56800' +
-  '0000018bcfe56802 ffffffffffffffff ffff ffffffff 00000003' +
-  '10 00 00 00 02 6b 02 76 00  0c 00 02 02 01 00 00  1a 00 04 04 00 01 04 02 68 02 78 02 6e 01')
+export const GOLDEN = hex(
+  '0000000000000000 0000004f ffffffff 02 cf9a3bfa 0000 00000002 0000018bcfe56800' +
+    '0000018bcfe56802 ffffffffffffffff ffff ffffffff 00000003' +
+    '10 00 00 00 02 6b 02 76 00  0c 00 02 02 01 00 00  1a 00 04 04 00 01 04 02 68 02 78 02 6e 01'
+)
 
 export const GOLDEN_RECORDS: readonly NewRecord[] = [
   { key: text('k'), value: text('v'), headers: [], timestamp: NOW },
   { key: null, value: text(''), headers: [], timestamp: NOW + 1 },
-  { key: text(''), value: null, timestamp: NOW + 2, headers: [
-    { key: 'h', value: text('x') }, { key: 'n', value: null }] }
+  {
+    key: text(''),
+    value: null,
+    timestamp: NOW + 2,
+    headers: [
+      { key: 'h', value: text('x') },
+      { key: 'n', value: null }
+    ]
+  }
 ]
 
 /** Blanks are for the reader. */
@@ -34,7 +48,9 @@ export function hex(digits: string): Uint8Array {
   return Uint8Array.from(Buffer.from(digits.replaceAll(' ', ''), 'hex'))
 }
 
-export function text(value: string): Uint8Array { return new TextEncoder().encode(value) }
+export function text(value: string): Uint8Array {
+  return new TextEncoder().encode(value)
+}
 
 export function record(value: string | Uint8Array | null, more: Partial<NewRecord> = {}): NewRecord {
   return { key: null, value: typeof value === 'string' ? text(value) : value, headers: [], timestamp: NOW, ...more }

@@ -38,8 +38,10 @@ describe('validate: what is sent', () => {
       { producerId: 5, producerEpoch: 0, baseSequence: 0 },
       { producerId: FOREVER, producerEpoch: 32_767, baseSequence: 2_147_483_647, transactional: true },
       // Some clients fill these two in without having a producer id.
-      { producerId: -1, producerEpoch: 0, baseSequence: 0 }, { leaderEpoch: 0 }
-    ]) expect(message(buildBatch([record('v')], options))).to.equal('')
+      { producerId: -1, producerEpoch: 0, baseSequence: 0 },
+      { leaderEpoch: 0 }
+    ])
+      expect(message(buildBatch([record('v')], options))).to.equal('')
   })
 
   it('refuses every change of a single byte but those of the leader epoch', () => {
@@ -50,20 +52,30 @@ describe('validate: what is sent', () => {
         for (const flip of [0x01, 0x80, 0xff]) {
           const bytes = Uint8Array.from(good)
           bytes[at]! ^= flip
-          expect(verdict(bytes), `${codec.name}: byte ${at} ^ ${flip}`)
-            .to.be.oneOf(['CORRUPT_MESSAGE', 'INVALID_RECORD'])
+          expect(verdict(bytes), `${codec.name}: byte ${at} ^ ${flip}`).to.be.oneOf([
+            'CORRUPT_MESSAGE',
+            'INVALID_RECORD'
+          ])
         }
       }
     }
   })
 
   it('calls damage CORRUPT_MESSAGE: checksum, magic, a length without sense', () => {
-    for (const [at, value] of [[90, 0x77], [17, 0], [16, 3], [8, 0xff], [11, 48]] as const) {
+    for (const [at, value] of [
+      [90, 0x77],
+      [17, 0],
+      [16, 3],
+      [8, 0xff],
+      [11, 48]
+    ] as const) {
       const bytes = Uint8Array.from(GOLDEN)
       bytes[at] = value
       expect(verdict(bytes), `byte ${at}`).to.equal('CORRUPT_MESSAGE')
     }
-    expect(message(Uint8Array.from(GOLDEN).fill(0, 17, 21))).to.contain('cf9a3bfa').and.to.contain('00000000')
+    expect(message(Uint8Array.from(GOLDEN).fill(0, 17, 21)))
+      .to.contain('cf9a3bfa')
+      .and.to.contain('00000000')
   })
 
   it('refuses for good what clients of long ago send', () => {
@@ -77,7 +89,9 @@ describe('validate: what is sent', () => {
   it('wants exactly one whole batch', () => {
     for (let end = 0; end < GOLDEN.length; end++) expect(verdict(GOLDEN.subarray(0, end))).to.equal('INVALID_RECORD')
     expect(verdict(Buffer.concat([GOLDEN, GOLDEN]))).to.equal('INVALID_RECORD')
-    expect(message(Buffer.concat([GOLDEN, new Uint8Array(1)]))).to.contain('91').and.to.contain('92')
+    expect(message(Buffer.concat([GOLDEN, new Uint8Array(1)])))
+      .to.contain('91')
+      .and.to.contain('92')
   })
 
   it('names size, limit and setting of a batch that is too large', () => {
@@ -89,43 +103,149 @@ describe('validate: what is sent', () => {
 
 describe('validate: the header', () => {
   const lies: readonly [string, (bytes: Uint8Array) => void][] = [
-    ['base offset', (bytes) => { writeInt64(bytes, 1, 0) }],
-    ['base offset beyond 2^53', (bytes) => { bytes[0] = 0x40 }],
-    ['count one more', (bytes) => { writeInt32(bytes, 4, 57) }],
-    ['count one less', (bytes) => { writeInt32(bytes, 2, 57) }],
-    ['count zero', (bytes) => { writeInt32(bytes, 0, 57) }],
-    ['count negative', (bytes) => { writeInt32(bytes, -3, 57) }],
-    ['last offset delta', (bytes) => { writeInt32(bytes, 3, 23) }],
-    ['no records at all', (bytes) => { writeInt32(bytes, 0, 57); writeInt32(bytes, -1, 23) }],
-    ['both one more', (bytes) => { writeInt32(bytes, 4, 57); writeInt32(bytes, 3, 23) }],
-    ['both one less', (bytes) => { writeInt32(bytes, 2, 57); writeInt32(bytes, 1, 23) }],
-    ['both huge', (bytes) => { writeInt32(bytes, 0x7fffffff, 57); writeInt32(bytes, 0x7ffffffe, 23) }],
-    ['control bit', (bytes) => { bytes[22]! |= 0x20 }],
-    ['delete horizon', (bytes) => { bytes[22]! |= 0x40 }],
-    ['transactional without producer id', (bytes) => { bytes[22]! |= 0x10 }],
-    ['producer id -2', (bytes) => { writeInt64(bytes, -2, 43) }],
-    ['producer id beyond 2^53', (bytes) => { bytes[43] = 0x40 }],
-    ['producer id without epoch', (bytes) => { writeInt64(bytes, 9, 43); writeInt32(bytes, 0, 53) }],
-    ['producer id without sequence', (bytes) => { writeInt64(bytes, 9, 43); writeInt16(bytes, 0, 51) }]
+    [
+      'base offset',
+      (bytes) => {
+        writeInt64(bytes, 1, 0)
+      }
+    ],
+    [
+      'base offset beyond 2^53',
+      (bytes) => {
+        bytes[0] = 0x40
+      }
+    ],
+    [
+      'count one more',
+      (bytes) => {
+        writeInt32(bytes, 4, 57)
+      }
+    ],
+    [
+      'count one less',
+      (bytes) => {
+        writeInt32(bytes, 2, 57)
+      }
+    ],
+    [
+      'count zero',
+      (bytes) => {
+        writeInt32(bytes, 0, 57)
+      }
+    ],
+    [
+      'count negative',
+      (bytes) => {
+        writeInt32(bytes, -3, 57)
+      }
+    ],
+    [
+      'last offset delta',
+      (bytes) => {
+        writeInt32(bytes, 3, 23)
+      }
+    ],
+    [
+      'no records at all',
+      (bytes) => {
+        writeInt32(bytes, 0, 57)
+        writeInt32(bytes, -1, 23)
+      }
+    ],
+    [
+      'both one more',
+      (bytes) => {
+        writeInt32(bytes, 4, 57)
+        writeInt32(bytes, 3, 23)
+      }
+    ],
+    [
+      'both one less',
+      (bytes) => {
+        writeInt32(bytes, 2, 57)
+        writeInt32(bytes, 1, 23)
+      }
+    ],
+    [
+      'both huge',
+      (bytes) => {
+        writeInt32(bytes, 0x7fffffff, 57)
+        writeInt32(bytes, 0x7ffffffe, 23)
+      }
+    ],
+    [
+      'control bit',
+      (bytes) => {
+        bytes[22]! |= 0x20
+      }
+    ],
+    [
+      'delete horizon',
+      (bytes) => {
+        bytes[22]! |= 0x40
+      }
+    ],
+    [
+      'transactional without producer id',
+      (bytes) => {
+        bytes[22]! |= 0x10
+      }
+    ],
+    [
+      'producer id -2',
+      (bytes) => {
+        writeInt64(bytes, -2, 43)
+      }
+    ],
+    [
+      'producer id beyond 2^53',
+      (bytes) => {
+        bytes[43] = 0x40
+      }
+    ],
+    [
+      'producer id without epoch',
+      (bytes) => {
+        writeInt64(bytes, 9, 43)
+        writeInt32(bytes, 0, 53)
+      }
+    ],
+    [
+      'producer id without sequence',
+      (bytes) => {
+        writeInt64(bytes, 9, 43)
+        writeInt16(bytes, 0, 51)
+      }
+    ]
   ]
   for (const [what, lie] of lies) {
-    it(`refuses: ${what}`, () => { expect(verdict(resealed(GOLDEN, lie))).to.equal('INVALID_RECORD') })
+    it(`refuses: ${what}`, () => {
+      expect(verdict(resealed(GOLDEN, lie))).to.equal('INVALID_RECORD')
+    })
   }
 
   it('refuses a marker of a transaction', () => {
     const marker = buildControlBatch({
-      type: 'COMMIT', producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, timestamp: NOW })
+      type: 'COMMIT',
+      producerId: 1,
+      producerEpoch: 0,
+      coordinatorEpoch: 0,
+      timestamp: NOW
+    })
     expect(message(marker)).to.contain('control')
   })
 
   it('refuses an LZ4 frame with linked blocks, which would stop every Java consumer', () => {
-    const linked = { ...codecByName('lz4')!, compress: (plain: Uint8Array) => {
-      const frame = Uint8Array.from(codecByName('lz4')!.compress(plain))
-      // The flag for independent blocks, and the checksum of the header without it.
-      expect([...frame.subarray(4, 7)]).to.deep.equal([0x60, 0x40, 0x82])
-      frame.set([0x40, 0x40, 0xc0], 4)
-      return frame
-    } }
+    const linked = {
+      ...codecByName('lz4')!,
+      compress: (plain: Uint8Array) => {
+        const frame = Uint8Array.from(codecByName('lz4')!.compress(plain))
+        // The flag for independent blocks, and the checksum of the header without it.
+        expect([...frame.subarray(4, 7)]).to.deep.equal([0x60, 0x40, 0x82])
+        frame.set([0x40, 0x40, 0xc0], 4)
+        return frame
+      }
+    }
     const bytes = buildBatch([record('v')], { codec: linked })
     expect([...recordsIn(bytes)].length).to.equal(1)
     expect(verdict(bytes)).to.equal('INVALID_RECORD')
@@ -134,7 +254,9 @@ describe('validate: the header', () => {
 
   it('refuses codecs that do not exist', () => {
     for (const id of [5, 6, 7]) {
-      const bytes = resealed(GOLDEN, (copy) => { copy[22] = id })
+      const bytes = resealed(GOLDEN, (copy) => {
+        copy[22] = id
+      })
       expect(verdict(bytes)).to.equal('UNSUPPORTED_COMPRESSION_TYPE')
     }
   })
@@ -148,8 +270,12 @@ describe('validate: records', () => {
     ['length negative', '01 00 00 00 02 6b 02 76 00', 'length -1'],
     ['length without end', 'ff ff ff ff ff ff 02 76 00', 'more than 32 bits'],
     ['length below the least', '0a 00 00 00 01 01 00', 'length 5'],
-    ['length that crosses into the next record',
-      '20 00 00 00 02 6b 02 76 00 10 00 00 02 02 6b 02 76 00', 'length 16 differs', 2],
+    [
+      'length that crosses into the next record',
+      '20 00 00 00 02 6b 02 76 00 10 00 00 02 02 6b 02 76 00',
+      'length 16 differs',
+      2
+    ],
     ['offset delta', '10 00 00 02 02 6b 02 76 00', 'offset delta 1, expected 0'],
     ['key length -2', '10 00 00 00 03 6b 02 76 00', 'the key has length -2'],
     ['key passes the end', '10 00 00 00 7e 6b 02 76 00', 'the key of 63 bytes'],
@@ -179,7 +305,14 @@ describe('validate: records', () => {
       for (const codec of CODECS.slice(1)) {
         const compressed = Buffer.from(codec.compress(hex(digits))).toString('hex')
         const plain = withRecords(compressed, count)
-        expect(verdict(resealed(plain, (copy) => { copy[22] = codec.id })), codec.name).to.equal('INVALID_RECORD')
+        expect(
+          verdict(
+            resealed(plain, (copy) => {
+              copy[22] = codec.id
+            })
+          ),
+          codec.name
+        ).to.equal('INVALID_RECORD')
       }
     })
   }
@@ -190,7 +323,14 @@ describe('validate: records', () => {
       const noise = Uint8Array.from({ length: 7 + Math.floor(random() * 60) }, () => random() * 256)
       const bytes = withRecords(Buffer.from(noise).toString('hex'))
       const codec = Math.floor(random() * 5)
-      expect(verdict(resealed(bytes, (copy) => { copy[22] = codec })), `round ${round}`).not.to.equal('fine')
+      expect(
+        verdict(
+          resealed(bytes, (copy) => {
+            copy[22] = codec
+          })
+        ),
+        `round ${round}`
+      ).not.to.equal('fine')
     }
   })
 })
@@ -210,23 +350,40 @@ describe('validate: timestamps', () => {
     expect(verdict(at(NOW, NOW - HOUR_MS - 1), limits)).to.equal('INVALID_TIMESTAMP')
     expect(message(at(-1, NOW - HOUR_MS - 1), limits)).to.contain('message.timestamp.before.max.ms is 3600000')
     expect(verdict(at(NOW + HOUR_MS + 1, NOW), limits)).to.equal('INVALID_TIMESTAMP')
-    expect(message(at(NOW + HOUR_MS + 1), limits)).to.contain('message.timestamp.after.max.ms is 3600000')
+    expect(message(at(NOW + HOUR_MS + 1), limits))
+      .to.contain('message.timestamp.after.max.ms is 3600000')
       .and.to.contain(String(NOW + HOUR_MS + 1))
   })
 
   it('refuses negative ones', () => {
-    expect(verdict(resealed(at(0), (copy) => { writeInt64(copy, -2, 27) }))).to.equal('INVALID_TIMESTAMP')
-    expect(verdict(resealed(at(5, 1), (copy) => { writeInt64(copy, 1, 27) }))).to.equal('INVALID_TIMESTAMP')
+    expect(
+      verdict(
+        resealed(at(0), (copy) => {
+          writeInt64(copy, -2, 27)
+        })
+      )
+    ).to.equal('INVALID_TIMESTAMP')
+    expect(
+      verdict(
+        resealed(at(5, 1), (copy) => {
+          writeInt64(copy, 1, 27)
+        })
+      )
+    ).to.equal('INVALID_TIMESTAMP')
   })
 
   it('refuses a sum beyond 2^53', () => {
-    const bytes = resealed(at(0, 1), (copy) => { writeInt64(copy, FOREVER, 27) })
+    const bytes = resealed(at(0, 1), (copy) => {
+      writeInt64(copy, FOREVER, 27)
+    })
     expect(verdict(bytes, { timestampAfterMaxMs: FOREVER })).to.equal('INVALID_TIMESTAMP')
   })
 
   it('puts a max timestamp right that is not that of the records', () => {
     for (const max of [NOW + 1, NOW + 3, -1]) {
-      const bytes = resealed(GOLDEN, (copy) => { writeInt64(copy, max, 35) })
+      const bytes = resealed(GOLDEN, (copy) => {
+        writeInt64(copy, max, 35)
+      })
       expect(verdict(bytes)).to.equal('fine')
       expect(Buffer.compare(bytes, GOLDEN)).to.equal(0)
     }
@@ -235,7 +392,14 @@ describe('validate: timestamps', () => {
   it('looks at neither where the broker stamps them', () => {
     const stamped = { ...limits, timestampType: 'LogAppendTime' } as const
     expect(message(at(5, FOREVER), stamped)).to.equal('')
-    expect(message(resealed(GOLDEN, (copy) => { writeInt64(copy, 0, 35) }), stamped)).to.equal('')
+    expect(
+      message(
+        resealed(GOLDEN, (copy) => {
+          writeInt64(copy, 0, 35)
+        }),
+        stamped
+      )
+    ).to.equal('')
   })
 
   it('turns a LogAppendTime batch into a CreateTime batch, as Kafka does', () => {
@@ -272,7 +436,9 @@ describe('validate: compression', () => {
     it(`refuses a bomb and names the limit (${codec.name})`, () => {
       const bomb = buildBatch([record(new Uint8Array(65 * 2 ** 20))], { codec })
       expect(verdict(bomb)).to.equal('MESSAGE_TOO_LARGE')
-      expect(message(bomb)).to.contain('more than 67108864 bytes').and.to.contain(`${bomb.length - 61} bytes`)
+      expect(message(bomb))
+        .to.contain('more than 67108864 bytes')
+        .and.to.contain(`${bomb.length - 61} bytes`)
     })
 
     it(`accepts a small batch that expands to more than 1 MiB, unless the budget is spent (${codec.name})`, () => {

@@ -12,9 +12,15 @@ import { recordsIn } from '../../src/records/record.ts'
 const utf8 = (text: string) => new TextEncoder().encode(text)
 
 function batchOf(text: string, codec = CODECS[0]!): Uint8Array {
-  return buildBatch(Array.from({ length: 5 }, (_unset, index) => (
-    { key: utf8(`${text} ${index}`), value: utf8('x'.repeat(100)), headers: [], timestamp: 1_000 + index })),
-  { codec, producerId: 5, producerEpoch: 1, baseSequence: 7 })
+  return buildBatch(
+    Array.from({ length: 5 }, (_unset, index) => ({
+      key: utf8(`${text} ${index}`),
+      value: utf8('x'.repeat(100)),
+      headers: [],
+      timestamp: 1_000 + index
+    })),
+    { codec, producerId: 5, producerEpoch: 1, baseSequence: 7 }
+  )
 }
 
 describe('batch recompression', () => {
@@ -27,8 +33,11 @@ describe('batch recompression', () => {
         expect(batch.checkBatch(after, 0, after.length), `${from.name} to ${to.name}`).to.equal(undefined)
         expect(batch.codecOf(after)).to.equal(to.id)
         expect([...recordsIn(after)]).to.deep.equal([...recordsIn(before)])
-        expect({ ...batch.headerOf(after, 0), attributes: 0, batchBytes: 0 })
-          .to.deep.equal({ ...batch.headerOf(before, 0), attributes: 0, batchBytes: 0 })
+        expect({ ...batch.headerOf(after, 0), attributes: 0, batchBytes: 0 }).to.deep.equal({
+          ...batch.headerOf(before, 0),
+          attributes: 0,
+          batchBytes: 0
+        })
       }
     }
   })
@@ -36,15 +45,18 @@ describe('batch recompression', () => {
   it('lets no batch overtake another one, and goes on after a failure', async () => {
     const waiting: (() => void)[] = []
     const recompression = new BatchRecompression(async (bytes, codec) => {
-      await new Promise<void>((resolve) => { waiting.push(resolve) })
+      await new Promise<void>((resolve) => {
+        waiting.push(resolve)
+      })
       if (recordsIn(bytes).next().value!.key![0] === 'b'.charCodeAt(0)) throw new Error('out of memory')
       return recompressHere(bytes, codec)
     })
     const gzip = CODECS.find(({ name }) => name === 'gzip')!
     const stored: string[] = []
-    const run = (text: string, codec = CODECS[0]!) => recompression.run(batchOf(text, codec), 'gzip', (result) => {
-      stored.push(result instanceof Uint8Array ? `${text} ${batch.codecOf(result)}` : `${text} ${result.message}`)
-    })
+    const run = (text: string, codec = CODECS[0]!) =>
+      recompression.run(batchOf(text, codec), 'gzip', (result) => {
+        stored.push(result instanceof Uint8Array ? `${text} ${batch.codecOf(result)}` : `${text} ${result.message}`)
+      })
     expect(recompression.mustWait(batchOf('a', gzip), 'gzip')).to.equal(false)
     expect(recompression.mustWait(batchOf('a'), 'producer')).to.equal(false)
     expect(recompression.mustWait(batchOf('a'), 'gzip')).to.equal(true)
@@ -55,13 +67,14 @@ describe('batch recompression', () => {
       waiting.shift()!()
     }
     await Promise.all(runs)
-    expect(stored).to.deep.equal([
-      'a 1', 'b the batch could not be compressed: Error: out of memory', 'c 1', 'd 1'])
+    expect(stored).to.deep.equal(['a 1', 'b the batch could not be compressed: Error: out of memory', 'c 1', 'd 1'])
   })
 
   it('takes a hundred batches at a time', async () => {
     let release: () => void = () => undefined
-    const held = new Promise<void>((resolve) => { release = resolve })
+    const held = new Promise<void>((resolve) => {
+      release = resolve
+    })
     const recompression = new BatchRecompression(async (bytes) => {
       await held
       return bytes

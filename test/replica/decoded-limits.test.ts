@@ -24,14 +24,17 @@ const MIB = 1024 * KIB
 /** A zstd batch of `count` records with `valueBytes` of zeros each. */
 function zeros(count: number, valueBytes: number): Uint8Array {
   const record = { key: null, value: new Uint8Array(valueBytes), headers: [], timestamp: 1 }
-  return buildBatch(Array.from({ length: count }, () => record), { codec: codecByName('zstd') })
+  return buildBatch(
+    Array.from({ length: count }, () => record),
+    { codec: codecByName('zstd') }
+  )
 }
 
 const copies = (count: number, batch: Uint8Array) => Array.from({ length: count }, () => batch)
-const offsetsOf = (results: readonly FetchResult[]) => (
-  results.flatMap(({ records }) => records.map(({ offset }) => offset)))
-const valueBytesOf = (results: readonly FetchResult[]) => (
-  results.flatMap(({ records }) => records).reduce((sum, { value }) => sum + value!.length, 0))
+const offsetsOf = (results: readonly FetchResult[]) =>
+  results.flatMap(({ records }) => records.map(({ offset }) => offset))
+const valueBytesOf = (results: readonly FetchResult[]) =>
+  results.flatMap(({ records }) => records).reduce((sum, { value }) => sum + value!.length, 0)
 
 /** A broker that leads one partition of `orders` for each list of batches. */
 async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
@@ -43,37 +46,80 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
   }
   await time.advance(100)
   let quotaBytes = 0
-  broker.ports.quotas.use = (_who, _name, bytes) => { quotaBytes += bytes }
+  broker.ports.quotas.use = (_who, _name, bytes) => {
+    quotaBytes += bytes
+  }
   const needs = {
-    ...broker.ports, replicas: broker.replicas, image: broker.image, joinTransaction: () => Promise.resolve(undefined),
-    fetchBytesMax: 8 * MIB, fetchWaitMsMax: 0, produceBytesMax: MIB, controllerId: () => 1 }
+    ...broker.ports,
+    replicas: broker.replicas,
+    image: broker.image,
+    joinTransaction: () => Promise.resolve(undefined),
+    fetchBytesMax: 8 * MIB,
+    fetchWaitMsMax: 0,
+    produceBytesMax: MIB,
+    controllerId: () => 1
+  }
   const handler = dataService(needs).find(({ method }) => method === methods.data.fetch) as unknown as {
-    run(request: FetchRequest, caller: Partial<Caller>): Promise<FetchResponse> }
+    run(request: FetchRequest, caller: Partial<Caller>): Promise<FetchResponse>
+  }
   /** Fetches each partition from its offset, with the default limits. */
-  const fetch = async (...offsets: readonly number[]) => (await time.result(handler.run({
-    maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0,
-    partitions: offsets.map((offset, partition) => ({ topic: 'orders', partition, offset, maxBytes: 0 }))
-  }, { principal: ANONYMOUS, signal: new AbortController().signal }))).partitions
+  const fetch = async (...offsets: readonly number[]) =>
+    (
+      await time.result(
+        handler.run(
+          {
+            maxWaitMs: 0,
+            minBytes: 0,
+            maxBytes: 0,
+            form: 0,
+            partitions: offsets.map((offset, partition) => ({ topic: 'orders', partition, offset, maxBytes: 0 }))
+          },
+          { principal: ANONYMOUS, signal: new AbortController().signal }
+        )
+      )
+    ).partitions
   /** Subscribes to all partitions. Each element of `messages` is one message. */
   const openStream = (creditBytes: number) => {
     const messages: (readonly FetchResult[])[] = []
     let handlers!: StreamHandlers<FetchStreamRequest>
-    serveFetchStream(needs, new DecodeScheduler(time), { principal: ANONYMOUS }, {
-      handle: (given) => { handlers = given }, send: ({ partitions }) => messages.push(partitions) > 0,
-      pause: () => {}, resume: () => {}, end: () => {}, destroy: (reason) => { throw new Error(reason) } })
+    serveFetchStream(
+      needs,
+      new DecodeScheduler(time),
+      { principal: ANONYMOUS },
+      {
+        handle: (given) => {
+          handlers = given
+        },
+        send: ({ partitions }) => messages.push(partitions) > 0,
+        pause: () => {},
+        resume: () => {},
+        end: () => {},
+        destroy: (reason) => {
+          throw new Error(reason)
+        }
+      }
+    )
     handlers.message({ open: { form: 0, creditBytes } })
     for (const partition of logs.keys()) {
-      handlers.message(
-        { subscribe: { subscription: partition, partition: { topic: 'orders', partition, offset: 0, maxBytes: 0 } } })
+      handlers.message({
+        subscribe: { subscription: partition, partition: { topic: 'orders', partition, offset: 0, maxBytes: 0 } }
+      })
     }
-    return { messages, grant: (bytes: number) => { handlers.message({ creditBytes: bytes }) } }
+    return {
+      messages,
+      grant: (bytes: number) => {
+        handlers.message({ creditBytes: bytes })
+      }
+    }
   }
   return { time, needs, quotaBytes: () => quotaBytes, fetch, openStream, [Symbol.asyncDispose]: broker.stop }
 }
 
 describe('Fetch of highly compressed records', () => {
   for (const [shape, batches] of [
-    ['many batches', () => copies(200, zeros(1, 100 * KIB))], ['one batch', () => [zeros(200, 100 * KIB)]]] as const) {
+    ['many batches', () => copies(200, zeros(1, 100 * KIB))],
+    ['one batch', () => [zeros(200, 100 * KIB)]]
+  ] as const) {
     it(`returns ${shape} in responses of bounded size, each record once`, async () => {
       await using bench = await brokerWith(batches())
       const results: FetchResult[] = []
@@ -106,7 +152,10 @@ describe('Fetch of highly compressed records', () => {
 
   it('returns a record with very many headers without an object for each', async () => {
     const kinds = [
-      { key: '' }, { key: 'é', value: new Uint8Array(0) }, { key: 'k', value: new Uint8Array(200).fill(1) }]
+      { key: '' },
+      { key: 'é', value: new Uint8Array(0) },
+      { key: 'k', value: new Uint8Array(200).fill(1) }
+    ]
     const headers = Array.from({ length: 10_002 }, (_, index) => ({ value: null, ...kinds[index % kinds.length]! }))
     await using bench = await brokerWith([buildBatch([{ key: null, value: null, headers, timestamp: 1 }])])
     const partitions = await bench.fetch(0)
@@ -127,8 +176,11 @@ describe('Fetch of highly compressed records', () => {
     expect(partitions[0]!.records[0]!.headers.length).to.equal(0)
     const { fetch } = methods.data
     const sent = fetch.decodeResponse(fetch.encodeResponse({ partitions })).partitions[0]!.records[0]!.headers
-    expect([sent.length, sent.at(-1)!.key, [...sent.at(-1)!.value!]])
-      .to.deep.equal([headers.length, '\ufffd'.repeat(key.length), [1]])
+    expect([sent.length, sent.at(-1)!.key, [...sent.at(-1)!.value!]]).to.deep.equal([
+      headers.length,
+      '\ufffd'.repeat(key.length),
+      [1]
+    ])
   })
 
   it('takes several turns for very many headers, and keeps the order of a stream', async () => {
@@ -150,10 +202,12 @@ describe('Fetch of highly compressed records', () => {
     it(`gives a batch that expands very far to the compression thread${hasEnded ? ', which fails' : ''}`, async () => {
       await using bench = await brokerWith([zeros(1, 1), zeros(9, MIB)])
       let calls = 0
-      Object.defineProperty(bench.needs.replicas, 'recompress', { value: (batch: Uint8Array) => {
-        calls++
-        return hasEnded ? Promise.reject(new Error('out of memory')) : recompressHere(batch, 'none')
-      } })
+      Object.defineProperty(bench.needs.replicas, 'recompress', {
+        value: (batch: Uint8Array) => {
+          calls++
+          return hasEnded ? Promise.reject(new Error('out of memory')) : recompressHere(batch, 'none')
+        }
+      })
       const results = await bench.fetch(9)
       expect([offsetsOf(results), valueBytesOf(results), calls]).to.deep.equal([[9], MIB, 1])
     })
@@ -175,8 +229,9 @@ describe('Fetch of highly compressed records', () => {
 
   it('reports a record with too many headers to decode', async () => {
     const headers = Array.from({ length: 2 ** 19 + 1 }, () => ({ key: '', value: null }))
-    await using bench = await brokerWith(
-      [buildBatch([{ key: null, value: null, headers, timestamp: 1 }], { codec: codecByName('zstd') })])
+    await using bench = await brokerWith([
+      buildBatch([{ key: null, value: null, headers, timestamp: 1 }], { codec: codecByName('zstd') })
+    ])
     const [result] = await bench.fetch(0)
     expect([result!.status!.name, result!.nextOffset]).to.deep.equal(['MESSAGE_TOO_LARGE', 0])
   })

@@ -26,7 +26,9 @@ describe('a batch beyond the expansion budget', () => {
   /** Two of these spend the budget of a turn. */
   let large: Uint8Array
 
-  before(() => { large = zeros(32 * MIB) })
+  before(() => {
+    large = zeros(32 * MIB)
+  })
   beforeEach(async () => {
     time = new FakeTime()
     broker = await start(time, fakeData(time))
@@ -39,32 +41,56 @@ describe('a batch beyond the expansion budget', () => {
 
   /** Sends one request. Resolves with the offset or the error of each batch. */
   function send(batches: readonly (readonly [partition: number, batch: Uint8Array])[], timers = needs().timers) {
-    const partitions = batches.map(([partition, batch]) => (
-      { topic: 't', partition, leaderEpoch: -1, batch: Uint8Array.from(batch) }))
+    const partitions = batches.map(([partition, batch]) => ({
+      topic: 't',
+      partition,
+      leaderEpoch: -1,
+      batch: Uint8Array.from(batch)
+    }))
     return new Promise<(number | string)[]>((resolve) => {
-      produce({ ...needs(), timers, joinTransaction: () => Promise.resolve(undefined) }, {
-        principal: ANONYMOUS, acks: 1, timeoutMs: 1_000, transaction: { transactionalId: 'id', joins: false },
-        partitions
-      }, (outcomes) => {
-        resolve(outcomes.map(({ baseOffset, fault }) => (fault === undefined ? baseOffset : errorName(fault.code))))
-      })
+      produce(
+        { ...needs(), timers, joinTransaction: () => Promise.resolve(undefined) },
+        {
+          principal: ANONYMOUS,
+          acks: 1,
+          timeoutMs: 1_000,
+          transaction: { transactionalId: 'id', joins: false },
+          partitions
+        },
+        (outcomes) => {
+          resolve(outcomes.map(({ baseOffset, fault }) => (fault === undefined ? baseOffset : errorName(fault.code))))
+        }
+      )
     })
   }
 
-  function spendBudget(): void { void send([[2, large], [2, large]]) }
+  function spendBudget(): void {
+    void send([
+      [2, large],
+      [2, large]
+    ])
+  }
 
   it('is appended in a later turn, within the budget of that turn', async () => {
     const sent = send([0, 1, 2, 0, 1].map((partition) => [partition, large]))
     const appended = () => log(0).logEndOffset + log(1).logEndOffset + log(2).logEndOffset
     const byTurn = [appended()]
-    time.soon(() => { byTurn.push(appended()) })
+    time.soon(() => {
+      byTurn.push(appended())
+    })
     expect(await time.result(sent)).to.deep.equal([0, 0, 0, 1, 1])
     expect(byTurn).to.deep.equal([2, 4])
   })
 
   it('delays later batches of its partition, and no others', async () => {
     spendBudget()
-    const sent = [send([[0, large]]), send([[0, zeros(1)], [1, zeros(MIB / 2)]])]
+    const sent = [
+      send([[0, large]]),
+      send([
+        [0, zeros(1)],
+        [1, zeros(MIB / 2)]
+      ])
+    ]
     expect([log(0).logEndOffset, log(1).logEndOffset]).to.deep.equal([0, 1])
     expect(await time.result(Promise.all(sent))).to.deep.equal([[0], [1, 0]])
     void send([[0, zeros(1)]])
@@ -73,16 +99,33 @@ describe('a batch beyond the expansion budget', () => {
 
   it('is still validated', async () => {
     spendBudget()
-    expect(await time.result(send([[0, zeros(65 * MIB)], [0, new Uint8Array(3)], [0, zeros(1)]])))
-      .to.deep.equal(['MESSAGE_TOO_LARGE', 'INVALID_RECORD', 0])
+    expect(
+      await time.result(
+        send([
+          [0, zeros(65 * MIB)],
+          [0, new Uint8Array(3)],
+          [0, zeros(1)]
+        ])
+      )
+    ).to.deep.equal(['MESSAGE_TOO_LARGE', 'INVALID_RECORD', 0])
   })
 
   it('is rejected when its transaction was aborted meanwhile', async () => {
     const producer = { producerId: 7, producerEpoch: 0 }
     spendBudget()
     const sent = send([[0, zeros(2 * MIB, { ...producer, baseSequence: 0, transactional: true })]])
-    void writeMarker({ ...needs(), onMarker: () => {} }, {
-      topic: 't', partition: 0, ...producer, coordinatorEpoch: 0, isCommitted: false, raisesEpoch: false }, 1_000)
+    void writeMarker(
+      { ...needs(), onMarker: () => {} },
+      {
+        topic: 't',
+        partition: 0,
+        ...producer,
+        coordinatorEpoch: 0,
+        isCommitted: false,
+        raisesEpoch: false
+      },
+      1_000
+    )
     expect(await time.result(sent)).to.deep.equal(['INVALID_TXN_STATE'])
     expect(log(0).transactions.has(7)).to.equal(false)
   })
@@ -103,10 +146,20 @@ describe('a batch beyond the expansion budget', () => {
     const second = send([[0, numbered(1)]])
     expect(await requestTime.result(first)).to.deep.equal(['REQUEST_TIMED_OUT'])
     expect(await time.result(second)).to.deep.equal(['OUT_OF_ORDER_SEQUENCE_NUMBER'])
-    expect(await time.result(send([[0, numbered(0)], [0, numbered(1)]]))).to.deep.equal([0, 1])
+    expect(
+      await time.result(
+        send([
+          [0, numbered(0)],
+          [0, numbered(1)]
+        ])
+      )
+    ).to.deep.equal([0, 1])
   })
 
-  for (const [limit, bytes, fitting] of [['10,000 batches', 1, 9_999], ['128 MiB', 1_000_000, 134]] as const) {
+  for (const [limit, bytes, fitting] of [
+    ['10,000 batches', 1, 9_999],
+    ['128 MiB', 1_000_000, 134]
+  ] as const) {
     it(`is rejected with a retriable error when ${limit} are waiting`, async () => {
       const plain = zeros(bytes, { codec: codecByName('none') })
       spendBudget()

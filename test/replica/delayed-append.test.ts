@@ -27,8 +27,13 @@ describe('a delayed append', () => {
     time = new FakeTime()
     verifications = []
     broker = await start(time, fakeData(time))
-    await broker.apply(...brokers(1, 2), ...topic(TOPIC_ID, 't', [1]),
-      { kind: 'config', scope: 'topic', name: TOPIC_ID, key: 'compression.type', value: 'gzip' })
+    await broker.apply(...brokers(1, 2), ...topic(TOPIC_ID, 't', [1]), {
+      kind: 'config',
+      scope: 'topic',
+      name: TOPIC_ID,
+      key: 'compression.type',
+      value: 'gzip'
+    })
   })
   afterEach(() => broker.stop())
 
@@ -37,13 +42,29 @@ describe('a delayed append', () => {
 
   function send(baseSequence: number, producerEpoch = 0): Promise<string> {
     const batch = buildBatch([{ key: null, value: null, headers: [], timestamp: time.wallMs() }], {
-      producerId: 7, producerEpoch, baseSequence, transactional: true })
-    const joinTransaction = () => new Promise<undefined>((accept) => { verifications.push(accept) })
+      producerId: 7,
+      producerEpoch,
+      baseSequence,
+      transactional: true
+    })
+    const joinTransaction = () =>
+      new Promise<undefined>((accept) => {
+        verifications.push(accept)
+      })
     return new Promise((resolve) => {
-      produce({ ...needs(), joinTransaction }, {
-        principal: ANONYMOUS, acks: 1, timeoutMs: 10_000, transaction: { transactionalId: 'id', joins: false },
-        partitions: [{ ...PARTITION, leaderEpoch: -1, batch }]
-      }, ([outcome]) => { resolve(errorName(outcome!.fault?.code ?? 0)) })
+      produce(
+        { ...needs(), joinTransaction },
+        {
+          principal: ANONYMOUS,
+          acks: 1,
+          timeoutMs: 10_000,
+          transaction: { transactionalId: 'id', joins: false },
+          partitions: [{ ...PARTITION, leaderEpoch: -1, batch }]
+        },
+        ([outcome]) => {
+          resolve(errorName(outcome!.fault?.code ?? 0))
+        }
+      )
     })
   }
 
@@ -54,8 +75,18 @@ describe('a delayed append', () => {
 
   /** The marker is appended before this returns. */
   function abort({ producerEpoch = 0, raisesEpoch = false } = {}): void {
-    void writeMarker({ ...needs(), onMarker: () => {} }, {
-      ...PARTITION, producerId: 7, producerEpoch, coordinatorEpoch: 0, isCommitted: false, raisesEpoch }, 1_000)
+    void writeMarker(
+      { ...needs(), onMarker: () => {} },
+      {
+        ...PARTITION,
+        producerId: 7,
+        producerEpoch,
+        coordinatorEpoch: 0,
+        isCommitted: false,
+        raisesEpoch
+      },
+      1_000
+    )
   }
 
   it('is rejected when the transaction was aborted during recompression', async () => {
@@ -86,10 +117,23 @@ describe('a delayed append', () => {
 
   it('is rejected when another leader may have written the marker', async () => {
     const late = send(0)
-    for (const [leader, leaderEpoch] of [[2, 1], [1, 2]] as const) {
+    for (const [leader, leaderEpoch] of [
+      [2, 1],
+      [1, 2]
+    ] as const) {
       await broker.apply({
-        kind: 'partition', topicId: TOPIC_ID, partition: 0, replicas: [1, 2], isr: [1, 2], leader, leaderEpoch,
-        partitionEpoch: leaderEpoch, adding: [], removing: [], leaderRecovering: false })
+        kind: 'partition',
+        topicId: TOPIC_ID,
+        partition: 0,
+        replicas: [1, 2],
+        isr: [1, 2],
+        leader,
+        leaderEpoch,
+        partitionEpoch: leaderEpoch,
+        adding: [],
+        removing: [],
+        leaderRecovering: false
+      })
     }
     expect(await verified(late)).to.deep.equal(['NOT_LEADER_OR_FOLLOWER'])
     expect(log().logEndOffset).to.equal(0)
@@ -101,7 +145,9 @@ describe('a delayed append', () => {
       const waited = deferred<boolean>()
       const aborting = abortHangingTransaction(
         { ...needs(), onMarker: () => {}, isKnownToCoordinator: () => waited.promise },
-        { ...PARTITION, producerId: 7 }, { principal: ANONYMOUS, timeoutMs: 1_000 })
+        { ...PARTITION, producerId: 7 },
+        { principal: ANONYMOUS, timeoutMs: 1_000 }
+      )
       await meanwhile()
       waited.resolve(false)
       return [errorName((await time.result(aborting))?.code ?? 0), log().transactions.has(7)]

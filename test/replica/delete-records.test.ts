@@ -33,9 +33,16 @@ function confirm(leader: PartitionLeader, logStartOffset: number): void {
 
 function ask(time: FakeTime, { ports, replicas, image }: ReplicaBench, beforeOffset: number) {
   const answer: { text?: string } = {}
-  void deleteRecordsBefore({ ...ports, timers: time, replicas, image }, {
-    topic: 'orders', partition: 0, leaderEpoch: -1, beforeOffset },
-  { principal: ANONYMOUS, timeoutMs: TIMEOUT_MS }).then((result) => {
+  void deleteRecordsBefore(
+    { ...ports, timers: time, replicas, image },
+    {
+      topic: 'orders',
+      partition: 0,
+      leaderEpoch: -1,
+      beforeOffset
+    },
+    { principal: ANONYMOUS, timeoutMs: TIMEOUT_MS }
+  ).then((result) => {
     answer.text = result.ok ? String(result.value.logStartOffset) : errorName(result.fault.code)
   })
   return answer

@@ -17,18 +17,25 @@ function bench() {
   const link = {
     call: () => {
       seen.reports++
-      return seen.reachable ? Promise.resolve({ status: { code: 0 }, leaderEpochs: [7] })
+      return seen.reachable
+        ? Promise.resolve({ status: { code: 0 }, leaderEpochs: [7] })
         : Promise.reject(new NetworkError('UNAVAILABLE', 'gone'))
     }
   } as unknown as ControllerLink
   const failed: FailedReplicas = new FailedReplicas({
-    brokerId: 1, clock: time, timers: time, logger, link, brokerEpoch: () => 3,
+    brokerId: 1,
+    clock: time,
+    timers: time,
+    logger,
+    link,
+    brokerEpoch: () => 3,
     restore: (_replica, leaderEpoch) => {
       expect(leaderEpoch).to.equal(7)
       seen.tries.push(time.monotonicMs())
       if (seen.failsInUse) failed.add(REPLICA)
       return Promise.resolve(seen.opens ? undefined : new DiskError('EIO', '/data', 'bad disk'))
-    } })
+    }
+  })
   return { time, logger, seen, failed }
 }
 
@@ -50,8 +57,9 @@ describe('failed replicas of a broker', () => {
     failed.add(REPLICA)
     await time.advance(40_000)
     failed.add(REPLICA)
-    expect(seen.tries.slice(1).map((atMs, index) => Math.round((atMs - seen.tries[index]!) / 1000)))
-      .to.deep.equal([1, 2, 4, 8, 8, 8, 8])
+    expect(seen.tries.slice(1).map((atMs, index) => Math.round((atMs - seen.tries[index]!) / 1000))).to.deep.equal([
+      1, 2, 4, 8, 8, 8, 8
+    ])
     expect([logger.texts('error').length, seen.reports]).to.deep.equal([1, 1])
     seen.opens = true
     await time.advance(8_000)

@@ -27,9 +27,9 @@ function damaged(baseOffset: number): Uint8Array {
 
 describe('structured records', () => {
   it('end before a damaged batch, which is a fault once it comes first', () => {
-    const decode = (batches: readonly Uint8Array[], from: number) => (
-      new RecordDecoder(10_000, recompressHere).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 })
-        .next().value as DecodedRecords)
+    const decode = (batches: readonly Uint8Array[], from: number) =>
+      new RecordDecoder(10_000, recompressHere).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 }).next()
+        .value as DecodedRecords
     const parts = [concat(batch(0, { records: 2 }), batch(2)), concat(damaged(3), batch(5))]
     const { fault, nextOffset, records } = decode(parts, 1)
     expect([fault, nextOffset, records.map(({ offset }) => offset)]).to.deep.equal([undefined, 3, [1, 2]])
@@ -46,7 +46,9 @@ describe('structured records', () => {
     const sent: string[] = []
     let handlers: StreamHandlers<FetchStreamRequest> | undefined
     const stream: MessageStream<FetchStreamResponse, FetchStreamRequest> = {
-      handle: (given) => { handlers = given },
+      handle: (given) => {
+        handlers = given
+      },
       send: ({ partitions }) => {
         for (const { subscription, status, records } of partitions) {
           if (status!.code !== 0) sent.push(`${subscription}: ${status!.name}`)
@@ -54,14 +56,33 @@ describe('structured records', () => {
         }
         return true
       },
-      pause: () => {}, resume: () => {}, end: () => {}, destroy: (reason) => { sent.push(reason) }
+      pause: () => {},
+      resume: () => {},
+      end: () => {},
+      destroy: (reason) => {
+        sent.push(reason)
+      }
     }
-    serveFetchStream({ ...broker.ports, replicas: broker.replicas, image: broker.image }, new DecodeScheduler(time),
-      { principal: ANONYMOUS }, stream)
+    serveFetchStream(
+      { ...broker.ports, replicas: broker.replicas, image: broker.image },
+      new DecodeScheduler(time),
+      { principal: ANONYMOUS },
+      stream
+    )
     handlers!.message({ open: { form: 0, creditBytes: 100_000 } })
     for (const partition of [0, 1]) {
-      handlers!.message({ subscribe: { subscription: partition, partition: {
-        topic: 'orders', partition, offset: 0, leaderEpoch: -1, maxBytes: 0 } } })
+      handlers!.message({
+        subscribe: {
+          subscription: partition,
+          partition: {
+            topic: 'orders',
+            partition,
+            offset: 0,
+            leaderEpoch: -1,
+            maxBytes: 0
+          }
+        }
+      })
     }
     await time.advance(100)
     expect(sent).to.deep.equal(['0: 0', '0: CORRUPT_MESSAGE'])

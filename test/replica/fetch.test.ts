@@ -30,7 +30,9 @@ class Reading {
     return this
   }
 
-  partition(index = 0) { return this.broker.replicas.partition(ID.orders, index)! }
+  partition(index = 0) {
+    return this.broker.replicas.partition(ID.orders, index)!
+  }
 
   logFiles(): number {
     return this.data.disk.view().filter(({ path }) => /orders-0\/.*\.log$/.test(path)).length
@@ -44,21 +46,43 @@ class Reading {
 
   /** Everything appended so far is committed. */
   async committed(): Promise<void> {
-    await this.time.until('all is committed', () => [0, 1].every((index) => (
-      this.partition(index).log.highWatermark === this.partition(index).log.logEndOffset)))
+    await this.time.until('all is committed', () =>
+      [0, 1].every((index) => this.partition(index).log.highWatermark === this.partition(index).log.logEndOffset)
+    )
   }
 
-  async fetch(partitions: readonly Partial<FetchPartition>[], more: Partial<FetchRequest> = {}): Promise<{
-    readonly afterMs: number; readonly outcomes: readonly FetchOutcome[] }> {
+  async fetch(
+    partitions: readonly Partial<FetchPartition>[],
+    more: Partial<FetchRequest> = {}
+  ): Promise<{
+    readonly afterMs: number
+    readonly outcomes: readonly FetchOutcome[]
+  }> {
     const { broker, time } = this
     const fromMs = time.monotonicMs()
-    const answer = fetch({ ...broker.ports, replicas: broker.replicas, image: broker.image }, {
-      scope: 'leader', maxWaitMs: WAIT_MS, minBytes: 1, maxBytes: 8 * MIB, ...more,
-      partitions: partitions.map((one) => (
-        { topic: 'orders', partition: 0, offset: 0, leaderEpoch: -1, maxBytes: MIB, ...one }))
-    }, { principal: ANONYMOUS, signal: new AbortController().signal })
+    const answer = fetch(
+      { ...broker.ports, replicas: broker.replicas, image: broker.image },
+      {
+        scope: 'leader',
+        maxWaitMs: WAIT_MS,
+        minBytes: 1,
+        maxBytes: 8 * MIB,
+        ...more,
+        partitions: partitions.map((one) => ({
+          topic: 'orders',
+          partition: 0,
+          offset: 0,
+          leaderEpoch: -1,
+          maxBytes: MIB,
+          ...one
+        }))
+      },
+      { principal: ANONYMOUS, signal: new AbortController().signal }
+    )
     let afterMs = -1
-    void answer.then(() => { afterMs = time.monotonicMs() - fromMs })
+    void answer.then(() => {
+      afterMs = time.monotonicMs() - fromMs
+    })
     return { outcomes: await time.result(answer), afterMs }
   }
 }
@@ -83,8 +107,13 @@ function outline({ fault, parts, bytes, nextOffset }: FetchOutcome): string {
   return `${first}-${next - 1}`
 }
 
-const config = (key: string, value: string): MetadataRecord => (
-  { kind: 'config', scope: 'topic', name: ID.orders, key, value })
+const config = (key: string, value: string): MetadataRecord => ({
+  kind: 'config',
+  scope: 'topic',
+  name: ID.orders,
+  key,
+  value
+})
 
 describe('fetch, how much', () => {
   it('gives as many batches as fit, at once, from memory and files, over the ends of segments', async () => {
@@ -93,7 +122,11 @@ describe('fetch, how much', () => {
       reading.append(40, 50_000)
       await reading.committed()
       expect(reading.logFiles()).to.equal(segmentBytes > MIB ? 1 : 20)
-      for (const [offset, expected] of [[0, '0-19'], [10, '10-29'], [30, '30-39']] as const) {
+      for (const [offset, expected] of [
+        [0, '0-19'],
+        [10, '10-29'],
+        [30, '30-39']
+      ] as const) {
         const minBytes = offset === 30 ? 400_000 : MIB
         const { afterMs, outcomes } = await reading.fetch([{ offset }], { minBytes })
         expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([0, expected])
@@ -157,8 +190,13 @@ describe('fetch, how long', () => {
   it('leaves with all there is as soon as enough has come', async () => {
     const reading = await new Reading().start()
     reading.append(1, 50_000)
-    for (const afterMs of [100, 200, 300]) reading.time.after(afterMs, () => { reading.append(1, 50_000) })
-    reading.time.after(250, () => { reading.append(1, 50_000, 1) })
+    for (const afterMs of [100, 200, 300])
+      reading.time.after(afterMs, () => {
+        reading.append(1, 50_000)
+      })
+    reading.time.after(250, () => {
+      reading.append(1, 50_000, 1)
+    })
     const { afterMs, outcomes } = await reading.fetch([{}, { partition: 1 }], { minBytes: 200_000 })
     expect(outcomes.map(outline)).to.deep.equal(['0-2', '0-0'])
     expect(afterMs).to.equal(250)
@@ -176,7 +214,10 @@ describe('fetch, how long', () => {
       reads.push(wanted.offset)
       return read(wanted)
     }
-    for (let ms = 10; ms <= 100; ms += 10) reading.time.after(ms, () => { reading.append(1, 100) })
+    for (let ms = 10; ms <= 100; ms += 10)
+      reading.time.after(ms, () => {
+        reading.append(1, 100)
+      })
     const { afterMs, outcomes } = await reading.fetch([{}], { minBytes: 600_000, maxWaitMs: 200 })
     expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([200, '0-19'])
     expect(reads.filter((offset) => offset === 0)).to.have.length(2)
@@ -208,7 +249,9 @@ describe('fetch, faults', () => {
       const alone = await reading.fetch([absent])
       expect([alone.afterMs, ...alone.outcomes.map(outline)]).to.deep.equal([0, code])
     }
-    reading.time.after(30, () => { reading.append(1, 10, 1) })
+    reading.time.after(30, () => {
+      reading.append(1, 10, 1)
+    })
     const { afterMs, outcomes } = await reading.fetch([gone, { partition: 1 }])
     expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([30, 'UNKNOWN_TOPIC_OR_PARTITION', '0-0'])
     await reading.broker.stop()
@@ -217,8 +260,12 @@ describe('fetch, faults', () => {
   it('a topic that comes while others are waited for is read', async () => {
     const reading = await new Reading().start()
     const id = '3'.repeat(32)
-    reading.time.after(130, () => { void reading.broker.apply(...topic(id, 'late', [1])) })
-    reading.time.after(150, () => { reading.broker.replicas.partition(id, 0)!.leader!.append(batch(0)) })
+    reading.time.after(130, () => {
+      void reading.broker.apply(...topic(id, 'late', [1]))
+    })
+    reading.time.after(150, () => {
+      reading.broker.replicas.partition(id, 0)!.leader!.append(batch(0))
+    })
     const { afterMs, outcomes } = await reading.fetch([{}, { topic: 'late' }])
     expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([200, 'nothing', '0-0'])
     await reading.broker.stop()
@@ -226,7 +273,9 @@ describe('fetch, faults', () => {
 
   it('a topic that goes while its records are waited for is told at once', async () => {
     const reading = await new Reading().start()
-    reading.time.after(40, () => { void reading.broker.apply({ kind: 'removeTopic', topicId: ID.orders }) })
+    reading.time.after(40, () => {
+      void reading.broker.apply({ kind: 'removeTopic', topicId: ID.orders })
+    })
     const { afterMs, outcomes } = await reading.fetch([{}, { topic: 'flights' }])
     expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([40, 'UNKNOWN_TOPIC_OR_PARTITION', 'nothing'])
     await reading.broker.stop()
@@ -246,12 +295,22 @@ describe('fetch, faults', () => {
     const reading = await new Reading().start()
     reading.append(1, 10)
     await reading.committed()
-    const lead = (leader: number, partitionEpoch: number) => reading.broker.apply({
-      kind: 'partitionChange', topicId: ID.orders, partition: 0, partitionEpoch, leader })
+    const lead = (leader: number, partitionEpoch: number) =>
+      reading.broker.apply({
+        kind: 'partitionChange',
+        topicId: ID.orders,
+        partition: 0,
+        partitionEpoch,
+        leader
+      })
     await lead(2, 1)
-    const { outcomes: [refused] } = await reading.fetch([{}])
+    const {
+      outcomes: [refused]
+    } = await reading.fetch([{}])
     expect(outline(refused!)).to.equal('NOT_LEADER_OR_FOLLOWER')
-    reading.time.after(20, () => { void lead(1, 2) })
+    reading.time.after(20, () => {
+      void lead(1, 2)
+    })
     const { afterMs, outcomes } = await reading.fetch([{ previousFault: refused!.fault!.code }])
     expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([20, '0-0'])
     await reading.broker.stop()
@@ -277,7 +336,9 @@ describe('fetch, faults', () => {
     reading.append(1, 10, 1)
     await reading.committed()
     const internalErrors = reading.broker.ports.captureInternalErrors()
-    reading.partition().log.read = () => { throw new Error('boom') }
+    reading.partition().log.read = () => {
+      throw new Error('boom')
+    }
     const { afterMs, outcomes } = await reading.fetch([{}, { partition: 1 }])
     expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([0, 'KAFKA_STORAGE_ERROR', '0-0'])
     expect(internalErrors.map(String)).to.deep.equal(['Error: boom'])
@@ -307,14 +368,29 @@ describe('offsets by time', () => {
 describe('a fetch of very many partitions', () => {
   it('lets other work run while it reads them', async () => {
     const { broker, time } = await new Reading().start()
-    const partitions = Array.from({ length: 2_500 }, (_, partition) => (
-      { topic: 'unknown', partition, offset: 0, leaderEpoch: -1, maxBytes: MIB }))
+    const partitions = Array.from({ length: 2_500 }, (_, partition) => ({
+      topic: 'unknown',
+      partition,
+      offset: 0,
+      leaderEpoch: -1,
+      maxBytes: MIB
+    }))
     const events: string[] = []
-    time.soon(() => { events.push('other work') })
-    const answer = fetch({ ...broker.ports, replicas: broker.replicas, image: broker.image },
+    time.soon(() => {
+      events.push('other work')
+    })
+    const answer = fetch(
+      { ...broker.ports, replicas: broker.replicas, image: broker.image },
       { scope: 'leader', maxWaitMs: 0, minBytes: 0, maxBytes: MIB, partitions },
-      { principal: ANONYMOUS, signal: new AbortController().signal })
-    expect(await time.result(answer.finally(() => { events.push('answered') }))).to.have.length(2_500)
+      { principal: ANONYMOUS, signal: new AbortController().signal }
+    )
+    expect(
+      await time.result(
+        answer.finally(() => {
+          events.push('answered')
+        })
+      )
+    ).to.have.length(2_500)
     expect(events).to.deep.equal(['other work', 'answered'])
   })
 })

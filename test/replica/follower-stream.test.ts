@@ -15,7 +15,13 @@ import { start, topic, type ReplicaBench } from './replica-bench.ts'
 const TOPIC_ID = '1'.repeat(32)
 const BATCH_BYTES = batch(0).length
 const FROM_START: FollowRequest = {
-  subscription: 1, leaderEpoch: 0, fetchOffset: 0, lastFetchedEpoch: -1, ackOffset: 0, logStartOffset: 0 }
+  subscription: 1,
+  leaderEpoch: 0,
+  fetchOffset: 0,
+  lastFetchedEpoch: -1,
+  ackOffset: 0,
+  logStartOffset: 0
+}
 const ACCEPTED = ok(undefined)
 
 /** Broker 1 leads `orders-0`; the test is follower 2. */
@@ -31,24 +37,35 @@ class Followed {
     this.broker = await start(this.time, fakeData(this.time))
     await this.broker.apply(...topic(TOPIC_ID, 'orders', [1, 2]))
     this.stream = new FollowerStream({
-      replicaId: 2, brokerEpoch: 2, windowBytes,
+      replicaId: 2,
+      brokerEpoch: 2,
+      windowBytes,
       boundary: new ErrorBoundary({ timers: this.time, onInternalError: failOnInternalError }, {}),
       emit: (pushes) => {
         this.sent.push(...pushes.map((push) => this.#outline(push)))
         return this.hasRoom
-      } })
+      }
+    })
     return this
   }
 
-  get partition(): Partition { return this.broker.replicas.partition(TOPIC_ID, 0)! }
+  get partition(): Partition {
+    return this.broker.replicas.partition(TOPIC_ID, 0)!
+  }
 
   elect(leader: number): Promise<void> {
     return this.broker.apply({
-      kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, leader,
-      partitionEpoch: this.partition.image.partitionEpoch + 1 })
+      kind: 'partitionChange',
+      topicId: TOPIC_ID,
+      partition: 0,
+      leader,
+      partitionEpoch: this.partition.image.partitionEpoch + 1
+    })
   }
 
-  append(count: number): void { for (let left = count; left > 0; left--) this.partition.leader!.append(batch(0)) }
+  append(count: number): void {
+    for (let left = count; left > 0; left--) this.partition.leader!.append(batch(0))
+  }
 
   check(request: Partial<FollowRequest> = {}, replicaId = 2) {
     return checkPosition(this.partition, replicaId, { ...FROM_START, ...request })
@@ -56,7 +73,11 @@ class Followed {
 
   follow(fetchOffset: number): void {
     const request = {
-      ...FROM_START, fetchOffset, ackOffset: fetchOffset, lastFetchedEpoch: fetchOffset === 0 ? -1 : 0 }
+      ...FROM_START,
+      fetchOffset,
+      ackOffset: fetchOffset,
+      lastFetchedEpoch: fetchOffset === 0 ? -1 : 0
+    }
     expect(this.check(request)).to.deep.equal(ACCEPTED)
     this.stream.subscribe(this.partition, request)
   }
@@ -87,8 +108,7 @@ describe('position of a follower', () => {
   it('diverges where the leader has other records, or fewer', async () => {
     const followed = await new Followed().start()
     followed.append(3)
-    expect(followed.check({ fetchOffset: 5, lastFetchedEpoch: 0 })).to.deep.equal(
-      ok({ epoch: 0, endOffset: 3 }))
+    expect(followed.check({ fetchOffset: 5, lastFetchedEpoch: 0 })).to.deep.equal(ok({ epoch: 0, endOffset: 3 }))
     expect(followed.check({ fetchOffset: 5 })).to.deep.equal(ok({ epoch: -1, endOffset: 3 }))
     await followed.broker.stop()
   })
@@ -97,7 +117,7 @@ describe('position of a follower', () => {
     const followed = await new Followed().start()
     followed.append(3)
     await followed.time.advance(10)
-    const codeOf = (check: ReturnType<typeof checkPosition>) => check.ok ? '' : errorName(check.fault.code)
+    const codeOf = (check: ReturnType<typeof checkPosition>) => (check.ok ? '' : errorName(check.fault.code))
     expect(codeOf(followed.check({ leaderEpoch: 1 }))).to.equal('UNKNOWN_LEADER_EPOCH')
     expect(codeOf(followed.check({}, 9))).to.equal('UNKNOWN_LEADER_EPOCH')
     followed.partition.log.setHighWatermark(3)

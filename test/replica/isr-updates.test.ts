@@ -34,24 +34,47 @@ class Proposing {
     for (const partition of [0, 1]) {
       await this.broker.apply({ kind: 'partitionChange', topicId: TOPIC_ID, partition, partitionEpoch: 1, isr: [1] })
     }
-    await network.node('c1').listen('c1', [unary(methods.brokerLink.alterPartitions, async (request) => {
-      this.requests.push(request)
-      if (this.answer === 'silence') return new Promise<never>(() => { /* never */ })
-      const status = this.answer === undefined ? okStatus : statusOf(fault(this.answer, 'refused by the test'))
-      return { status: okStatus, partitions: request.partitions.map(
-        ({ leaderEpoch, newIsr, partition, partitionEpoch, topicId }) => ({
-          topicId, partition, status, leaderEpoch, partitionEpoch: partitionEpoch + 1,
-          isr: newIsr.map(({ brokerId }) => brokerId) })) }
-    })])
+    await network.node('c1').listen('c1', [
+      unary(methods.brokerLink.alterPartitions, async (request) => {
+        this.requests.push(request)
+        if (this.answer === 'silence')
+          return new Promise<never>(() => {
+            /* never */
+          })
+        const status = this.answer === undefined ? okStatus : statusOf(fault(this.answer, 'refused by the test'))
+        return {
+          status: okStatus,
+          partitions: request.partitions.map(({ leaderEpoch, newIsr, partition, partitionEpoch, topicId }) => ({
+            topicId,
+            partition,
+            status,
+            leaderEpoch,
+            partitionEpoch: partitionEpoch + 1,
+            isr: newIsr.map(({ brokerId }) => brokerId)
+          }))
+        }
+      })
+    ])
     this.updates = new IsrUpdates({
-      brokerId: 1, timers: time, logger: this.broker.ports.logger, brokerEpoch: () => 1, brokerEpochOf: () => -1,
+      brokerId: 1,
+      timers: time,
+      logger: this.broker.ports.logger,
+      brokerEpoch: () => 1,
+      brokerEpochOf: () => -1,
       link: new ControllerLink({
-        clock: time, timers: time, network: network.node('b1'), logger: this.broker.ports.logger,
-        controllers: () => [{ id: 1, address: 'c1' }] }) })
+        clock: time,
+        timers: time,
+        network: network.node('b1'),
+        logger: this.broker.ports.logger,
+        controllers: () => [{ id: 1, address: 'c1' }]
+      })
+    })
     return this
   }
 
-  partition(index: number): Partition { return this.broker.replicas.partition(TOPIC_ID, index)! }
+  partition(index: number): Partition {
+    return this.broker.replicas.partition(TOPIC_ID, index)!
+  }
 
   /** The follower has caught up, so the leader proposes to add it. */
   join(index: number): void {
@@ -73,9 +96,20 @@ describe('ISR proposals', () => {
     const proposing = await new Proposing().start()
     for (const index of [0, 1]) proposing.join(index)
     await proposing.time.advance(10)
-    expect(proposing.requests.map(({ partitions }) => partitions.map(({ newIsr, partition, partitionEpoch }) => (
-      [partition, partitionEpoch, ...newIsr.map((member) => `${member.brokerId} of ${member.brokerEpoch}`)]))))
-      .to.deep.equal([[[0, 1, '1 of 1', '2 of 2'], [1, 1, '1 of 1', '2 of 2']]])
+    expect(
+      proposing.requests.map(({ partitions }) =>
+        partitions.map(({ newIsr, partition, partitionEpoch }) => [
+          partition,
+          partitionEpoch,
+          ...newIsr.map((member) => `${member.brokerId} of ${member.brokerEpoch}`)
+        ])
+      )
+    ).to.deep.equal([
+      [
+        [0, 1, '1 of 1', '2 of 2'],
+        [1, 1, '1 of 1', '2 of 2']
+      ]
+    ])
     for (const index of [0, 1]) {
       const { image, leader } = proposing.partition(index)
       expect([image.isr, image.partitionEpoch, leader!.proposedIsr]).to.deep.equal([[1, 2], 2, undefined])
@@ -115,7 +149,12 @@ describe('ISR proposals', () => {
     await proposing.time.advance(5_000)
     expect([proposing.requests.length, proposing.partition(0).leader!.proposedIsr]).to.deep.equal([1, [1, 2]])
     await proposing.broker.apply({
-      kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 2, isr: [1] })
+      kind: 'partitionChange',
+      topicId: TOPIC_ID,
+      partition: 0,
+      partitionEpoch: 2,
+      isr: [1]
+    })
     expect(proposing.broker.proposals.length, 'proposed anew').to.equal(2)
     await proposing.stop()
   })

@@ -3,7 +3,14 @@
 import { expect } from 'chai'
 
 import {
-  highWatermark, isAwaited, lowWatermark, mayJoinIsr, newFollower, outOfSync, recordAck, type FollowerState
+  highWatermark,
+  isAwaited,
+  lowWatermark,
+  mayJoinIsr,
+  newFollower,
+  outOfSync,
+  recordAck,
+  type FollowerState
 } from '../../broker/replica/isr.ts'
 
 function follower(id: number, fields: Partial<FollowerState> = {}): FollowerState {
@@ -83,7 +90,9 @@ describe('isr: caught up and late', () => {
 
   it('late is behind, and for longer than the lag time; neither alone', () => {
     const known = followers(
-      follower(2, { ackOffset: 100, lastCaughtUpMs: 0 }), follower(3, { ackOffset: 99, lastCaughtUpMs: 10_000 }))
+      follower(2, { ackOffset: 100, lastCaughtUpMs: 0 }),
+      follower(3, { ackOffset: 99, lastCaughtUpMs: 10_000 })
+    )
     expect(outOfSync({ ...base, followers: known })).to.deep.equal([])
     expect(outOfSync({ ...base, nowMs: 20_001, followers: known })).to.deep.equal([3])
   })

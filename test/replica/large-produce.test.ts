@@ -17,7 +17,11 @@ import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { brokers, start, topic } from './replica-bench.ts'
 
-interface Shape { readonly partitions: number; readonly records: number; readonly bytes: number }
+interface Shape {
+  readonly partitions: number
+  readonly records: number
+  readonly bytes: number
+}
 
 const SMALL: Shape = { partitions: 1, records: 1, bytes: 1 }
 
@@ -25,9 +29,20 @@ const copies = <T>(length: number, item: T) => Array.from({ length }, () => item
 
 /** One record whose 21,000 headers take several turns, and 63 KB in the log. */
 const MANY_HEADERS = {
-  acks: 1, timeoutMs: 0, transaction: null,
-  partitions: [{ topic: 'orders', partition: 0, records: {
-    compression: '', records: [{ headers: copies(21_000, { key: 'k' }), timestamp: 0, offset: 0 }] } }] }
+  acks: 1,
+  timeoutMs: 0,
+  transaction: null,
+  partitions: [
+    {
+      topic: 'orders',
+      partition: 0,
+      records: {
+        compression: '',
+        records: [{ headers: copies(21_000, { key: 'k' }), timestamp: 0, offset: 0 }]
+      }
+    }
+  ]
+}
 
 function oneRecord(bytes: number, compression = '') {
   const records = [{ value: new Uint8Array(bytes), headers: [], timestamp: 0, offset: 0 }]
@@ -39,15 +54,28 @@ async function startDataService(bytesPerSecond?: number) {
   const broker = await start(time, fakeData(time))
   await broker.apply(...brokers(1), ...topic('1'.repeat(32), 'orders', [1]))
   await time.advance(100)
-  const limits = new Map(bytesPerSecond === undefined ? []
-    : [[quotaKey({ user: null }), new Map([['producer_byte_rate', String(bytesPerSecond)]])]])
+  const limits = new Map(
+    bytesPerSecond === undefined
+      ? []
+      : [[quotaKey({ user: null }), new Map([['producer_byte_rate', String(bytesPerSecond)]])]]
+  )
   const needs = {
-    ...broker.ports, quotas: new Quotas(time, () => limits), replicas: broker.replicas, image: broker.image,
-    joinTransaction: () => Promise.resolve(undefined), fetchBytesMax: 0, fetchWaitMsMax: 0, produceBytesMax: 2 ** 24,
-    controllerId: () => 1, brokerId: 1 }
+    ...broker.ports,
+    quotas: new Quotas(time, () => limits),
+    replicas: broker.replicas,
+    image: broker.image,
+    joinTransaction: () => Promise.resolve(undefined),
+    fetchBytesMax: 0,
+    fetchWaitMsMax: 0,
+    produceBytesMax: 2 ** 24,
+    controllerId: () => 1,
+    brokerId: 1
+  }
   const handlers = dataService(needs)
   return {
-    time, replicas: broker.replicas, [Symbol.asyncDispose]: broker.stop,
+    time,
+    replicas: broker.replicas,
+    [Symbol.asyncDispose]: broker.stop,
     written: () => broker.replicas.partition('1'.repeat(32), 0)!.log.logEndOffset,
     run: (method: unknown, peer: string, first: unknown) => {
       const run = handlers.find((one) => one.method === method)!.run as (first: unknown, caller: unknown) => unknown
@@ -58,26 +86,36 @@ async function startDataService(bytesPerSecond?: number) {
 
 describe('a large gRPC Produce', () => {
   for (const [name, shape, compression] of [
-    ['many records', { ...SMALL, records: 25_000 }, ''], ['many partitions', { ...SMALL, partitions: 1_200 }, ''],
-    ['much to compress', { ...SMALL, bytes: 2 * 1024 * 1024 }, 'gzip']] as const) {
+    ['many records', { ...SMALL, records: 25_000 }, ''],
+    ['many partitions', { ...SMALL, partitions: 1_200 }, ''],
+    ['much to compress', { ...SMALL, bytes: 2 * 1024 * 1024 }, 'gzip']
+  ] as const) {
     it(`with ${name} lets other connections go first, but not its own`, async () => {
       const time = new FakeTime()
       const broker = await start(time, fakeData(time))
       await broker.apply(...brokers(1), ...topic('1'.repeat(32), 'orders', [1]))
       await time.advance(100)
       const intake = new ProduceIntake({
-        ...broker.ports, replicas: broker.replicas, image: broker.image,
-        joinTransaction: () => Promise.resolve(undefined) })
-      const send = (peer: string, { bytes, partitions, records }: Shape) => new Promise<ProduceOutcome[]>((resolve) => {
-        const record = { value: new Uint8Array(bytes), headers: [], timestamp: 0, offset: 0 }
-        const partition = {
-          topic: 'orders', partition: 0, records: { compression, records: copies(records, record) } }
-        const caller = { peer, principal: ANONYMOUS, signal: new AbortController().signal } as Caller
-        const request = { acks: 1, timeoutMs: 0, transaction: null, partitions: copies(partitions, partition) }
-        intake.start(caller, request, { spawn: noop }, resolve)
+        ...broker.ports,
+        replicas: broker.replicas,
+        image: broker.image,
+        joinTransaction: () => Promise.resolve(undefined)
       })
+      const send = (peer: string, { bytes, partitions, records }: Shape) =>
+        new Promise<ProduceOutcome[]>((resolve) => {
+          const record = { value: new Uint8Array(bytes), headers: [], timestamp: 0, offset: 0 }
+          const partition = {
+            topic: 'orders',
+            partition: 0,
+            records: { compression, records: copies(records, record) }
+          }
+          const caller = { peer, principal: ANONYMOUS, signal: new AbortController().signal } as Caller
+          const request = { acks: 1, timeoutMs: 0, transaction: null, partitions: copies(partitions, partition) }
+          intake.start(caller, request, { spawn: noop }, resolve)
+        })
       const [large, later, other] = await time.result(
-        Promise.all([send('a', shape), send('a', SMALL), send('b', SMALL)]))
+        Promise.all([send('a', shape), send('a', SMALL), send('b', SMALL)])
+      )
       const offsets = (outcomes: readonly ProduceOutcome[]) => outcomes.map(({ baseOffset }) => baseOffset)
       expect(offsets(other)).to.deep.equal([0])
       expect(offsets(large)).to.deep.equal(Array.from({ length: shape.partitions }, (_, index) => 1 + index))
@@ -90,7 +128,9 @@ describe('a large gRPC Produce', () => {
     await using service = await startDataService()
     const calls = [MANY_HEADERS, ...copies(50, oneRecord(1))].map((one) => service.run(methods.data.produce, 'a', one))
     const written = new Set<number>()
-    const observe = () => { if (!written.add(service.written()).has(51)) service.time.soon(observe) }
+    const observe = () => {
+      if (!written.add(service.written()).has(51)) service.time.soon(observe)
+    }
     observe()
     await service.time.result(Promise.all(calls))
     expect([...written]).to.deep.equal([0, 1, 51])
@@ -100,14 +140,23 @@ describe('a large gRPC Produce', () => {
     await using service = await startDataService()
     const transaction = { transactionalId: 'tx', producerId: 7, producerEpoch: 0 }
     const send = async (baseSequence: number, { partitions: [partition], ...rest }: ReturnType<typeof oneRecord>) => {
-      const response = await service.time.result(service.run(methods.data.produce, 'a',
-        { ...rest, transaction, partitions: [{ ...partition, baseSequence }] }) as Promise<ProduceResponse>)
+      const response = await service.time.result(
+        service.run(methods.data.produce, 'a', {
+          ...rest,
+          transaction,
+          partitions: [{ ...partition, baseSequence }]
+        }) as Promise<ProduceResponse>
+      )
       return response.partitions[0]!.status!.code
     }
     const [large, small] = [oneRecord(2 ** 21, 'gzip'), oneRecord(1)]
     Object.defineProperty(service.replicas, 'recompress', { value: () => Promise.reject(new Error('out of memory')) })
-    expect([await send(0, large), await send(1, small), await send(0, small), await send(1, small)])
-      .to.deep.equal([ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, 0, 0])
+    expect([await send(0, large), await send(1, small), await send(0, small), await send(1, small)]).to.deep.equal([
+      ErrorCode.KAFKA_STORAGE_ERROR,
+      ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+      0,
+      0
+    ])
   })
 
   it('pauses its stream, so that requests do not pile up behind it', async () => {
@@ -125,13 +174,18 @@ describe('a large gRPC Produce', () => {
     }
     const offsets: number[] = []
     service.run(methods.data.produceStream, 'a', {
-      handle: (handlers: StreamHandlers<unknown>) => { stream = handlers },
-      pause: () => { isPaused = true },
+      handle: (handlers: StreamHandlers<unknown>) => {
+        stream = handlers
+      },
+      pause: () => {
+        isPaused = true
+      },
       resume: () => {
         isPaused = false
         queueMicrotask(sendMore)
       },
-      send: ({ partitions }: { partitions: ProduceOutcome[] }) => offsets.push(partitions[0]!.baseOffset) > 0 })
+      send: ({ partitions }: { partitions: ProduceOutcome[] }) => offsets.push(partitions[0]!.baseOffset) > 0
+    })
     sendMore()
     await service.time.advance(100)
     expect(offsets).to.deep.equal([0, 1, 2, 3, 4, 5])

@@ -24,17 +24,27 @@ describe('leadership of a partition', () => {
   async function lead(isr: readonly number[]): Promise<void> {
     time = new FakeTime()
     broker = await start(time, fakeData(time))
-    await broker.apply(...brokers(1, 2, 3), ...topic(TOPIC_ID, 'orders', [1, 2, 3]).map(
-      (record) => record.kind === 'partition' ? { ...record, isr, leaderEpoch: EPOCH } : record))
-    known = new Map([[2, EPOCH], [3, EPOCH - 1]])
+    await broker.apply(
+      ...brokers(1, 2, 3),
+      ...topic(TOPIC_ID, 'orders', [1, 2, 3]).map((record) =>
+        record.kind === 'partition' ? { ...record, isr, leaderEpoch: EPOCH } : record
+      )
+    )
+    known = new Map([
+      [2, EPOCH],
+      [3, EPOCH - 1]
+    ])
     asked = []
-    leadership = new Leadership({
-      timers: time,
-      epochKnownBy: (brokerId) => {
-        asked.push(brokerId)
-        return Promise.resolve(known.get(brokerId))
-      }
-    }, partition())
+    leadership = new Leadership(
+      {
+        timers: time,
+        epochKnownBy: (brokerId) => {
+          asked.push(brokerId)
+          return Promise.resolve(known.get(brokerId))
+        }
+      },
+      partition()
+    )
   }
   afterEach(() => broker.stop())
 
@@ -46,7 +56,10 @@ describe('leadership of a partition', () => {
   it('is confirmed by all in-sync replicas, once for all who ask together', async () => {
     await lead([1, 2, 3])
     const answers = Promise.all([leadership.confirm(), leadership.confirm()])
-    expect([await time.result(answers), asked]).to.deep.equal([[true, true], [2, 3]])
+    expect([await time.result(answers), asked]).to.deep.equal([
+      [true, true],
+      [2, 3]
+    ])
     expect([await time.result(leadership.confirm()), asked.length]).to.deep.equal([true, 4])
   })
 
@@ -60,7 +73,9 @@ describe('leadership of a partition', () => {
     await lead([1, 2, 3])
     known.set(3, undefined)
     let answer: boolean | undefined
-    void leadership.confirm().then((leads) => { answer = leads })
+    void leadership.confirm().then((leads) => {
+      answer = leads
+    })
     await time.advance(1_000)
     expect(answer).to.equal(undefined)
     partition().update({ ...partition().image, partitionEpoch: 1, isr: [1, 2] })

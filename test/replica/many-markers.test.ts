@@ -21,12 +21,18 @@ describe('a call with very many transaction markers', () => {
     await broker.apply(...brokers(1, 2), ...topic(TOPIC_ID, 'orders', [1, 2]))
     await time.advance(100)
     const needs = { ...broker.ports, replicas: broker.replicas, image: broker.image, onMarker: noop }
-    const run = transactionLinks(needs as unknown as TransactionLinkNeeds)
-      .find(({ method }) => method === methods.replica.writeMarkers)!.run as unknown as
-      (request: unknown, caller: unknown) => Promise<{ partitions: MarkerResult[] }>
+    const run = transactionLinks(needs as unknown as TransactionLinkNeeds).find(
+      ({ method }) => method === methods.replica.writeMarkers
+    )!.run as unknown as (request: unknown, caller: unknown) => Promise<{ partitions: MarkerResult[] }>
     const partitions = Array.from({ length: MARKERS }, (_, producerId) => ({
-      topic: 'orders', partition: 0, producerId, producerEpoch: 0, coordinatorEpoch: 0, isCommitted: true,
-      raisesEpoch: false }))
+      topic: 'orders',
+      partition: 0,
+      producerId,
+      producerEpoch: 0,
+      coordinatorEpoch: 0,
+      isCommitted: true,
+      raisesEpoch: false
+    }))
     let codes: number[] = []
     void run({ partitions }, { timeoutMs: 1_000 }).then((response) => {
       codes = response.partitions.map(({ status }) => status!.code)

@@ -13,14 +13,30 @@ describe('a message with very many subscriptions', () => {
   it('is answered in parts, before the stream reads the next one', async () => {
     const time = new FakeTime()
     const [handler] = replicaService({
-      brokerId: 1, timers: time, windowBytes: 1024, onInternalError: failOnInternalError,
-      partition: () => undefined, onFollowerLost: noop })
+      brokerId: 1,
+      timers: time,
+      windowBytes: 1024,
+      onInternalError: failOnInternalError,
+      partition: () => undefined,
+      onFollowerLost: noop
+    })
     const events: (string | number)[] = []
     let handlers!: StreamHandlers<ReplicaRequest>
     const run = handler!.run as unknown as (incoming: MessageStream<ReplicaResponse, ReplicaRequest>) => void
     run({
-      handle: (given) => { handlers = given }, send: ({ partitions }) => events.push(partitions.length) > 0,
-      pause: () => { events.push('pause') }, resume: () => { events.push('resume') }, end: noop, destroy: noop })
+      handle: (given) => {
+        handlers = given
+      },
+      send: ({ partitions }) => events.push(partitions.length) > 0,
+      pause: () => {
+        events.push('pause')
+      },
+      resume: () => {
+        events.push('resume')
+      },
+      end: noop,
+      destroy: noop
+    })
     const subscribe = Array.from({ length: 4_500 }, (_, subscription) => ({ subscription }) as ReplicaSubscribe)
     handlers.message({ open: { leaderId: 1, replicaId: 2, brokerEpoch: 1 }, subscribe, acks: [], unsubscribe: [] })
     expect(events).to.deep.equal([2_000, 'pause'])

@@ -22,14 +22,24 @@ class Led {
 
   async start(change: Partial<PartitionImage> = {}): Promise<this> {
     this.broker = await start(this.time, fakeData(this.time), { 'replica.lag.time.max.ms': String(LAG_MAX_MS) })
-    await this.broker.apply(...brokers(1, 2, 3), ...topic(TOPIC_ID, 'orders', [1, 2, 3]).map(
-      (record) => record.kind === 'partition' ? { ...record, ...change } : record))
+    await this.broker.apply(
+      ...brokers(1, 2, 3),
+      ...topic(TOPIC_ID, 'orders', [1, 2, 3]).map((record) =>
+        record.kind === 'partition' ? { ...record, ...change } : record
+      )
+    )
     return this
   }
 
-  get partition(): Partition { return this.broker.replicas.partition(TOPIC_ID, 0)! }
-  get leader(): PartitionLeader { return this.partition.leader! }
-  get highWatermark(): number { return this.partition.log.highWatermark }
+  get partition(): Partition {
+    return this.broker.replicas.partition(TOPIC_ID, 0)!
+  }
+  get leader(): PartitionLeader {
+    return this.partition.leader!
+  }
+  get highWatermark(): number {
+    return this.partition.log.highWatermark
+  }
 
   /** Appends batches of one record, and waits until they are on this broker's disk. */
   async append(count: number): Promise<void> {
@@ -43,7 +53,9 @@ class Led {
   }
 
   produce(endOffset: number): void {
-    this.leader.awaitHighWatermark(endOffset, (code) => { this.woken.push(`${endOffset}: ${code}`) })
+    this.leader.awaitHighWatermark(endOffset, (code) => {
+      this.woken.push(`${endOffset}: ${code}`)
+    })
   }
 
   /** The controller has decided: the next image of the same leader epoch. */
@@ -79,8 +91,7 @@ describe('partition leader, high watermark', () => {
     led.ack(2, 3)
     led.ack(9, 2)
     expect([led.highWatermark, led.leader.followers.get(2)!.ackOffset]).to.deep.equal([0, 0])
-    expect(led.broker.ports.logger.texts('error')).to.deep.equal([
-      'acknowledgement beyond the log end offset ignored'])
+    expect(led.broker.ports.logger.texts('error')).to.deep.equal(['acknowledgement beyond the log end offset ignored'])
     await led.broker.stop()
   })
 
@@ -161,7 +172,9 @@ describe('partition leader, deletion of records', () => {
     const led = await new Led().start({ isr: [1, 2] })
     await led.append(3)
     led.ack(2, 3)
-    led.leader.deleteRecordsBefore(2, (code) => { led.woken.push(`deleted: ${code}`) })
+    led.leader.deleteRecordsBefore(2, (code) => {
+      led.woken.push(`deleted: ${code}`)
+    })
     await led.time.advance(100)
     expect([led.partition.log.logStartOffset, led.woken]).to.deep.equal([2, []])
     led.ack(2, 3, { start: 1 })
@@ -179,8 +192,11 @@ describe('partition leader, end', () => {
     led.produce(2)
     const { leader, partition } = led
     await led.broker.apply({ kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 1, leader: 2 })
-    expect([led.woken, partition.leader, partition.role]).to.deep.equal(
-      [[`2: ${ErrorCode.NOT_LEADER_OR_FOLLOWER}`], undefined, 'follower'])
+    expect([led.woken, partition.leader, partition.role]).to.deep.equal([
+      [`2: ${ErrorCode.NOT_LEADER_OR_FOLLOWER}`],
+      undefined,
+      'follower'
+    ])
     expect([leader.followers.size, led.broker.replicas.waiterLimit.used]).to.deep.equal([0, 0])
     await led.broker.apply({ kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 2, leader: 1 })
     expect(partition.leader).to.not.equal(leader)

@@ -27,8 +27,12 @@ describe('partition', () => {
     const time = new FakeTime()
     const { broker, partition } = await hosted(time)
     await time.result(partition.lead(nextEpoch(partition.image, 1)))
-    const codes = () => [-1, 0, 1, 2].map((epoch) => [partition.checkLeader(epoch), partition.checkReplica(epoch)]
-      .map((code) => code === 0 ? 'ok' : errorName(code)).join(' '))
+    const codes = () =>
+      [-1, 0, 1, 2].map((epoch) =>
+        [partition.checkLeader(epoch), partition.checkReplica(epoch)]
+          .map((code) => (code === 0 ? 'ok' : errorName(code)))
+          .join(' ')
+      )
     const wrong = ['FENCED_LEADER_EPOCH FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH UNKNOWN_LEADER_EPOCH']
     expect(codes()).to.deep.equal(['ok ok', wrong[0], 'ok ok', wrong[1]])
     await time.result(partition.follow({ ...partition.image }))
@@ -45,7 +49,10 @@ describe('partition', () => {
     const second = nextEpoch(partition.image, 1)
     const third = nextEpoch(second, 2)
     const changes = [partition.lead(second), partition.follow(third)]
-    for (const change of changes) void change.then(() => { roles.push(partition.role) })
+    for (const change of changes)
+      void change.then(() => {
+        roles.push(partition.role)
+      })
     expect(partition.role).to.equal('offline')
     await time.result(Promise.all(changes))
     expect([roles, partition.leaderEpoch]).to.deep.equal([['offline', 'follower'], 2])
@@ -57,8 +64,16 @@ describe('partition', () => {
     const { broker, partition } = await hosted(time)
     const seen: string[] = []
     partition.watchers.add({
-      appended: () => { seen.push('appended') }, highWatermarkMoved: () => { seen.push('high watermark') },
-      lost: (code) => { seen.push(errorName(code)) } })
+      appended: () => {
+        seen.push('appended')
+      },
+      highWatermarkMoved: () => {
+        seen.push('high watermark')
+      },
+      lost: (code) => {
+        seen.push(errorName(code))
+      }
+    })
     partition.leader!.append(batch(0))
     await time.result(partition.follow(nextEpoch(partition.image, 2)))
     partition.followHighWatermark(1)

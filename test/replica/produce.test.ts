@@ -28,12 +28,19 @@ class Producing {
     return this
   }
 
-  log(partition = 0) { return this.broker.replicas.partition(TOPIC_ID, partition)!.log }
+  log(partition = 0) {
+    return this.broker.replicas.partition(TOPIC_ID, partition)!.log
+  }
 
   /** The follower has `offset` records on its disk. */
   ack(offset: number): void {
     this.broker.replicas.partition(TOPIC_ID, 0)!.leader!.acknowledge({
-      replicaId: 2, brokerEpoch: 2, leaderEpoch: 0, offset, logStartOffset: 0 })
+      replicaId: 2,
+      brokerEpoch: 2,
+      leaderEpoch: 0,
+      offset,
+      logStartOffset: 0
+    })
   }
 
   /** The answer as text, once it is there: `base offset` or the fault, for each partition. */
@@ -41,16 +48,31 @@ class Producing {
     const answer: { text?: string; afterMs?: number } = {}
     const fromMs = this.time.monotonicMs()
     const joinTransaction = () => Promise.resolve(undefined)
-    produce({
-      ...this.broker.ports, replicas: this.broker.replicas, image: this.broker.image, joinTransaction
-    }, {
-      principal: ANONYMOUS, acks, timeoutMs: TIMEOUT_MS,
-      partitions: partitions.map((one) => ({ topic: 'orders', partition: 0, leaderEpoch: -1, batch: batch(0), ...one }))
-    }, (outcomes) => {
-      expect(answer.text, 'answered once').to.equal(undefined)
-      answer.text = outcomes.map(outline).join()
-      answer.afterMs = this.time.monotonicMs() - fromMs
-    })
+    produce(
+      {
+        ...this.broker.ports,
+        replicas: this.broker.replicas,
+        image: this.broker.image,
+        joinTransaction
+      },
+      {
+        principal: ANONYMOUS,
+        acks,
+        timeoutMs: TIMEOUT_MS,
+        partitions: partitions.map((one) => ({
+          topic: 'orders',
+          partition: 0,
+          leaderEpoch: -1,
+          batch: batch(0),
+          ...one
+        }))
+      },
+      (outcomes) => {
+        expect(answer.text, 'answered once').to.equal(undefined)
+        answer.text = outcomes.map(outline).join()
+        answer.afterMs = this.time.monotonicMs() - fromMs
+      }
+    )
     return answer
   }
 }
@@ -91,16 +113,35 @@ describe('produce', () => {
     const answer = producing.produce(-1, {})
     await producing.time.advance(10)
     await producing.broker.apply({
-      kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 1, leader: 2 })
+      kind: 'partitionChange',
+      topicId: TOPIC_ID,
+      partition: 0,
+      partitionEpoch: 1,
+      leader: 2
+    })
     expect(answer).to.deep.equal({ text: 'NOT_LEADER_OR_FOLLOWER', afterMs: 10 })
     expect(producing.produce(1, {}).text).to.equal('NOT_LEADER_OR_FOLLOWER')
     await producing.broker.stop()
   })
 
   it('writes nothing when the ISR is too small for acks -1', async () => {
-    const producing = await new Producing().start({}, {
-      kind: 'config', scope: 'topic', name: TOPIC_ID, key: 'min.insync.replicas', value: '2' }, {
-      kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 1, isr: [1] })
+    const producing = await new Producing().start(
+      {},
+      {
+        kind: 'config',
+        scope: 'topic',
+        name: TOPIC_ID,
+        key: 'min.insync.replicas',
+        value: '2'
+      },
+      {
+        kind: 'partitionChange',
+        topicId: TOPIC_ID,
+        partition: 0,
+        partitionEpoch: 1,
+        isr: [1]
+      }
+    )
     expect(producing.produce(-1, {}).text).to.equal('NOT_ENOUGH_REPLICAS')
     expect(producing.log().logEndOffset).to.equal(0)
     expect(producing.produce(1, {}).text).to.equal('0')
@@ -126,8 +167,9 @@ describe('produce', () => {
     const producing = await new Producing().start()
     const damaged = batch(0)
     damaged[damaged.length - 1]! ^= 1
-    expect(producing.produce(1, { batch: damaged }, { partition: 1 }, { partition: 7 }, { topic: 'gone' }).text)
-      .to.equal('CORRUPT_MESSAGE,0,UNKNOWN_TOPIC_OR_PARTITION,UNKNOWN_TOPIC_OR_PARTITION')
+    expect(
+      producing.produce(1, { batch: damaged }, { partition: 1 }, { partition: 7 }, { topic: 'gone' }).text
+    ).to.equal('CORRUPT_MESSAGE,0,UNKNOWN_TOPIC_OR_PARTITION,UNKNOWN_TOPIC_OR_PARTITION')
     expect(producing.produce(1, { leaderEpoch: 3 }).text).to.equal('UNKNOWN_LEADER_EPOCH')
     expect(producing.produce(2, {}, {}).text).to.equal('INVALID_REQUIRED_ACKS,INVALID_REQUIRED_ACKS')
     expect(producing.log().logEndOffset).to.equal(0)
@@ -135,15 +177,26 @@ describe('produce', () => {
   })
 
   it('stores batches as compression.type says, in the order in which they came', async () => {
-    const setting = (key: string, value: string): MetadataRecord => (
-      { kind: 'config', scope: 'topic', name: TOPIC_ID, key, value })
+    const setting = (key: string, value: string): MetadataRecord => ({
+      kind: 'config',
+      scope: 'topic',
+      name: TOPIC_ID,
+      key,
+      value
+    })
     const producing = await new Producing().start(
-      {}, setting('compression.type', 'uncompressed'), setting('max.message.bytes', '500'))
+      {},
+      setting('compression.type', 'uncompressed'),
+      setting('max.message.bytes', '500')
+    )
     const sent = (valueBytes: number, codec?: Codec) => ({
-      partition: 1, batch: batch(0, { valueBytes, ...(codec === undefined ? {} : { codec }) }) })
+      partition: 1,
+      batch: batch(0, { valueBytes, ...(codec === undefined ? {} : { codec }) })
+    })
     const gzip = codecByName('gzip')!
-    const answers = [sent(300, gzip), sent(1_000, gzip), sent(20), sent(200, gzip)]
-      .map((one) => producing.produce(-1, one))
+    const answers = [sent(300, gzip), sent(1_000, gzip), sent(20), sent(200, gzip)].map((one) =>
+      producing.produce(-1, one)
+    )
     await producing.time.settle()
     expect(answers.map(({ text }) => text)).to.deep.equal(['0', 'MESSAGE_TOO_LARGE', '1', '2'])
     const log = producing.log(1)

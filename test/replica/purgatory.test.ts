@@ -8,7 +8,10 @@ describe('purgatory', () => {
   it('wakes what the mark has passed, in order, and leaves the rest', () => {
     const purgatory = new Purgatory(new WaiterLimit(10), 10)
     const woken: string[] = []
-    for (const end of [5, 7, 9]) purgatory.park(end, (code) => { woken.push(`${end}:${code}`) })
+    for (const end of [5, 7, 9])
+      purgatory.park(end, (code) => {
+        woken.push(`${end}:${code}`)
+      })
     purgatory.reach(6)
     expect(woken).to.deep.equal(['5:0'])
     purgatory.reach(9)
@@ -18,8 +21,12 @@ describe('purgatory', () => {
   it('fails everyone at once with the code given', () => {
     const purgatory = new Purgatory(new WaiterLimit(10), 10)
     const woken: number[] = []
-    purgatory.park(5, (code) => { woken.push(code) })
-    purgatory.park(6, (code) => { woken.push(code) })
+    purgatory.park(5, (code) => {
+      woken.push(code)
+    })
+    purgatory.park(6, (code) => {
+      woken.push(code)
+    })
     purgatory.fail(6)
     purgatory.reach(100)
     expect(woken).to.deep.equal([6, 6])
@@ -29,7 +36,9 @@ describe('purgatory', () => {
     const limit = new WaiterLimit(2)
     const purgatory = new Purgatory(limit, 10)
     const woken: number[] = []
-    const cancel = purgatory.park(5, (code) => { woken.push(code) })
+    const cancel = purgatory.park(5, (code) => {
+      woken.push(code)
+    })
     expect(limit.used).to.equal(1)
     cancel!()
     cancel!()
@@ -43,7 +52,10 @@ describe('purgatory', () => {
     const limit = new WaiterLimit(3)
     const small = new Purgatory(limit, 2)
     const other = new Purgatory(limit, 2)
-    const park = (purgatory: Purgatory) => purgatory.park(1, () => { /* not asked */ }) !== undefined
+    const park = (purgatory: Purgatory) =>
+      purgatory.park(1, () => {
+        /* not asked */
+      }) !== undefined
     expect([park(small), park(small), park(small)]).to.deep.equal([true, true, false])
     expect([park(other), park(other)]).to.deep.equal([true, false])
   })

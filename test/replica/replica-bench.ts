@@ -17,52 +17,122 @@ import type { FakeTime } from '../support/fake-time.ts'
 
 /** A topic whose partitions have these replicas, the first of each leads. */
 export function topic(topicId: string, name: string, ...replicas: readonly (readonly number[])[]): MetadataRecord[] {
-  return [{ kind: 'topic', topicId, name }, ...replicas.map((of, partition): MetadataRecord => ({
-    kind: 'partition', topicId, partition, replicas: of, isr: of, leader: of[0]!, leaderEpoch: 0, partitionEpoch: 0,
-    adding: [], removing: [], leaderRecovering: false }))]
+  return [
+    { kind: 'topic', topicId, name },
+    ...replicas.map(
+      (of, partition): MetadataRecord => ({
+        kind: 'partition',
+        topicId,
+        partition,
+        replicas: of,
+        isr: of,
+        leader: of[0]!,
+        leaderEpoch: 0,
+        partitionEpoch: 0,
+        adding: [],
+        removing: [],
+        leaderRecovering: false
+      })
+    )
+  ]
 }
 
 /** Unfenced brokers; the id of each is its broker epoch, too. */
-export function brokers(...ids: readonly number[]): MetadataRecord[] { return ids.flatMap((id) => registered(id, id)) }
+export function brokers(...ids: readonly number[]): MetadataRecord[] {
+  return ids.flatMap((id) => registered(id, id))
+}
 
 export function registered(brokerId: number, brokerEpoch: number): MetadataRecord[] {
   return [
-    { kind: 'registerBroker', brokerId, brokerEpoch, incarnationId: `i${brokerId}`, address: `b${brokerId}`,
-      httpAddress: '', kafkaAddress: '', rack: '', directoryId: `d${brokerId}` },
-    { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }]
+    {
+      kind: 'registerBroker',
+      brokerId,
+      brokerEpoch,
+      incarnationId: `i${brokerId}`,
+      address: `b${brokerId}`,
+      httpAddress: '',
+      kafkaAddress: '',
+      rack: '',
+      directoryId: `d${brokerId}`
+    },
+    { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }
+  ]
 }
 
 export type ReplicaBench = Awaited<ReturnType<typeof start>>
 
 export async function start(
-  time: FakeTime, data: FakeData, settings: Readonly<Record<string, string>> = {},
-  { brokerId = 1, network = new FakeNetwork(time), metrics = noMetrics }: {
-    readonly brokerId?: number; readonly network?: FakeNetwork; readonly metrics?: typeof noMetrics } = {}
+  time: FakeTime,
+  data: FakeData,
+  settings: Readonly<Record<string, string>> = {},
+  {
+    brokerId = 1,
+    network = new FakeNetwork(time),
+    metrics = noMetrics
+  }: {
+    readonly brokerId?: number
+    readonly network?: FakeNetwork
+    readonly metrics?: typeof noMetrics
+  } = {}
 ) {
   const ports = { ...fakePorts({ time, network, name: `b${brokerId}`, data, seed: 1 }), metrics }
-  const config = loadConfig(BROKER_KEYS, 'broker', { flags: {
-    'node.id': String(brokerId), 'cluster.id': 'c1', 'data.dir': '/data', 'controllers': '1@h:1', 'listen': 'h:2',
-    ...settings } })
-  const logs = await time.result(LogManager.open({
-    scrub: NO_SCRUB,
-    ...ports, dir: '/data', nodeId: brokerId, clusterId: 'c1', flushConcurrency: 1, tailCacheBytes: 2 ** 20,
-    checkpointIntervalMs: 60_000, retentionCheckIntervalMs: 60_000, minFreeBytes: 0,
-    cleaner: cleanerOf(ports) }))
+  const config = loadConfig(BROKER_KEYS, 'broker', {
+    flags: {
+      'node.id': String(brokerId),
+      'cluster.id': 'c1',
+      'data.dir': '/data',
+      controllers: '1@h:1',
+      listen: 'h:2',
+      ...settings
+    }
+  })
+  const logs = await time.result(
+    LogManager.open({
+      scrub: NO_SCRUB,
+      ...ports,
+      dir: '/data',
+      nodeId: brokerId,
+      clusterId: 'c1',
+      flushConcurrency: 1,
+      tailCacheBytes: 2 ** 20,
+      checkpointIntervalMs: 60_000,
+      retentionCheckIntervalMs: 60_000,
+      minFreeBytes: 0,
+      cleaner: cleanerOf(ports)
+    })
+  )
   let image: MetadataImage = EMPTY_IMAGE
   let faults = 0
   const proposals: (readonly number[])[] = []
   const replicas = new ReplicaManager({
     recompress: recompressHere,
-    brokerId, ports, config, logs, image: () => image,
+    brokerId,
+    ports,
+    config,
+    logs,
+    image: () => image,
     brokerEpoch: () => image.brokers.get(brokerId)?.epoch ?? brokerId,
-    proposeIsr: (_partition, isr) => { proposals.push(isr) },
-    isDisconnected: () => false, lastControllerResponseMs: () => time.monotonicMs(),
-    onUnreachable: () => {}, onLead: () => {}, keepAlive: () => {}, onReplicaFailed: () => { faults++ } })
+    proposeIsr: (_partition, isr) => {
+      proposals.push(isr)
+    },
+    isDisconnected: () => false,
+    lastControllerResponseMs: () => time.monotonicMs(),
+    onUnreachable: () => {},
+    onLead: () => {},
+    keepAlive: () => {},
+    onReplicaFailed: () => {
+      faults++
+    }
+  })
   return {
-    ports: { ...ports, access: OPEN_ACCESS, quotas: new Quotas(time, () => new Map()) }, logs, replicas,
+    ports: { ...ports, access: OPEN_ACCESS, quotas: new Quotas(time, () => new Map()) },
+    logs,
+    replicas,
     /** ISRs proposed to the controller, which answers when a test says so. */
     proposals,
-    get faults() { return faults },
+    get faults() {
+      return faults
+    },
     image: () => image,
     apply: async (...records: readonly MetadataRecord[]) => {
       const delta = new MetadataDelta(image)
@@ -75,7 +145,9 @@ export async function start(
       await time.result(replicas.close())
       await time.result(logs.close(1))
     },
-    dirs: async () => (await data.disk.list('/data')).filter((name) => /-\d/.test(name))
-      .map((name) => name.replace(/\.[0-9a-f]{32}/, ''))
+    dirs: async () =>
+      (await data.disk.list('/data'))
+        .filter((name) => /-\d/.test(name))
+        .map((name) => name.replace(/\.[0-9a-f]{32}/, ''))
   }
 }

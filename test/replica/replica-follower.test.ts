@@ -27,11 +27,27 @@ class Pair {
 
   async start(): Promise<this> {
     for (const [index, data] of this.data.entries()) {
-      const broker = await start(this.time, data, {}, {
-        brokerId: index + 1, network: this.network, metrics: this.metrics })
-      await broker.ports.network.listen(`b${index + 1}`, replicaService({
-        brokerId: index + 1, timers: this.time, windowBytes: 1024 * 1024, onInternalError: failOnInternalError,
-        partition: (topicId, partition) => broker.replicas.partition(topicId, partition), onFollowerLost: () => {} }))
+      const broker = await start(
+        this.time,
+        data,
+        {},
+        {
+          brokerId: index + 1,
+          network: this.network,
+          metrics: this.metrics
+        }
+      )
+      await broker.ports.network.listen(
+        `b${index + 1}`,
+        replicaService({
+          brokerId: index + 1,
+          timers: this.time,
+          windowBytes: 1024 * 1024,
+          onInternalError: failOnInternalError,
+          partition: (topicId, partition) => broker.replicas.partition(topicId, partition),
+          onFollowerLost: () => {}
+        })
+      )
       this.brokers.push(broker)
     }
     await this.apply([...brokers(1, 2), ...topic(TOPIC_ID, 'orders', [1, 2])])
@@ -43,11 +59,21 @@ class Pair {
   }
 
   async elect(leader: number, isr = [1, 2]): Promise<void> {
-    await this.apply([{
-      kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: ++this.#partitionEpoch, leader, isr }])
+    await this.apply([
+      {
+        kind: 'partitionChange',
+        topicId: TOPIC_ID,
+        partition: 0,
+        partitionEpoch: ++this.#partitionEpoch,
+        leader,
+        isr
+      }
+    ])
   }
 
-  replica(brokerId: number): Partition { return this.brokers[brokerId - 1]!.replicas.partition(TOPIC_ID, 0)! }
+  replica(brokerId: number): Partition {
+    return this.brokers[brokerId - 1]!.replicas.partition(TOPIC_ID, 0)!
+  }
 
   append(brokerId: number, count: number): void {
     for (let left = count; left > 0; left--) this.replica(brokerId).leader!.append(batch(0))
@@ -55,13 +81,17 @@ class Pair {
 
   /** Both logs have `end` records, and all of them are committed. */
   async agree(end: number): Promise<void> {
-    await this.time.until(`both have ${end} records`, () => [1, 2].every((id) => {
-      const { log } = this.replica(id)
-      return log.logEndOffset === end && log.highWatermark === end
-    }))
+    await this.time.until(`both have ${end} records`, () =>
+      [1, 2].every((id) => {
+        const { log } = this.replica(id)
+        return log.logEndOffset === end && log.highWatermark === end
+      })
+    )
   }
 
-  async stop(): Promise<void> { for (const broker of this.brokers) await broker.stop() }
+  async stop(): Promise<void> {
+    for (const broker of this.brokers) await broker.stop()
+  }
 }
 
 describe('replica follower', () => {
@@ -105,7 +135,9 @@ describe('replica follower', () => {
     const pair = await new Pair().start()
     await pair.time.advance(200)
     await pair.apply([
-      ...registered(2, 9), { kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 1, isr: [1] }])
+      ...registered(2, 9),
+      { kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 1, isr: [1] }
+    ])
     await pair.time.advance(1_000)
     expect(pair.brokers[0]!.proposals).to.deep.equal([[1, 2]])
     await pair.stop()
@@ -116,7 +148,9 @@ describe('replica follower', () => {
     await pair.apply(topic('2'.repeat(32), 'many', ...Array.from({ length: 39 }, () => [1, 2])))
     await pair.time.advance(200)
     const asked: number[] = []
-    pair.network.onSent = ({ message }) => { asked.push((message as Partial<ReplicaRequest>).subscribe?.length ?? 0) }
+    pair.network.onSent = ({ message }) => {
+      asked.push((message as Partial<ReplicaRequest>).subscribe?.length ?? 0)
+    }
     pair.network.reset('b1', 'b2')
     const led = [...pair.brokers[0]!.replicas.partitions()]
     for (const { leader } of led) leader!.append(batch(0))
@@ -239,7 +273,9 @@ describe('replica follower', () => {
     pair.append(1, 3)
     await pair.agree(3)
     let code = -1
-    pair.replica(1).leader!.deleteRecordsBefore(2, (got) => { code = got })
+    pair.replica(1).leader!.deleteRecordsBefore(2, (got) => {
+      code = got
+    })
     expect(code).to.equal(-1)
     await pair.time.until('the deletion is done', () => code === 0)
     expect(pair.replica(2).log.savedLogStart).to.equal(2)

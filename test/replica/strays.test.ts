@@ -23,14 +23,20 @@ describe('replica manager, strays', () => {
     await data.disk.makeDir('/data/gone-0')
     expect((await second.dirs()).length, 'nothing before the image').to.equal(5)
     await second.apply(...topic(ID.kept, 'kept', [1], [2, 1]), ...topic(ID.moved, 'moved', [2], [1]))
-    expect(await second.dirs()).to.deep.equal(
-      ['gone-0-stray', 'kept-0', 'kept-1', 'moved-0-stray', 'moved-1'])
+    expect(await second.dirs()).to.deep.equal(['gone-0-stray', 'kept-0', 'kept-1', 'moved-0-stray', 'moved-1'])
     expect(second.replicas.partition(ID.moved, 0)).to.equal(undefined)
     expect(second.replicas.partition(ID.moved, 1)?.role).to.equal('leader')
     await data.disk.makeDir('/data/other-7')
     await second.apply(...topic(ID.late, 'late', [1]))
-    expect(await second.dirs()).to.deep.equal(
-      ['gone-0-stray', 'kept-0', 'kept-1', 'late-0', 'moved-0-stray', 'moved-1', 'other-7'])
+    expect(await second.dirs()).to.deep.equal([
+      'gone-0-stray',
+      'kept-0',
+      'kept-1',
+      'late-0',
+      'moved-0-stray',
+      'moved-1',
+      'other-7'
+    ])
     expect(second.faults).to.equal(0)
     await second.stop()
   })
@@ -42,14 +48,21 @@ describe('replica manager, strays', () => {
     await bench.apply(...offsets(ID.moved), ...topic(ID.kept, 'deleted', [1]))
     for (const id of [ID.moved, ID.kept]) {
       const { log } = bench.replicas.partition(id, 0)!
-      expect(log.append(buildBatch([{ key: null, value: new Uint8Array(1), headers: [], timestamp: 0 }]), 0).ok)
-        .to.equal(true)
+      expect(
+        log.append(buildBatch([{ key: null, value: new Uint8Array(1), headers: [], timestamp: 0 }]), 0).ok
+      ).to.equal(true)
       await time.result(log.flushNow())
     }
-    await bench.apply({ kind: 'removeTopic', topicId: ID.moved }, { kind: 'removeTopic', topicId: ID.kept },
-      ...offsets(ID.late))
-    expect(await bench.dirs()).to.deep.equal(
-      ['__consumer_offsets-0', '__consumer_offsets-0-stray', '__consumer_offsets-1'])
+    await bench.apply(
+      { kind: 'removeTopic', topicId: ID.moved },
+      { kind: 'removeTopic', topicId: ID.kept },
+      ...offsets(ID.late)
+    )
+    expect(await bench.dirs()).to.deep.equal([
+      '__consumer_offsets-0',
+      '__consumer_offsets-0-stray',
+      '__consumer_offsets-1'
+    ])
     expect(bench.replicas.partition(ID.late, 0)!.log.logEndOffset).to.equal(0)
     expect(bench.faults).to.equal(0)
     await bench.stop()

@@ -17,8 +17,13 @@ const TOPIC_ID = '1'.repeat(32)
 const REPLICATED = { 'flush.mode': 'replicated' }
 
 function settingRecords(settings: Readonly<Record<string, string>>): MetadataRecord[] {
-  return Object.entries(settings).map(([key, value]) => (
-    { kind: 'config', scope: 'topic', name: TOPIC_ID, key, value }))
+  return Object.entries(settings).map(([key, value]) => ({
+    kind: 'config',
+    scope: 'topic',
+    name: TOPIC_ID,
+    key,
+    value
+  }))
 }
 
 /** A broker with the only replicas of the partitions of `orders`. */
@@ -28,19 +33,29 @@ async function brokerWith(settings: Readonly<Record<string, string>>, partitions
   const assignment = Array.from({ length: partitions }, () => [1])
   await broker.apply(...brokers(1), ...topic(TOPIC_ID, 'orders', ...assignment), ...settingRecords(settings))
   const needs = {
-    ...broker.ports, replicas: broker.replicas, image: broker.image, joinTransaction: () => Promise.resolve(undefined) }
+    ...broker.ports,
+    replicas: broker.replicas,
+    image: broker.image,
+    joinTransaction: () => Promise.resolve(undefined)
+  }
   const logOf = (partition: number) => broker.replicas.partition(TOPIC_ID, partition)!.log
   /** Resolves with the error, or with the number of records that were not flushed at the acknowledgement. */
-  const send = (bytes: Uint8Array, acks = -1, partition = 0) => new Promise<number | string>((resolve) => {
-    const sent = { topic: 'orders', partition, leaderEpoch: -1, batch: bytes }
-    produce(needs, { principal: ANONYMOUS, acks, timeoutMs: 1_000, partitions: [sent] }, ([outcome]) => {
-      const { flushedOffset, logEndOffset } = logOf(partition)
-      resolve(outcome!.fault === undefined ? logEndOffset - flushedOffset : errorName(outcome!.fault.code))
+  const send = (bytes: Uint8Array, acks = -1, partition = 0) =>
+    new Promise<number | string>((resolve) => {
+      const sent = { topic: 'orders', partition, leaderEpoch: -1, batch: bytes }
+      produce(needs, { principal: ANONYMOUS, acks, timeoutMs: 1_000, partitions: [sent] }, ([outcome]) => {
+        const { flushedOffset, logEndOffset } = logOf(partition)
+        resolve(outcome!.fault === undefined ? logEndOffset - flushedOffset : errorName(outcome!.fault.code))
+      })
     })
-  })
   return {
-    time, broker, logOf, log: logOf(0), send: (...args: Parameters<typeof send>) => time.result(send(...args)),
-    [Symbol.asyncDispose]: broker.stop }
+    time,
+    broker,
+    logOf,
+    log: logOf(0),
+    send: (...args: Parameters<typeof send>) => time.result(send(...args)),
+    [Symbol.asyncDispose]: broker.stop
+  }
 }
 
 describe('flush.messages', () => {
@@ -106,9 +121,12 @@ describe('segment.jitter.ms', () => {
 })
 
 describe('compression levels', () => {
-  const text = Buffer.from(Array.from({ length: 5_000 }, (_, index) => `flight ${index * index % 977}`).join())
+  const text = Buffer.from(Array.from({ length: 5_000 }, (_, index) => `flight ${(index * index) % 977}`).join())
 
-  for (const [codec, fast, strong] of [['gzip', '1', '9'], ['zstd', '-5', '19']] as const) {
+  for (const [codec, fast, strong] of [
+    ['gzip', '1', '9'],
+    ['zstd', '-5', '19']
+  ] as const) {
     it(`apply when the leader recompresses with ${codec}`, async () => {
       const sizes: number[] = []
       for (const level of [fast, strong]) {
@@ -124,10 +142,22 @@ describe('compression levels', () => {
 describe('max.decompressed.message.bytes', () => {
   it('limits each record of a compressed batch, counted as Kafka counts it', async () => {
     await using bench = await brokerWith({ 'max.decompressed.message.bytes': '1000' })
-    const send = (codec: string, count: number, valueBytes: number) => bench.send(buildBatch(
-      Array.from({ length: count }, () => ({ key: null, value: Buffer.alloc(valueBytes), headers: [], timestamp: 1 })),
-      { codec: codecByName(codec) }))
-    expect([await send('gzip', 10, 993), await send('gzip', 1, 994), await send('none', 1, 2_000)])
-      .to.deep.equal([0, 'INVALID_RECORD', 0])
+    const send = (codec: string, count: number, valueBytes: number) =>
+      bench.send(
+        buildBatch(
+          Array.from({ length: count }, () => ({
+            key: null,
+            value: Buffer.alloc(valueBytes),
+            headers: [],
+            timestamp: 1
+          })),
+          { codec: codecByName(codec) }
+        )
+      )
+    expect([await send('gzip', 10, 993), await send('gzip', 1, 994), await send('none', 1, 2_000)]).to.deep.equal([
+      0,
+      'INVALID_RECORD',
+      0
+    ])
   })
 })

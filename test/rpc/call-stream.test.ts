@@ -22,10 +22,18 @@ function stage(options: { readonly windowBytes?: number; readonly maxMessageByte
       log.push(`write ${bytes.length > 20 ? bytes.length : bytes.toString()}`)
       dones.push(done)
     },
-    read: () => { log.push('read') },
-    finish: () => { log.push('finish') },
-    abort: (code, reason) => { log.push(`abort ${code} ${reason}`) },
-    handlerFailed: (error) => { thrown.push(error) }
+    read: () => {
+      log.push('read')
+    },
+    finish: () => {
+      log.push('finish')
+    },
+    abort: (code, reason) => {
+      log.push(`abort ${code} ${reason}`)
+    },
+    handlerFailed: (error) => {
+      thrown.push(error)
+    }
   }
   const stream = new CallStream<string, string>(transport, {
     path: '/s/m',
@@ -37,14 +45,30 @@ function stage(options: { readonly windowBytes?: number; readonly maxMessageByte
     }
   })
   const handlers: StreamHandlers<string> = {
-    message: (message) => { log.push(`message ${message}`) },
-    drain: () => { log.push('drain') },
-    end: () => { log.push('end') },
-    close: (error) => { log.push(`close ${error?.code ?? 'in order'}`) }
+    message: (message) => {
+      log.push(`message ${message}`)
+    },
+    drain: () => {
+      log.push('drain')
+    },
+    end: () => {
+      log.push('end')
+    },
+    close: (error) => {
+      log.push(`close ${error?.code ?? 'in order'}`)
+    }
   }
   /** What happened since the last look. */
   const seen = () => log.splice(0)
-  return { stream, handlers, seen, done: () => { dones.shift()!() }, thrown }
+  return {
+    stream,
+    handlers,
+    seen,
+    done: () => {
+      dones.shift()!()
+    },
+    thrown
+  }
 }
 
 function handled(options?: Parameters<typeof stage>[0]) {
@@ -69,7 +93,10 @@ describe('stream', () => {
   it('says that a message is sent when the transport is done with it, and never of one that was dropped', () => {
     const { stream, done } = handled()
     const sent: string[] = []
-    for (const message of ['a', 'b', 'c']) stream.send(message, () => { sent.push(message) })
+    for (const message of ['a', 'b', 'c'])
+      stream.send(message, () => {
+        sent.push(message)
+      })
     expect(sent).to.deep.equal([])
     done()
     expect(sent).to.deep.equal(['a'])
@@ -110,8 +137,12 @@ describe('stream', () => {
   it('returns false above its high-water mark, and calls `drain` once', () => {
     const { stream, seen, done } = handled()
     const half = 'x'.repeat(MEBIBYTE / 2)
-    expect([stream.send(half), stream.send(half), stream.send('s'), stream.send('t')])
-      .to.deep.equal([true, false, false, false])
+    expect([stream.send(half), stream.send(half), stream.send('s'), stream.send('t')]).to.deep.equal([
+      true,
+      false,
+      false,
+      false
+    ])
     seen()
     done()
     expect(seen()).to.deep.equal([`write ${MEBIBYTE / 2}`])
@@ -195,8 +226,11 @@ describe('stream', () => {
     stream.send('abc')
     stream.send('abcd')
     await Promise.resolve()
-    expect(seen()).to.deep.equal(['write abc', `abort ${status.RESOURCE_EXHAUSTED} a message of 4 bytes is larger ` +
-      'than max 3 (maxMessageBytes)', 'close OVERSIZE'])
+    expect(seen()).to.deep.equal([
+      'write abc',
+      `abort ${status.RESOURCE_EXHAUSTED} a message of 4 bytes is larger ` + 'than max 3 (maxMessageBytes)',
+      'close OVERSIZE'
+    ])
   })
 
   it('may be destroyed from within a message', async () => {
@@ -204,8 +238,12 @@ describe('stream', () => {
     let closedWith: NetworkError | undefined
     stream.handle({
       ...handlers,
-      message: () => { stream.destroy('enough') },
-      close: (error) => { closedWith = error }
+      message: () => {
+        stream.destroy('enough')
+      },
+      close: (error) => {
+        closedWith = error
+      }
     })
     seen()
     stream.received(Buffer.from('a'))
@@ -218,13 +256,20 @@ describe('stream', () => {
   it('passes an exception of a handler to its transport', () => {
     const { stream, handlers, thrown } = stage()
     const broken = new Error('broken')
-    stream.handle({ ...handlers, message: () => { throw broken } })
+    stream.handle({
+      ...handlers,
+      message: () => {
+        throw broken
+      }
+    })
     stream.received(Buffer.from('a'))
     expect(thrown).to.deep.equal([broken])
   })
 
   it('accepts handlers only once', () => {
     const { stream, handlers } = handled()
-    expect(() => { stream.handle(handlers) }).to.throw(AssertionError, 'handlers already')
+    expect(() => {
+      stream.handle(handlers)
+    }).to.throw(AssertionError, 'handlers already')
   })
 })

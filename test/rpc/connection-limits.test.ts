@@ -27,7 +27,9 @@ const CALL_MS = 5_000
 const { knownEpoch } = methods.replica
 const REQUEST = knownEpoch.decodeRequest(new Uint8Array(0))
 const HANDLER = {
-  ...unary(knownEpoch, () => Promise.resolve({ leaderEpoch: 7 })), authenticate: () => Promise.resolve() }
+  ...unary(knownEpoch, () => Promise.resolve({ leaderEpoch: 7 })),
+  authenticate: () => Promise.resolve()
+}
 
 describe('connection limits', () => {
   const newDir = scratch('connection-limits')
@@ -44,41 +46,74 @@ describe('connection limits', () => {
     stranger = new Certificates({ cert: '', key: '', ca, crl: '' })
     tls = { certificates: node, clusterId: 'c1', allowsPlain: false, needsCertificate: false, onRefused: noop }
   })
-  afterEach(async () => { for (const cleanUp of cleanUps.splice(0).toReversed()) await cleanUp() })
+  afterEach(async () => {
+    for (const cleanUp of cleanUps.splice(0).toReversed()) await cleanUp()
+  })
 
   async function listen(
-    limits: Partial<ListenerLimits>, accept?: ServerTls, handler: Handler = HANDLER): Promise<string> {
+    limits: Partial<ListenerLimits>,
+    accept?: ServerTls,
+    handler: Handler = HANDLER
+  ): Promise<string> {
     reasons = []
-    const listener = await grpcNetwork({ tls: { dial: undefined, accept }, limits: {
-      connections: 100, connectionsPerAddress: 100, streams: 100, onClosed: (_peer, why) => { reasons.push(why) },
-      ...limits } }).listen('127.0.0.1:0', [handler])
+    const listener = await grpcNetwork({
+      tls: { dial: undefined, accept },
+      limits: {
+        connections: 100,
+        connectionsPerAddress: 100,
+        streams: 100,
+        onClosed: (_peer, why) => {
+          reasons.push(why)
+        },
+        ...limits
+      }
+    }).listen('127.0.0.1:0', [handler])
     cleanUps.push(() => listener.close(0))
     return listener.address
   }
 
   function newCaller(address: string, dial?: Certificates) {
     const peer = grpcNetwork({ tls: { dial } }).dial(address)
-    cleanUps.push(() => { peer.close() })
-    const call = () => peer.call(knownEpoch, REQUEST, CALL_MS).then(() => 'served', () => 'closed')
-    return { call, close: () => { peer.close() } }
+    cleanUps.push(() => {
+      peer.close()
+    })
+    const call = () =>
+      peer.call(knownEpoch, REQUEST, CALL_MS).then(
+        () => 'served',
+        () => 'closed'
+      )
+    return {
+      call,
+      close: () => {
+        peer.close()
+      }
+    }
   }
 
   function track<S extends Socket>(socket: S): S {
     cleanUps.push(() => socket.destroy())
     return socket.on('error', noop).resume()
   }
-  const closed = (socket: Socket) => new Promise((resolve) => { socket.once('close', resolve) })
+  const closed = (socket: Socket) =>
+    new Promise((resolve) => {
+      socket.once('close', resolve)
+    })
 
   for (const [limit, setting] of [
-    ['connections', 'grpc.max.connections'], ['connectionsPerAddress', 'grpc.max.connections.per.ip']] as const) {
+    ['connections', 'grpc.max.connections'],
+    ['connectionsPerAddress', 'grpc.max.connections.per.ip']
+  ] as const) {
     it(`closes connections beyond ${setting}, until another one has closed`, async () => {
       const address = await listen({ [limit]: 1 })
       const [first, second] = [newCaller(address), newCaller(address)]
-      expect([await first.call(), await second.call(), await first.call()])
-        .to.deep.equal(['served', 'closed', 'served'])
+      expect([await first.call(), await second.call(), await first.call()]).to.deep.equal([
+        'served',
+        'closed',
+        'served'
+      ])
       expect(reasons[0]).to.equal(`${setting}=1 reached`)
       first.close()
-      await until(async () => (await second.call() === 'served' ? undefined : 'still closed'))
+      await until(async () => ((await second.call()) === 'served' ? undefined : 'still closed'))
     })
   }
 
@@ -90,14 +125,19 @@ describe('connection limits', () => {
     const user = newCaller(address, stranger)
     expect(await user.call()).to.equal('served')
     await idleClosed
-    expect([await newCaller(address, stranger).call(), await newCaller(address, node).call(), await user.call()])
-      .to.deep.equal(['closed', 'served', 'served'])
+    expect([
+      await newCaller(address, stranger).call(),
+      await newCaller(address, node).call(),
+      await user.call()
+    ]).to.deep.equal(['closed', 'served', 'served'])
   })
 
   it('announces grpc.max.concurrent.streams to HTTP/2 clients', async () => {
     const session = connectHttp2(`http://${await listen({ streams: 123 })}`)
-    cleanUps.push(() => { session.destroy() })
-    const [settings] = await once(session, 'remoteSettings') as [Settings]
+    cleanUps.push(() => {
+      session.destroy()
+    })
+    const [settings] = (await once(session, 'remoteSettings')) as [Settings]
     expect(settings.maxConcurrentStreams).to.equal(123)
   })
 
@@ -105,19 +145,41 @@ describe('connection limits', () => {
     const { produceStream } = methods.data
     const opened = deferred<() => void>()
     const received = deferred<void>()
-    const address = await listen({}, undefined, stream(produceStream, (incoming) => {
-      incoming.pause()
-      incoming.handle({ message: () => { received.resolve() }, close: noop })
-      opened.resolve(() => { incoming.resume() })
-    }))
+    const address = await listen(
+      {},
+      undefined,
+      stream(produceStream, (incoming) => {
+        incoming.pause()
+        incoming.handle({
+          message: () => {
+            received.resolve()
+          },
+          close: noop
+        })
+        opened.resolve(() => {
+          incoming.resume()
+        })
+      })
+    )
     const socket = track(connectTcp(parseAddress(address)!))
     const opening = Buffer.from(`${produceStream.path} ${address}`)
     const message = produceStream.encodeRequest({
-      acks: 1, timeoutMs: 0, partitions: [{ topic: 't', partition: 0, batch: new Uint8Array(64 * 2 ** 20) }] })
+      acks: 1,
+      timeoutMs: 0,
+      partitions: [{ topic: 't', partition: 0, batch: new Uint8Array(64 * 2 ** 20) }]
+    })
     let isWritten = false
-    socket.write(Buffer.concat([
-      frameHead(frameKind.open, opening.length), opening, frameHead(frameKind.message, message.length), message
-    ]), () => { isWritten = true })
+    socket.write(
+      Buffer.concat([
+        frameHead(frameKind.open, opening.length),
+        opening,
+        frameHead(frameKind.message, message.length),
+        message
+      ]),
+      () => {
+        isWritten = true
+      }
+    )
     const resume = await opened.promise
     // Enough turns of the event loop to transfer the message many times.
     for (let turn = 0; turn < 5_000; turn++) await new Promise(setImmediate)
@@ -130,9 +192,12 @@ describe('connection limits', () => {
     let renders = 0
     async function start(accept?: ServerTls) {
       const endpoint = await startEndpoint({
-        address: '127.0.0.1:0', health: () => ({ ok: true, detail: '' }), tls: accept,
+        address: '127.0.0.1:0',
+        health: () => ({ ok: true, detail: '' }),
+        tls: accept,
         onInternalError: failOnInternalError,
-        metrics: { contentType: 'text/plain', render: () => Promise.resolve(String(++renders)) } })
+        metrics: { contentType: 'text/plain', render: () => Promise.resolve(String(++renders)) }
+      })
       cleanUps.push(() => endpoint.close())
       return track(connectTcp(parseAddress(endpoint.address)!))
     }

@@ -17,19 +17,29 @@ const METHOD = methods.replica.fetchStream
 
 function push(subscription: number, bytes: number): ReplicaPush {
   return {
-    subscription, status: okStatus, leaderEpoch: -1, highWatermark: 2 ** 40, logStartOffset: 3,
-    batches: new Uint8Array(bytes).fill(subscription), diverging: { epoch: 5, endOffset: 6 } }
+    subscription,
+    status: okStatus,
+    leaderEpoch: -1,
+    highWatermark: 2 ** 40,
+    logStartOffset: 3,
+    batches: new Uint8Array(bytes).fill(subscription),
+    diverging: { epoch: 5, endOffset: 6 }
+  }
 }
 
 describe('direct connections', () => {
   it('frames arrive whole, wherever the bytes were split', () => {
     const random = seededRandom(1)
-    const sent = Array.from({ length: 60 }, (_none, at) => (
-      { kind: at % 5, payload: Buffer.alloc(at % 7 === 0 ? 0 : random.below(at === 30 ? 5_000_000 : 3_000), at) }))
+    const sent = Array.from({ length: 60 }, (_none, at) => ({
+      kind: at % 5,
+      payload: Buffer.alloc(at % 7 === 0 ? 0 : random.below(at === 30 ? 5_000_000 : 3_000), at)
+    }))
     const wire = Buffer.concat(sent.flatMap(({ kind, payload }) => [frameHead(kind, payload.length), payload]))
     const got: { kind: number; payload: Buffer }[] = []
-    const reader = new FrameReader(5_000_000, (kind, payload) => { got.push({ kind, payload }) })
-    for (let at = 0; at < wire.length;) {
+    const reader = new FrameReader(5_000_000, (kind, payload) => {
+      got.push({ kind, payload })
+    })
+    for (let at = 0; at < wire.length; ) {
       const piece = Buffer.from(wire.subarray(at, at + 1 + random.below(random.below(4) === 0 ? 400_000 : 10)))
       reader.push(piece)
       at += piece.length
@@ -40,16 +50,21 @@ describe('direct connections', () => {
   })
 
   it('a frame beyond the limit is refused by its length', () => {
-    const reader = new FrameReader(1_000, () => { throw new Error('no frame is whole') })
-    expect(() => { reader.push(frameHead(1, 1_001)) }).to.throw(RangeError, '1001 bytes is larger than max 1000')
+    const reader = new FrameReader(1_000, () => {
+      throw new Error('no frame is whole')
+    })
+    expect(() => {
+      reader.push(frameHead(1, 1_001))
+    }).to.throw(RangeError, '1001 bytes is larger than max 1000')
   })
 
   it('a message in parts is the same message, and its data is not copied', () => {
     for (const sizes of [[], [0], [1], [200, 0, 70_000], [2_000_000]]) {
       const response: ReplicaResponse = { partitions: sizes.map((bytes, at) => push(at + 1, bytes)) }
       const parts = replicaResponseParts(response)
-      expect(METHOD.decodeResponse(Buffer.concat(parts)))
-        .to.deep.equal(METHOD.decodeResponse(METHOD.encodeResponse(response)))
+      expect(METHOD.decodeResponse(Buffer.concat(parts))).to.deep.equal(
+        METHOD.decodeResponse(METHOD.encodeResponse(response))
+      )
       for (const { batches } of response.partitions) {
         if (batches.length > 0) expect(parts.some((part) => part.buffer === batches.buffer)).to.equal(true)
       }
@@ -62,7 +77,8 @@ describe('direct connections', () => {
     const records = { records: [{ offset: 0, timestamp: 5, key: null, value: Buffer.from('v'), headers: [] }] }
     const partitions = [{ ...place, batch: new Uint8Array(50_000).fill(7) }, { ...place, records }, place]
     const [first, second, third] = method.decodeRequest(
-      method.encodeRequest({ acks: 1, timeoutMs: 9, partitions } as never)).partitions
+      method.encodeRequest({ acks: 1, timeoutMs: 9, partitions } as never)
+    ).partitions
     expect([first!.batch!.length, second!.batch, third!.batch]).to.deep.equal([50_000, undefined, undefined])
     expect(second!.records!.records).to.have.length(1)
   })
@@ -71,18 +87,22 @@ describe('direct connections', () => {
     it(`a large message is ${borrows ? 'freed after a handler that borrows it' : 'kept for its handler'}`, async () => {
       const network = grpcNetwork({ maxMessageBytes: 1_000_000 })
       const sent = push(7, 200_000)
-      const listener = await network.listen('127.0.0.1:0', [stream(METHOD, (end) => {
-        end.handle({ message: () => {}, close: () => {} })
-        end.send({ partitions: [sent] })
-      })])
+      const listener = await network.listen('127.0.0.1:0', [
+        stream(METHOD, (end) => {
+          end.handle({ message: () => {}, close: () => {} })
+          end.send({ partitions: [sent] })
+        })
+      ])
       const peer = network.dial(listener.address)
       try {
         const { batches, wasWhole } = await new Promise<{ batches: Uint8Array; wasWhole: boolean }>((resolve) => {
           peer.open(METHOD).handle({
-            borrows, close: () => {},
+            borrows,
+            close: () => {},
             message: ({ partitions: [got] }) => {
               resolve({ batches: got!.batches, wasWhole: Buffer.compare(got!.batches, sent.batches) === 0 })
-            } })
+            }
+          })
         })
         expect([wasWhole, batches.length]).to.deep.equal([true, borrows ? 0 : 200_000])
       } finally {
@@ -99,10 +119,12 @@ describe('direct connections', () => {
 
     beforeEach(async () => {
       opened = []
-      listener = await network.listen('127.0.0.1:0', [stream(METHOD, (end) => {
-        opened.push(end)
-        end.handle({ message: () => {}, close: () => {} })
-      })])
+      listener = await network.listen('127.0.0.1:0', [
+        stream(METHOD, (end) => {
+          opened.push(end)
+          end.handle({ message: () => {}, close: () => {} })
+        })
+      ])
     })
     afterEach(() => listener.close(0))
 
@@ -111,9 +133,15 @@ describe('direct connections', () => {
       return new Promise((resolve) => {
         const heard: Buffer[] = []
         const socket: Socket = connect(Number(listener.address.split(':')[1]), '127.0.0.1')
-        socket.on('data', (bytes) => { heard.push(bytes) })
-        socket.on('error', () => { /* a reset is an answer, too */ })
-        socket.once('close', () => { resolve(Buffer.concat(heard).toString()) })
+        socket.on('data', (bytes) => {
+          heard.push(bytes)
+        })
+        socket.on('error', () => {
+          /* a reset is an answer, too */
+        })
+        socket.once('close', () => {
+          resolve(Buffer.concat(heard).toString())
+        })
         for (const part of parts) socket.write(part)
       })
     }
@@ -129,7 +157,9 @@ describe('direct connections', () => {
       const open = frame(frameKind.open, `${METHOD.path} here`)
       const dial = async () => {
         const socket = connect(Number(listener.address.split(':')[1]), '127.0.0.1')
-        socket.on('error', () => { /* a reset is an answer, too */ })
+        socket.on('error', () => {
+          /* a reset is an answer, too */
+        })
         await once(socket, 'connect')
         return socket
       }
@@ -159,7 +189,10 @@ describe('direct connections', () => {
       const answered = new Promise((resolve) => {
         peer.open(METHOD).handle({ message: () => {}, close: resolve })
       })
-      while (opened.length < 4) await new Promise((resolve) => { setTimeout(resolve, 1) })
+      while (opened.length < 4)
+        await new Promise((resolve) => {
+          setTimeout(resolve, 1)
+        })
       opened[3]!.end()
       expect(await answered).to.equal(undefined)
       peer.close()
@@ -169,7 +202,12 @@ describe('direct connections', () => {
       const peer = grpcNetwork({ maxMessageBytes: 20_000 }).dial(listener.address)
       const over = new Promise<string | undefined>((resolve) => {
         const end = peer.open(METHOD)
-        end.handle({ message: () => {}, close: (error) => { resolve(error?.code) } })
+        end.handle({
+          message: () => {},
+          close: (error) => {
+            resolve(error?.code)
+          }
+        })
         end.send({ open: null, subscribe: [], acks: [], unsubscribe: new Array<number>(12_000).fill(1) })
       })
       expect(await over).to.equal('OVERSIZE')
@@ -182,13 +220,17 @@ describe('direct connections', () => {
     it('uses gRPC when a bearer token does not fit into the first frame', async () => {
       const authorization = `Bearer ${'x'.repeat(8_000)}`
       let received: string | undefined
-      const server = await network.listen('127.0.0.1:0', [stream(METHOD, (end, caller) => {
-        received = caller.authorization
-        end.handle({ message: () => {}, close: () => {} })
-        end.end()
-      })])
+      const server = await network.listen('127.0.0.1:0', [
+        stream(METHOD, (end, caller) => {
+          received = caller.authorization
+          end.handle({ message: () => {}, close: () => {} })
+          end.end()
+        })
+      ])
       const peer = grpcNetwork({ tls: { dial: undefined, authorization: () => authorization } }).dial(server.address)
-      const error = await new Promise((resolve) => { peer.open(METHOD).handle({ message: () => {}, close: resolve }) })
+      const error = await new Promise((resolve) => {
+        peer.open(METHOD).handle({ message: () => {}, close: resolve })
+      })
       peer.close()
       await server.close(0)
       expect(error).to.equal(undefined)
@@ -196,14 +238,22 @@ describe('direct connections', () => {
     })
 
     it('uses gRPC when the server does not serve the stream on direct connections', async () => {
-      const older = await grpcNetwork({ direct: new Map() }).listen('127.0.0.1:0', [stream(METHOD, (end) => {
-        end.handle({ message: () => {}, close: () => {} })
-        end.end()
-      })])
+      const older = await grpcNetwork({ direct: new Map() }).listen('127.0.0.1:0', [
+        stream(METHOD, (end) => {
+          end.handle({ message: () => {}, close: () => {} })
+          end.end()
+        })
+      ])
       const peer = network.dial(older.address)
-      const over = () => new Promise<boolean>((resolve) => {
-        peer.open(METHOD).handle({ message: () => {}, close: (error) => { resolve(error === undefined) } })
-      })
+      const over = () =>
+        new Promise<boolean>((resolve) => {
+          peer.open(METHOD).handle({
+            message: () => {},
+            close: (error) => {
+              resolve(error === undefined)
+            }
+          })
+        })
       expect([await over(), await over(), await over()]).to.deep.equal([false, true, true])
       peer.close()
       await older.close(0)
@@ -212,7 +262,9 @@ describe('direct connections', () => {
     it('uses gRPC when a proxy supports only HTTP/2', async () => {
       const begins: string[] = []
       const proxy = createServer((near) => {
-        near.on('error', () => { /* the client may hang up */ })
+        near.on('error', () => {
+          /* the client may hang up */
+        })
         near.once('data', (first: Buffer) => {
           begins.push(first.subarray(0, 3).toString())
           if (begins.at(-1) !== 'PRI') {
@@ -220,19 +272,34 @@ describe('direct connections', () => {
             return
           }
           const far = connect(Number(listener.address.split(':')[1]), '127.0.0.1')
-          far.on('error', () => { near.destroy() }).once('close', () => { near.destroy() })
+          far
+            .on('error', () => {
+              near.destroy()
+            })
+            .once('close', () => {
+              near.destroy()
+            })
           far.write(first)
           near.pipe(far).pipe(near)
         })
       })
       await once(proxy.listen(0, '127.0.0.1'), 'listening')
       const peer = network.dial(`127.0.0.1:${(proxy.address() as AddressInfo).port}`)
-      const over = () => new Promise<string | undefined>((resolve) => {
-        peer.open(METHOD).handle({ message: () => {}, close: (error) => { resolve(error?.code) } })
-      })
+      const over = () =>
+        new Promise<string | undefined>((resolve) => {
+          peer.open(METHOD).handle({
+            message: () => {},
+            close: (error) => {
+              resolve(error?.code)
+            }
+          })
+        })
       expect(await over()).to.equal('UNAVAILABLE')
       const second = over()
-      while (opened.length === 0) await new Promise((resolve) => { setTimeout(resolve, 1) })
+      while (opened.length === 0)
+        await new Promise((resolve) => {
+          setTimeout(resolve, 1)
+        })
       opened[0]!.end()
       expect([await second, begins[1]]).to.deep.equal([undefined, 'PRI'])
       peer.close()

@@ -26,8 +26,10 @@ describe('the elements of a gRPC request', () => {
   it('are counted in nested messages and packed numbers', () => {
     const { movePartitions } = methods.admin
     const move = { topic: 't', partition: 0, replicas: Array.from({ length: LIMIT / 2 }, () => 300) }
-    const decode = (count: number) => movePartitions.decodeRequest(
-      movePartitions.encodeRequest({ partitions: Array.from({ length: count }, () => move), requestId: '' }))
+    const decode = (count: number) =>
+      movePartitions.decodeRequest(
+        movePartitions.encodeRequest({ partitions: Array.from({ length: count }, () => move), requestId: '' })
+      )
     expect(decode(1).partitions).to.have.length(1)
     expect(() => decode(2)).to.throw(RangeError, TOO_MANY)
   })

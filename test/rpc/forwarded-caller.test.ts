@@ -15,14 +15,18 @@ describe('the caller of a forwarded call', () => {
   it('reaches the handler over gRPC, whatever its name; a call that is not forwarded has none', async () => {
     const network = grpcNetwork()
     const received: unknown[] = []
-    const listener = await network.listen('127.0.0.1:0', [unary(listTopics, (_request, caller) => {
-      received.push(caller.principal, caller.forwarded)
-      return Promise.resolve({ topics: [] })
-    })])
+    const listener = await network.listen('127.0.0.1:0', [
+      unary(listTopics, (_request, caller) => {
+        received.push(caller.principal, caller.forwarded)
+        return Promise.resolve({ topics: [] })
+      })
+    ])
     const peer = network.dial(listener.address)
     const sent: readonly (ForwardedCaller | undefined)[] = [
       { principal: ANONYMOUS, brokerId: 3, brokerEpoch: 2 ** 40 },
-      { principal: { type: 'User', name: 'CN=Zoë: the 1st,\nO=✈' }, brokerId: 0, brokerEpoch: -1 }, undefined]
+      { principal: { type: 'User', name: 'CN=Zoë: the 1st,\nO=✈' }, brokerId: 0, brokerEpoch: -1 },
+      undefined
+    ]
     for (const forwarded of sent) await peer.call(listTopics, {}, 5_000, forwarded)
     peer.close()
     await listener.close(100)

@@ -18,15 +18,21 @@ import { failureOf } from '../support/failures.ts'
 const METHOD = methods.data.listOffsets
 const TIMEOUT_MS = 10_000
 const REQUEST: ListOffsetsRequest = { partitions: [{ topic: 'orders', partition: 3, timestamp: 2 ** 53 - 1 }] }
-const RESPONSE: ListOffsetsResponse = { partitions: [
-  { topic: 'orders', partition: 3, status: null, offset: -(2 ** 53 - 1), timestamp: -1, leaderEpoch: 0 }] }
+const RESPONSE: ListOffsetsResponse = {
+  partitions: [{ topic: 'orders', partition: 3, status: null, offset: -(2 ** 53 - 1), timestamp: -1, leaderEpoch: 0 }]
+}
 
 type Run = (request: ListOffsetsRequest, caller: Caller) => Promise<ListOffsetsResponse>
 
 describe('calls over gRPC', () => {
   const unexpected: unknown[] = []
   const network = grpcNetwork({
-    maxMessageBytes: 100_000, maxRequestBytes: 10_000, onInternalError: (error) => { unexpected.push(error) } })
+    maxMessageBytes: 100_000,
+    maxRequestBytes: 10_000,
+    onInternalError: (error) => {
+      unexpected.push(error)
+    }
+  })
   const listeners: Listener[] = []
   const peers: Peer[] = []
 
@@ -79,8 +85,11 @@ describe('calls over gRPC', () => {
 
   it('delivers an error with its code, hint and leader', async () => {
     const fault = {
-      code: ErrorCode.NOT_CONTROLLER, message: 'ask “2”', hint: 'there',
-      leader: { id: 2, address: 'c2:1', leaderEpoch: 3 } }
+      code: ErrorCode.NOT_CONTROLLER,
+      message: 'ask “2”',
+      hint: 'there',
+      leader: { id: 2, address: 'c2:1', leaderEpoch: 3 }
+    }
     const peer = await serve(() => Promise.reject(new WeirError(fault)))
     const error = await failureOf(call(peer))
     expect(error).to.be.instanceOf(WeirError)
@@ -99,11 +108,20 @@ describe('calls over gRPC', () => {
 
   it('times out, and lets the handler know', async () => {
     let aborted: (() => void) | undefined
-    const known = new Promise<void>((resolve) => { aborted = resolve })
-    const peer = await serve((_request, { signal }) => new Promise(() => {
-      signal.addEventListener('abort', () => { aborted!() })
-    }))
-    expect(await failureOf(call(peer, REQUEST, 50))).to.be.instanceOf(NetworkError).with.property('code', 'TIMEOUT')
+    const known = new Promise<void>((resolve) => {
+      aborted = resolve
+    })
+    const peer = await serve(
+      (_request, { signal }) =>
+        new Promise(() => {
+          signal.addEventListener('abort', () => {
+            aborted!()
+          })
+        })
+    )
+    expect(await failureOf(call(peer, REQUEST, 50)))
+      .to.be.instanceOf(NetworkError)
+      .with.property('code', 'TIMEOUT')
     await known
   })
 
@@ -120,9 +138,17 @@ describe('calls over gRPC', () => {
   })
 
   it('ends a call without a deadline when its own has passed, and lets the handler know', async () => {
-    const { address } = await listen([unary(METHOD, (_request, { signal }) => new Promise((resolve) => {
-      signal.addEventListener('abort', () => { resolve(RESPONSE) })
-    }))])
+    const { address } = await listen([
+      unary(
+        METHOD,
+        (_request, { signal }) =>
+          new Promise((resolve) => {
+            signal.addEventListener('abort', () => {
+              resolve(RESPONSE)
+            })
+          })
+      )
+    ])
     // The limit is half a minute: this test alone waits for it on a clock that runs faster.
     const { setTimeout: wait } = globalThis
     globalThis.setTimeout = ((fire: () => void, ms: number) => wait(fire, ms === 30_000 ? 20 : ms)) as typeof wait
@@ -152,7 +178,12 @@ describe('calls over gRPC', () => {
 
   it('rejects a malformed response as UNAVAILABLE', async () => {
     const peer = await serve(async () => RESPONSE)
-    const raw = { ...METHOD, decodeResponse: () => { throw new RangeError('garbled') } }
+    const raw = {
+      ...METHOD,
+      decodeResponse: () => {
+        throw new RangeError('garbled')
+      }
+    }
     const error = await failureOf(peer.call(raw, REQUEST, TIMEOUT_MS))
     expect(error).to.be.instanceOf(NetworkError).with.property('code', 'UNAVAILABLE')
     expect((error as Error).message).to.contain('garbled')
@@ -160,8 +191,19 @@ describe('calls over gRPC', () => {
 
   it('refuses a method that is not served', async () => {
     const peer = await serve(async () => RESPONSE)
-    const error = await failureOf(peer.call(methods.data.fetch, {
-      maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, partitions: [] }, TIMEOUT_MS))
+    const error = await failureOf(
+      peer.call(
+        methods.data.fetch,
+        {
+          maxWaitMs: 0,
+          minBytes: 0,
+          maxBytes: 0,
+          form: 0,
+          partitions: []
+        },
+        TIMEOUT_MS
+      )
+    )
     expect(error).to.be.instanceOf(WeirError).with.property('name', 'UNSUPPORTED_VERSION')
   })
 
@@ -184,48 +226,74 @@ describe('calls over gRPC', () => {
     const peer = dial(address)
     for (let attempt = 0; attempt < 3; attempt++) {
       // A call that waited for its deadline would fail with another code.
-      expect(await failureOf(call(peer, REQUEST, 60_000))).to.be.instanceOf(NetworkError)
+      expect(await failureOf(call(peer, REQUEST, 60_000)))
+        .to.be.instanceOf(NetworkError)
         .with.property('code', 'UNAVAILABLE')
     }
     await listen([unary(METHOD, async () => RESPONSE)], address)
     for (;;) {
       const outcome = await call(peer).catch((error: unknown) => error)
       if (!(outcome instanceof NetworkError)) return expect(outcome).to.deep.equal(RESPONSE)
-      await new Promise((resolve) => { setTimeout(resolve, 10) })
+      await new Promise((resolve) => {
+        setTimeout(resolve, 10)
+      })
     }
   })
 
   it('fails a call whose server dies', async () => {
     let arrived: (() => void) | undefined
-    const running = new Promise<void>((resolve) => { arrived = resolve })
-    const peer = await serve(() => new Promise(() => { arrived!() }))
+    const running = new Promise<void>((resolve) => {
+      arrived = resolve
+    })
+    const peer = await serve(
+      () =>
+        new Promise(() => {
+          arrived!()
+        })
+    )
     const failure = failureOf(call(peer))
     await running
     await listeners[0]!.close(0)
-    expect(await failure).to.be.instanceOf(NetworkError).with.property('code', 'UNAVAILABLE')
+    expect(await failure)
+      .to.be.instanceOf(NetworkError)
+      .with.property('code', 'UNAVAILABLE')
   })
 
   it('finishes running calls before it closes, within the grace time', async () => {
     let arrived: (() => void) | undefined
     let answer: ((response: ListOffsetsResponse) => void) | undefined
-    const running = new Promise<void>((resolve) => { arrived = resolve })
-    const peer = await serve(() => new Promise((resolve) => {
-      answer = resolve
-      arrived!()
-    }))
+    const running = new Promise<void>((resolve) => {
+      arrived = resolve
+    })
+    const peer = await serve(
+      () =>
+        new Promise((resolve) => {
+          answer = resolve
+          arrived!()
+        })
+    )
     const response = call(peer)
     await running
     const closed = listeners[0]!.close(TIMEOUT_MS)
     answer!(RESPONSE)
     expect(await response).to.deep.equal(RESPONSE)
     await closed
-    expect(await failureOf(call(peer))).to.be.instanceOf(NetworkError).with.property('code', 'UNAVAILABLE')
+    expect(await failureOf(call(peer)))
+      .to.be.instanceOf(NetworkError)
+      .with.property('code', 'UNAVAILABLE')
   })
 
   it('a closed peer fails its running calls, and every later one', async () => {
     let arrived: (() => void) | undefined
-    const running = new Promise<void>((resolve) => { arrived = resolve })
-    const peer = await serve(() => new Promise(() => { arrived!() }))
+    const running = new Promise<void>((resolve) => {
+      arrived = resolve
+    })
+    const peer = await serve(
+      () =>
+        new Promise(() => {
+          arrived!()
+        })
+    )
     const failure = failureOf(call(peer))
     await running
     peer.close()
@@ -238,11 +306,14 @@ describe('calls over gRPC', () => {
 
   it('says why it cannot listen, or dial', async () => {
     const { address } = await listen([])
-    expect(await failureOf(network.listen(address, []))).to.be.instanceOf(NetworkError)
+    expect(await failureOf(network.listen(address, [])))
+      .to.be.instanceOf(NetworkError)
       .with.property('code', 'EADDRINUSE')
-    expect(await failureOf(network.listen('nonsense', []))).to.be.instanceOf(NetworkError)
+    expect(await failureOf(network.listen('nonsense', [])))
+      .to.be.instanceOf(NetworkError)
       .with.property('code', 'INVALID_ADDRESS')
-    expect(await failureOf(call(dial('nonsense')))).to.be.instanceOf(NetworkError)
+    expect(await failureOf(call(dial('nonsense'))))
+      .to.be.instanceOf(NetworkError)
       .with.property('code', 'INVALID_ADDRESS')
   })
 
@@ -254,14 +325,21 @@ describe('calls over gRPC', () => {
   it('answers the standard health service, without a deadline', async () => {
     const listener = await listen([unary(METHOD, async () => RESPONSE)])
     const client = new Client(listener.address, credentials.createInsecure())
-    const check = (service: string) => new Promise<number>((resolve, reject) => {
-      const request = Buffer.from([0x0a, service.length, ...Buffer.from(service)])
-      client.makeUnaryRequest('/grpc.health.v1.Health/Check', (bytes: Buffer) => bytes, (bytes) => bytes, request,
-        new Metadata(), (error, response) => {
-          if (error === null) resolve(response![1]!)
-          else reject(error)
-        })
-    })
+    const check = (service: string) =>
+      new Promise<number>((resolve, reject) => {
+        const request = Buffer.from([0x0a, service.length, ...Buffer.from(service)])
+        client.makeUnaryRequest(
+          '/grpc.health.v1.Health/Check',
+          (bytes: Buffer) => bytes,
+          (bytes) => bytes,
+          request,
+          new Metadata(),
+          (error, response) => {
+            if (error === null) resolve(response![1]!)
+            else reject(error)
+          }
+        )
+      })
     const SERVING = 1
     const NOT_SERVING = 2
     expect([await check(''), await check('weir.v1.Data')]).to.deep.equal([SERVING, SERVING])
@@ -279,13 +357,16 @@ describe('calls over gRPC', () => {
     const client = new Client(listener.address, credentials.createInsecure())
     const [list, watch] = [health['List']!, health['Watch']!]
     const listed = await new Promise((resolve) => {
-      client.makeUnaryRequest(list.path, list.requestSerialize, list.responseDeserialize, {},
-        (error, response) => { resolve(error ?? response) })
+      client.makeUnaryRequest(list.path, list.requestSerialize, list.responseDeserialize, {}, (error, response) => {
+        resolve(error ?? response)
+      })
     })
     const serving = { status: 'SERVING' }
-    expect(listed).to.deep.equal({ statuses: { '': serving, 'liveness': serving, 'weir.v1.Data': serving } })
-    const watching = (service: string) => client.makeServerStreamRequest(
-      watch.path, watch.requestSerialize, watch.responseDeserialize, { service }).on('error', () => {})
+    expect(listed).to.deep.equal({ statuses: { '': serving, liveness: serving, 'weir.v1.Data': serving } })
+    const watching = (service: string) =>
+      client
+        .makeServerStreamRequest(watch.path, watch.requestSerialize, watch.responseDeserialize, { service })
+        .on('error', () => {})
     const unknown = watching('none')
     expect(await once(unknown, 'data')).to.deep.equal([{ status: 'SERVICE_UNKNOWN' }])
     const known = watching('weir.v1.Data')
@@ -301,18 +382,24 @@ describe('calls over gRPC', () => {
     const client = new Client(address, credentials.createInsecure())
     const same = (bytes: Buffer): Buffer => bytes
     const stream = client.makeBidiStreamRequest('/grpc.reflection.v1.ServerReflection/ServerReflectionInfo', same, same)
-    const ask = (field: number, text: string) => new Promise<string>((resolve, reject) => {
-      stream.once('data', (bytes: Buffer) => { resolve(bytes.toString('latin1')) })
-      stream.once('error', reject)
-      stream.write(Buffer.from([field * 8 + 2, text.length, ...Buffer.from(text)]))
-    })
+    const ask = (field: number, text: string) =>
+      new Promise<string>((resolve, reject) => {
+        stream.once('data', (bytes: Buffer) => {
+          resolve(bytes.toString('latin1'))
+        })
+        stream.once('error', reject)
+        stream.write(Buffer.from([field * 8 + 2, text.length, ...Buffer.from(text)]))
+      })
     const LIST_SERVICES = 7
     const FILE_CONTAINING_SYMBOL = 4
-    expect(await ask(LIST_SERVICES, '')).to.contain('weir.v1.Data').and.to.contain('grpc.health.v1.Health')
+    expect(await ask(LIST_SERVICES, ''))
+      .to.contain('weir.v1.Data')
+      .and.to.contain('grpc.health.v1.Health')
       .and.to.not.contain('weir.v1.Raft')
     // A map field `statuses` without a type of this very name makes them refuse the file.
     expect(await ask(FILE_CONTAINING_SYMBOL, 'grpc.health.v1.Health')).to.contain('StatusesEntry')
-    expect(await ask(FILE_CONTAINING_SYMBOL, 'weir.v1.Data')).to.contain('leader_epoch')
+    expect(await ask(FILE_CONTAINING_SYMBOL, 'weir.v1.Data'))
+      .to.contain('leader_epoch')
       .and.not.to.contain('leaderEpoch')
     stream.end()
     client.close()
@@ -324,27 +411,39 @@ describe('calls over gRPC', () => {
     const same = (bytes: Buffer): Buffer => bytes
     const stream = client.makeBidiStreamRequest('/grpc.reflection.v1.ServerReflection/ServerReflectionInfo', same, same)
     stream.resume().write(Buffer.from([0xff]))
-    const [error] = await once(stream, 'error') as [ServiceError]
+    const [error] = (await once(stream, 'error')) as [ServiceError]
     client.close()
     expect(error.code).to.equal(status.INVALID_ARGUMENT)
     expect(await call(peer)).to.deep.equal(RESPONSE)
   })
 
   it('separates the port from the IPv6 address of a caller', async function () {
-    if (!Object.values(networkInterfaces()).flat().some((one) => one?.address === '::1')) this.skip()
+    if (
+      !Object.values(networkInterfaces())
+        .flat()
+        .some((one) => one?.address === '::1')
+    )
+      this.skip()
     let host = ''
-    const { address } = await listen([unary(METHOD, async (_request, caller) => {
-      host = hostOf(caller.peer)
-      return RESPONSE
-    })], '[::1]:0')
+    const { address } = await listen(
+      [
+        unary(METHOD, async (_request, caller) => {
+          host = hostOf(caller.peer)
+          return RESPONSE
+        })
+      ],
+      '[::1]:0'
+    )
     await call(dial(address))
     expect(host).to.equal('::1')
   })
 
   it('refuses a second handler of one method', async () => {
     const handler = unary(METHOD, () => Promise.reject(weirError('UNSUPPORTED_VERSION', 'never')))
-    expect(await failureOf(network.listen('127.0.0.1:0', [handler, handler])))
-      .to.have.property('name', 'AssertionError')
+    expect(await failureOf(network.listen('127.0.0.1:0', [handler, handler]))).to.have.property(
+      'name',
+      'AssertionError'
+    )
   })
 })
 
@@ -353,7 +452,9 @@ async function callWithoutDeadline(address: string, path: string): Promise<Servi
   const client = new Client(address, credentials.createInsecure())
   const same = (bytes: Buffer): Buffer => bytes
   try {
-    return await new Promise((resolve) => { client.makeUnaryRequest(path, same, same, Buffer.alloc(0), resolve) })
+    return await new Promise((resolve) => {
+      client.makeUnaryRequest(path, same, same, Buffer.alloc(0), resolve)
+    })
   } finally {
     client.close()
   }

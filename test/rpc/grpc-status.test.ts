@@ -41,8 +41,9 @@ describe('failures on the wire', () => {
     // Not worth another attempt at once: another node must be asked, or the request put right first.
     const elsewhere = [status.NOT_FOUND, status.FAILED_PRECONDITION, status.INVALID_ARGUMENT]
     for (const code of Object.values(ErrorCode).filter(isRetriable)) {
-      expect([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, ...elsewhere], errorName(code))
-        .to.include(statusOfFault({ code, message: 'm' }).code)
+      expect([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, ...elsewhere], errorName(code)).to.include(
+        statusOfFault({ code, message: 'm' }).code
+      )
       expect(statusOf({ code, message: 'm' }).retriable).to.equal(true)
     }
     expect(statusOf({ code: ErrorCode.INVALID_REQUEST, message: 'm' }).retriable).to.equal(false)
@@ -50,8 +51,11 @@ describe('failures on the wire', () => {
 
   it('a fault arrives complete', () => {
     const fault = {
-      code: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: 'a "quoted"\n\tü 📚\u007f', hint: 'ask the leader',
-      leader: { id: 2, address: 'b2:9092', leaderEpoch: 7 } }
+      code: ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      message: 'a "quoted"\n\tü 📚\u007f',
+      hint: 'ask the leader',
+      leader: { id: 2, address: 'b2:9092', leaderEpoch: 7 }
+    }
     expect(backAgain(fault)).to.deep.equal(fault)
   })
 
@@ -69,8 +73,13 @@ describe('failures on the wire', () => {
 
   it('a call that ends without a refusal rejects with the matching NetworkError', () => {
     const kinds = new Map([
-      [status.UNAVAILABLE, 'UNAVAILABLE'], [status.DEADLINE_EXCEEDED, 'TIMEOUT'], [status.ABORTED, 'CANCELLED'],
-      [status.RESOURCE_EXHAUSTED, 'OVERSIZE'], [status.INTERNAL, 'UNAVAILABLE'], [status.CANCELLED, 'UNAVAILABLE']])
+      [status.UNAVAILABLE, 'UNAVAILABLE'],
+      [status.DEADLINE_EXCEEDED, 'TIMEOUT'],
+      [status.ABORTED, 'CANCELLED'],
+      [status.RESOURCE_EXHAUSTED, 'OVERSIZE'],
+      [status.INTERNAL, 'UNAVAILABLE'],
+      [status.CANCELLED, 'UNAVAILABLE']
+    ])
     for (const [code, kind] of kinds) {
       expect(bare(code)).to.be.instanceOf(NetworkError).with.property('code', kind)
       expect(bare(code).message).to.contain(PATH).and.to.contain('why')

@@ -24,11 +24,17 @@ function randomMessage(type: protobuf.Type, random: SeededRandom): Uint8Array {
   for (let left = random.below(2 * type.fieldsArray.length + 1); left > 0; left--) {
     const { id, repeated, resolvedType, type: kind } = type.fieldsArray[random.below(type.fieldsArray.length)]!
     if (random.below(10) === 0) writer.uint32(31 << 3).uint32(1)
-    if (resolvedType instanceof protobuf.Type) writer.uint32(id << 3 | 2).bytes(randomMessage(resolvedType, random))
+    if (resolvedType instanceof protobuf.Type) writer.uint32((id << 3) | 2).bytes(randomMessage(resolvedType, random))
     else if (resolvedType instanceof protobuf.Enum) writer.uint32(id << 3).int32(random.below(2))
-    else if (kind === 'string' || kind === 'bytes') writer.uint32(id << 3 | 2).string('aé'.repeat(random.below(3)))
-    else if (kind === 'double') writer.uint32(id << 3 | 1).double(random.below(3) / 2)
-    else if (repeated && random.below(2) === 0) writer.uint32(id << 3 | 2).fork().int32(-1).int32(300).ldelim()
+    else if (kind === 'string' || kind === 'bytes') writer.uint32((id << 3) | 2).string('aé'.repeat(random.below(3)))
+    else if (kind === 'double') writer.uint32((id << 3) | 1).double(random.below(3) / 2)
+    else if (repeated && random.below(2) === 0)
+      writer
+        .uint32((id << 3) | 2)
+        .fork()
+        .int32(-1)
+        .int32(300)
+        .ldelim()
     else writer.uint32(id << 3).int32(random.below(4) - 1)
   }
   return writer.finish()
@@ -45,16 +51,19 @@ function outcomeOf(decode: () => unknown): unknown {
 describe('large gRPC messages', () => {
   it('are decoded as protobufjs decodes them, for every type, also when they are truncated', () => {
     const random = seededRandom(1)
-    const types = (protoRoot.lookup('weir.v1') as protobuf.Namespace).nestedArray
-      .filter((type) => type instanceof protobuf.Type)
+    const types = (protoRoot.lookup('weir.v1') as protobuf.Namespace).nestedArray.filter(
+      (type) => type instanceof protobuf.Type
+    )
     expect(types).to.have.length.above(100)
     for (const type of types) {
       const { decode } = codecOf(type)
       for (let round = 0; round < 6; round++) {
         const whole = randomMessage(type, random)
         const bytes = round < 4 ? whole : whole.subarray(0, random.below(whole.length + 1))
-        expect(outcomeOf(() => finishAtOnce(decodeStepwise(type, new WireReader(bytes), NO_LIMITS))), type.name)
-          .to.deep.equal(round < 4 ? decode(bytes) : outcomeOf(() => decode(bytes)))
+        expect(
+          outcomeOf(() => finishAtOnce(decodeStepwise(type, new WireReader(bytes), NO_LIMITS))),
+          type.name
+        ).to.deep.equal(round < 4 ? decode(bytes) : outcomeOf(() => decode(bytes)))
       }
     }
   })
@@ -68,8 +77,8 @@ describe('large gRPC messages', () => {
   })
 
   it('may not have a string of more than 4 MiB in a request', () => {
-    const decode = (bytes: number) => (
-      getMetadata.decodeRequest(getMetadata.encodeRequest({ topics: ['t'.repeat(bytes)] })))
+    const decode = (bytes: number) =>
+      getMetadata.decodeRequest(getMetadata.encodeRequest({ topics: ['t'.repeat(bytes)] }))
     expect(decode(2 ** 22).topics).to.have.length(1)
     expect(() => decode(2 ** 22 + 1)).to.throw(RangeError, 'a string of 4194305 bytes, the limit is 4194304')
   })
@@ -84,15 +93,23 @@ describe('large gRPC messages', () => {
     const queue = new DecodeQueue()
     const events: string[] = []
     const last = deferred<void>()
-    const send = (peer: string, label: string, bytes: Uint8Array) => (
+    const send = (peer: string, label: string, bytes: Uint8Array) =>
       queue.decode(peer, getMetadata, bytes, {
-        decoded: () => { events.push(label) }, failed: () => { last.resolve() } }))
+        decoded: () => {
+          events.push(label)
+        },
+        failed: () => {
+          last.resolve()
+        }
+      })
     send('a', 'large', names(50_000))
     send('a', 'withdrawn', names(1))()
     send('a', 'after large', names(1))
     send('a', 'malformed', Uint8Array.of(0x0a))
     send('b', 'other connection', names(1))
-    setImmediate(() => { events.push('next turn') })
+    setImmediate(() => {
+      events.push('next turn')
+    })
     await last.promise
     expect(events).to.deep.equal(['other connection', 'next turn', 'large', 'after large'])
   })
@@ -100,15 +117,22 @@ describe('large gRPC messages', () => {
   it('of replication do not wait for those of clients', async () => {
     const queue = new DecodeQueue()
     const events: string[] = []
-    const send = (peer: string, method: Method<unknown, unknown>, bytes: Uint8Array) => (
+    const send = (peer: string, method: Method<unknown, unknown>, bytes: Uint8Array) =>
       new Promise((resolve, failed) => {
-        queue.decode(peer, method, bytes, { decoded: () => { resolve(events.push(peer)) }, failed })
-      }))
+        queue.decode(peer, method, bytes, {
+          decoded: () => {
+            resolve(events.push(peer))
+          },
+          failed
+        })
+      })
     const { fetchStream } = methods.replica
     const unsubscribe = new Array<number>(50_000).fill(1)
     await Promise.all([
-      send('a', getMetadata, names(100_000)), send('b', getMetadata, names(100_000)),
-      send('node', fetchStream, fetchStream.encodeRequest({ open: null, subscribe: [], acks: [], unsubscribe }))])
+      send('a', getMetadata, names(100_000)),
+      send('b', getMetadata, names(100_000)),
+      send('node', fetchStream, fetchStream.encodeRequest({ open: null, subscribe: [], acks: [], unsubscribe }))
+    ])
     expect(events).to.deep.equal(['node', 'a', 'b'])
   })
 
@@ -118,10 +142,17 @@ describe('large gRPC messages', () => {
       const network = grpcNetwork(transport === 'direct' ? {} : { direct: new Map() })
       const sizes: number[] = []
       const ended = deferred<void>()
-      const listener = await network.listen('127.0.0.1:0', [stream(method, (incoming) => {
-        incoming.handle({
-          message: ({ unsubscribe }) => { sizes.push(unsubscribe.length) }, end: ended.resolve, close: () => {} })
-      })])
+      const listener = await network.listen('127.0.0.1:0', [
+        stream(method, (incoming) => {
+          incoming.handle({
+            message: ({ unsubscribe }) => {
+              sizes.push(unsubscribe.length)
+            },
+            end: ended.resolve,
+            close: () => {}
+          })
+        })
+      ])
       const peer = network.dial(listener.address)
       try {
         const outgoing = peer.open(method)
@@ -142,8 +173,9 @@ describe('large gRPC messages', () => {
   it('reach a unary handler, and its caller', async () => {
     const { deleteGroups } = methods.groups
     const network = grpcNetwork()
-    const listener = await network.listen('127.0.0.1:0', [unary(deleteGroups, ({ groups }) => (
-      Promise.resolve({ groups: groups.map((group) => ({ group, status: null })) })))])
+    const listener = await network.listen('127.0.0.1:0', [
+      unary(deleteGroups, ({ groups }) => Promise.resolve({ groups: groups.map((group) => ({ group, status: null })) }))
+    ])
     const peer = network.dial(listener.address)
     try {
       const groups = Array.from({ length: 50_000 }, (_, index) => String(index))

@@ -16,7 +16,8 @@ describe('services for nodes only', () => {
   /** `ok`, or why a caller with this certificate is refused. */
   async function call(node: string | undefined, replicaId?: number): Promise<string> {
     const [handler] = forNodesOnly('broker', senderOf, [
-      unary(methods.replica.knownEpoch, () => Promise.resolve({ leaderEpoch: 1 }))])
+      unary(methods.replica.knownEpoch, () => Promise.resolve({ leaderEpoch: 1 }))
+    ])
     try {
       await (handler!.run as unknown as Call)({ replicaId }, { node })
       return 'ok'
@@ -40,17 +41,33 @@ describe('services for nodes only', () => {
     const got: unknown[] = []
     const [handler]: readonly Handler[] = forNodesOnly('broker', senderOf, [
       stream(methods.replica.fetchStream, (incoming) => {
-        incoming.handle({ message: (message) => { got.push(message) }, close: () => { /* not here */ } })
-      })])
+        incoming.handle({
+          message: (message) => {
+            got.push(message)
+          },
+          close: () => {
+            /* not here */
+          }
+        })
+      })
+    ])
     let handlers: StreamHandlers<unknown> | undefined
     let reason = ''
     const incoming = {
-      handle: (given: StreamHandlers<unknown>) => { handlers = given }, destroy: (why: string) => { reason = why } }
+      handle: (given: StreamHandlers<unknown>) => {
+        handlers = given
+      },
+      destroy: (why: string) => {
+        reason = why
+      }
+    }
     ;(handler!.run as unknown as Open)(incoming, { node: 'broker-1' })
     handlers!.message({ replicaId: 1 })
     expect([got.length, reason]).to.deep.equal([1, ''])
     handlers!.message({ replicaId: 2 })
     expect([got.length, reason]).to.deep.equal([
-      1, 'the certificate of the caller is that of broker-1, not of broker 2'])
+      1,
+      'the certificate of the caller is that of broker-1, not of broker 2'
+    ])
   })
 })

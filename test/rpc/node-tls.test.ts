@@ -9,10 +9,21 @@ import { FakeTime } from '../support/fake-time.ts'
 import { scratch } from '../support/scratch.ts'
 
 const OFF: TlsConfig = {
-  'cluster.id': 'c1', 'tls.mode': 'off', 'tls.cert.file': '', 'tls.key.file': '', 'tls.ca.file': '', 'tls.crl.file': '',
-  'tls.client.auth': 'required', 'ssl.principal.mapping.rules': '', 'sasl.enabled.mechanisms': '',
-  'sasl.oauthbearer.jwks.endpoint.url': '', 'sasl.oauthbearer.expected.issuer': '',
-  'sasl.oauthbearer.expected.audience': '', 'super.users': '', 'allow.everyone.if.no.acl.found': false }
+  'cluster.id': 'c1',
+  'tls.mode': 'off',
+  'tls.cert.file': '',
+  'tls.key.file': '',
+  'tls.ca.file': '',
+  'tls.crl.file': '',
+  'tls.client.auth': 'required',
+  'ssl.principal.mapping.rules': '',
+  'sasl.enabled.mechanisms': '',
+  'sasl.oauthbearer.jwks.endpoint.url': '',
+  'sasl.oauthbearer.expected.issuer': '',
+  'sasl.oauthbearer.expected.audience': '',
+  'super.users': '',
+  'allow.everyone.if.no.acl.found': false
+}
 const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' } as const
 
 describe('the security settings of a node', () => {
@@ -22,11 +33,15 @@ describe('the security settings of a node', () => {
     const nodes = await secureNodes(newDir(), 'c1', [{ kind: 'broker', id: 1, hosts: ['localhost'] }], 1)
     const node = nodes.get('broker-1')!
     required = {
-      ...OFF, 'tls.mode': 'required', 'tls.cert.file': node['tls.cert.file']!, 'tls.ca.file': node['tls.ca.file']! }
+      ...OFF,
+      'tls.mode': 'required',
+      'tls.cert.file': node['tls.cert.file']!,
+      'tls.ca.file': node['tls.ca.file']!
+    }
   })
 
-  const tlsWith = (changes: Partial<TlsConfig>) => (
-    nodeTls({ ...required, ...changes }, { clock: new FakeTime(), logger: new FakeLogger() }))
+  const tlsWith = (changes: Partial<TlsConfig>) =>
+    nodeTls({ ...required, ...changes }, { clock: new FakeTime(), logger: new FakeLogger() })
 
   it('decide which connections are plain, and who needs a certificate', () => {
     const meaning = (changes: Partial<TlsConfig>) => {
@@ -38,7 +53,8 @@ describe('the security settings of a node', () => {
       { acceptsPlain: true, dialsTls: false, certificate: false },
       { acceptsPlain: true, dialsTls: true, certificate: false },
       { acceptsPlain: false, dialsTls: true, certificate: true },
-      { acceptsPlain: false, dialsTls: true, certificate: false }])
+      { acceptsPlain: false, dialsTls: true, certificate: false }
+    ])
   })
 
   it('log why a certificate does not count', () => {
@@ -55,15 +71,25 @@ describe('the security settings of a node', () => {
     [{ 'sasl.enabled.mechanisms': 'PLAIN' }, 'sasl.enabled.mechanisms needs'],
     [{ ...LOGIN, 'tls.mode': 'used' }, 'sasl.enabled.mechanisms needs'],
     [{ 'tls.client.auth': 'none' }, 'tls.client.auth=none needs'],
-    [{ ...LOGIN, 'sasl.enabled.mechanisms': 'OAUTHBEARER', 'sasl.oauthbearer.jwks.endpoint.url': 'file:///keys.json',
-      'sasl.oauthbearer.expected.issuer': 'issuer' }, 'OAUTHBEARER in sasl.enabled.mechanisms needs'],
+    [
+      {
+        ...LOGIN,
+        'sasl.enabled.mechanisms': 'OAUTHBEARER',
+        'sasl.oauthbearer.jwks.endpoint.url': 'file:///keys.json',
+        'sasl.oauthbearer.expected.issuer': 'issuer'
+      },
+      'OAUTHBEARER in sasl.enabled.mechanisms needs'
+    ],
     [{ ...LOGIN, 'sasl.oauthbearer.expected.issuer': 'issuer' }, 'OAUTHBEARER in sasl.enabled.mechanisms needs'],
     [{ 'tls.mode': 'used', 'super.users': 'User:admin' }, 'super.users needs tls.mode=required'],
     [{ 'allow.everyone.if.no.acl.found': true }, 'needs super.users'],
-    [{ 'ssl.principal.mapping.rules': 'RULE:(' }, 'RULE:(']]
+    [{ 'ssl.principal.mapping.rules': 'RULE:(' }, 'RULE:(']
+  ]
   for (const [changes, message] of REJECTED) {
     it(`stop the start with ${JSON.stringify(changes)}`, () => {
-      expect(() => tlsWith(changes)).to.throw(message).with.property('name', 'INVALID_CONFIG')
+      expect(() => tlsWith(changes))
+        .to.throw(message)
+        .with.property('name', 'INVALID_CONFIG')
     })
   }
 })

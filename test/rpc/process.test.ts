@@ -10,8 +10,14 @@ function run(): Promise<{ readonly code: number | null; readonly text: string }>
   const script = fileURLToPath(new URL('process-child/main.js', import.meta.url))
   const child = spawn(process.execPath, [script], { stdio: ['ignore', 'ignore', 'pipe'], timeout: 20_000 })
   let text = ''
-  child.stderr.setEncoding('utf8').on('data', (piece: string) => { text += piece })
-  return new Promise((resolve) => { child.on('close', (code) => { resolve({ code, text }) }) })
+  child.stderr.setEncoding('utf8').on('data', (piece: string) => {
+    text += piece
+  })
+  return new Promise((resolve) => {
+    child.on('close', (code) => {
+      resolve({ code, text })
+    })
+  })
 }
 
 describe('process of a network', () => {

@@ -10,8 +10,9 @@ import type { FetchRequest } from '../../src/rpc/messages.ts'
 import { packageDefinition } from '../../src/rpc/package-definition.ts'
 import { methods } from '../../src/rpc/protos.ts'
 
-const everyMethod = Object.values(methods as Readonly<Record<string, Readonly<Record<string, unknown>>>>)
-  .flatMap((service) => Object.values(service) as Method<unknown, unknown>[])
+const everyMethod = Object.values(methods as Readonly<Record<string, Readonly<Record<string, unknown>>>>).flatMap(
+  (service) => Object.values(service) as Method<unknown, unknown>[]
+)
 
 /** A varint of up to 64 bits, the way protobuf writes it. */
 function varint(value: bigint): number[] {
@@ -40,8 +41,9 @@ describe('protocol', () => {
     const declared = readdirSync('proto').flatMap((file) => {
       const text = readFileSync(`proto/${file}`, 'utf8')
       const [, service] = /^service (\w+)/m.exec(text) ?? []
-      return [...text.matchAll(/^ {2}rpc (\w+)\((stream )?/gm)].map(([, name, streams]) => (
-        `/weir.v1.${service}/${name} ${streams === undefined ? 'unary' : 'stream'}`))
+      return [...text.matchAll(/^ {2}rpc (\w+)\((stream )?/gm)].map(
+        ([, name, streams]) => `/weir.v1.${service}/${name} ${streams === undefined ? 'unary' : 'stream'}`
+      )
     })
     expect(declared.length).to.be.greaterThan(20)
     expect(everyMethod.map(({ path, kind }) => `${path} ${kind}`)).to.have.members(declared)
@@ -52,8 +54,13 @@ describe('protocol', () => {
     for (const method of everyMethod) {
       for (const message of [method.decodeRequest(new Uint8Array(0)), method.decodeResponse(new Uint8Array(0))]) {
         for (const value of Object.values(message as Record<string, unknown>)) {
-          expect([0, '', false, null]).to.satisfy((blanks: unknown[]) => blanks.includes(value)
-            || (Array.isArray(value) && value.length === 0) || (value as Uint8Array).length === 0, method.path)
+          expect([0, '', false, null]).to.satisfy(
+            (blanks: unknown[]) =>
+              blanks.includes(value) ||
+              (Array.isArray(value) && value.length === 0) ||
+              (value as Uint8Array).length === 0,
+            method.path
+          )
         }
       }
     }
@@ -61,14 +68,26 @@ describe('protocol', () => {
 
   it('encodes and decodes a message without loss', () => {
     const response = {
-      partitions: [{
-        topic: 'bücher 📚', partition: 3, subscription: 7, highWatermark: 2 ** 53 - 1, logStartOffset: -1,
-        status: {
-          code: 6, name: 'NOT_LEADER_OR_FOLLOWER', message: 'm', hint: '',
-          leader: { id: -1, address: '', leaderEpoch: 0 }, retriable: true },
-        records: [{ key: new Uint8Array(0), headers: [{ key: 'h' }], timestamp: 1, offset: 2 }],
-        batches: Uint8Array.from([1, 2, 3]), nextOffset: 0
-      }]
+      partitions: [
+        {
+          topic: 'bücher 📚',
+          partition: 3,
+          subscription: 7,
+          highWatermark: 2 ** 53 - 1,
+          logStartOffset: -1,
+          status: {
+            code: 6,
+            name: 'NOT_LEADER_OR_FOLLOWER',
+            message: 'm',
+            hint: '',
+            leader: { id: -1, address: '', leaderEpoch: 0 },
+            retriable: true
+          },
+          records: [{ key: new Uint8Array(0), headers: [{ key: 'h' }], timestamp: 1, offset: 2 }],
+          batches: Uint8Array.from([1, 2, 3]),
+          nextOffset: 0
+        }
+      ]
     }
     const { fetch } = methods.data
     expect(fetch.decodeResponse(fetch.encodeResponse(response))).to.deep.equal(response)
@@ -77,7 +96,10 @@ describe('protocol', () => {
   it('keeps the chosen member of a oneof, and no other', () => {
     const { fetchStream } = methods.data
     for (const message of [
-      { open: { form: 1, creditBytes: 1024 } }, { unsubscribe: 0 }, { creditBytes: 5 }, {},
+      { open: { form: 1, creditBytes: 1024 } },
+      { unsubscribe: 0 },
+      { creditBytes: 5 },
+      {},
       { subscribe: { subscription: 1, partition: { topic: 't', partition: 0, offset: 5, maxBytes: 0 } } },
       { subscribe: { subscription: 1, partition: null } }
     ] as const) {
@@ -87,8 +109,14 @@ describe('protocol', () => {
 
   it('leaves an optional field out that was not sent, and keeps one that was sent as its default', () => {
     const { produce } = methods.data
-    const sent = (leaderEpoch?: number) => produce.decodeRequest(produce.encodeRequest({
-      acks: 0, timeoutMs: 0, partitions: [{ topic: '', partition: 0, leaderEpoch }] })).partitions[0]!
+    const sent = (leaderEpoch?: number) =>
+      produce.decodeRequest(
+        produce.encodeRequest({
+          acks: 0,
+          timeoutMs: 0,
+          partitions: [{ topic: '', partition: 0, leaderEpoch }]
+        })
+      ).partitions[0]!
     expect(sent()).to.deep.equal({ topic: '', partition: 0 })
     expect(sent(0)).to.deep.equal({ topic: '', partition: 0, leaderEpoch: 0 })
   })
@@ -102,7 +130,10 @@ describe('protocol', () => {
   it('delivers bytes as Uint8Array views of the received buffer', () => {
     const { produce } = methods.data
     const bytes = produce.encodeRequest({
-      acks: 1, timeoutMs: 0, partitions: [{ topic: 't', partition: 0, batch: Uint8Array.from([1, 2, 3]) }] })
+      acks: 1,
+      timeoutMs: 0,
+      partitions: [{ topic: 't', partition: 0, batch: Uint8Array.from([1, 2, 3]) }]
+    })
     const batch = produce.decodeRequest(bytes).partitions[0]!.batch!
     expect(batch.buffer).to.equal(bytes.buffer)
     // A Buffer's slice would share its bytes.
@@ -110,13 +141,31 @@ describe('protocol', () => {
   })
 
   it('reads every int64 that is a safe integer', () => {
-    const edges = [0n, 1n, -1n, 127n, 128n, -128n, 2n ** 31n, -(2n ** 31n), 2n ** 32n, 2n ** 35n - 1n, 2n ** 49n,
-      -(2n ** 49n), 2n ** 53n - 1n, -(2n ** 53n - 1n)]
+    const edges = [
+      0n,
+      1n,
+      -1n,
+      127n,
+      128n,
+      -128n,
+      2n ** 31n,
+      -(2n ** 31n),
+      2n ** 32n,
+      2n ** 35n - 1n,
+      2n ** 49n,
+      -(2n ** 49n),
+      2n ** 53n - 1n,
+      -(2n ** 53n - 1n)
+    ]
     for (const edge of edges) {
       expect(offsetOf(fetchAt(varint(edge))), String(edge)).to.equal(Number(edge))
       const request: FetchRequest = {
-        maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0,
-        partitions: [{ topic: '', partition: 0, offset: Number(edge), maxBytes: 0 }] }
+        maxWaitMs: 0,
+        minBytes: 0,
+        maxBytes: 0,
+        form: 0,
+        partitions: [{ topic: '', partition: 0, offset: Number(edge), maxBytes: 0 }]
+      }
       expect(offsetOf(methods.data.fetch.encodeRequest(request)), String(edge)).to.equal(Number(edge))
     }
   })
@@ -124,8 +173,10 @@ describe('protocol', () => {
   it('refuses every other int64, and does not round one into range', () => {
     for (const edge of [2n ** 53n, 2n ** 53n + 1n, 2n ** 56n, 2n ** 63n - 1n]) {
       for (const value of [edge, -edge]) {
-        expect(() => methods.data.fetch.decodeResponse(markAt(varint(value))), String(value))
-          .to.throw(RangeError, /int64 .* is beyond/)
+        expect(() => methods.data.fetch.decodeResponse(markAt(varint(value))), String(value)).to.throw(
+          RangeError,
+          /int64 .* is beyond/
+        )
       }
     }
     expect(() => methods.data.fetch.decodeResponse(markAt(varint(-(2n ** 63n))))).to.throw(RangeError, /is beyond/)

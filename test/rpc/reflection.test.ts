@@ -19,11 +19,20 @@ describe('the reflection service', () => {
   it('reads the next request only once its last response is sent', async () => {
     const unsent: (() => void)[] = []
     const stream = new Duplex({
-      objectMode: true, read: () => { /* the test pushes */ },
-      write: (_bytes, _encoding, sent) => { unsent.push(sent) } })
+      objectMode: true,
+      read: () => {
+        /* the test pushes */
+      },
+      write: (_bytes, _encoding, sent) => {
+        unsent.push(sent)
+      }
+    })
     const handlers: ((stream: Duplex) => void)[] = []
-    addReflection({ register: (_path, handler) => handlers.push(handler as never) > 0 }, [SERVICE],
-      new ErrorResponses(failOnInternalError))
+    addReflection(
+      { register: (_path, handler) => handlers.push(handler as never) > 0 },
+      [SERVICE],
+      new ErrorResponses(failOnInternalError)
+    )
     const request = protobuf.Writer.create().uint32(FILE_CONTAINING_SYMBOL).string(SERVICE).finish()
     for (let count = 0; count < 100; count++) stream.push(request)
     handlers[0]!(stream)

@@ -48,9 +48,21 @@ describe('connections with TLS', () => {
   async function listen(tls: Partial<ServerTls> = {}): Promise<void> {
     refusals = []
     callers = []
-    listener = await grpcNetwork({ tls: { dial: undefined, accept: {
-      certificates: node, clusterId: 'c1', allowsPlain: false, needsCertificate: true,
-      onRefused: (_peer, why) => { refusals.push(why) }, ...tls } } }).listen('127.0.0.1:0', [
+    listener = await grpcNetwork({
+      tls: {
+        dial: undefined,
+        accept: {
+          certificates: node,
+          clusterId: 'c1',
+          allowsPlain: false,
+          needsCertificate: true,
+          onRefused: (_peer, why) => {
+            refusals.push(why)
+          },
+          ...tls
+        }
+      }
+    }).listen('127.0.0.1:0', [
       unary(knownEpoch, (_request, caller) => {
         callers.push(caller.node)
         return Promise.resolve({ leaderEpoch: 7 })
@@ -58,8 +70,15 @@ describe('connections with TLS', () => {
       stream(fetchStream, (incoming, caller) => {
         callers.push(caller.node)
         incoming.handle({
-          message: () => { incoming.send({ partitions: [] }) }, close: () => { /* the client sees it, too */ } })
-      })])
+          message: () => {
+            incoming.send({ partitions: [] })
+          },
+          close: () => {
+            /* the client sees it, too */
+          }
+        })
+      })
+    ])
   }
 
   before(async () => {
@@ -120,8 +139,12 @@ describe('connections with TLS', () => {
     const other = await clientCertificates(otherDir)
     const both = join(otherDir, 'both.pem')
     writeFileSync(both, Buffer.concat([other.current.pem.ca!, node.current.pem.ca!]))
-    await listen({ certificates: revoking(
-      await revocationList(otherDir) + await revocationList(dir, revoked.current.pem.cert!), both) })
+    await listen({
+      certificates: revoking(
+        (await revocationList(otherDir)) + (await revocationList(dir, revoked.current.pem.cert!)),
+        both
+      )
+    })
     expect(await call(revoked)).to.not.equal('ok')
     expect(refusals.join()).to.include('REVOKED')
     expect(await call(await clientCertificates(dir)), 'one that is not in the list').to.equal('ok')
@@ -224,11 +247,18 @@ describe('connections with TLS', () => {
     const old = peer.open(fetchStream)
     const answer = deferred<unknown>()
     const closed = new Promise((resolve) => {
-      old.handle({ message: (message) => { answer.resolve(message) }, close: resolve })
+      old.handle({
+        message: (message) => {
+          answer.resolve(message)
+        },
+        close: resolve
+      })
     })
     const before = await serialNumber()
     await secure(1)
-    while (await serialNumber() === before) { /* files are looked at again after a second */ }
+    while ((await serialNumber()) === before) {
+      /* files are looked at again after a second */
+    }
     const request = { open: null, subscribe: [], acks: [], unsubscribe: [] }
     old.send(request)
     await answer.promise
@@ -254,13 +284,16 @@ describe('connections with TLS', () => {
     const settings = (await secure(9)).get('broker-9')!
     const faults: string[] = []
     const file = settings['tls.cert.file']!
-    const certificates = new Certificates(
-      { cert: file, key: file, ca: settings['tls.ca.file']!, crl: '' }, (why) => { faults.push(why) })
+    const certificates = new Certificates({ cert: file, key: file, ca: settings['tls.ca.file']!, crl: '' }, (why) => {
+      faults.push(why)
+    })
     const { context } = certificates.current
     writeFileSync(file, readFileSync(file).subarray(0, 300))
     while (faults.length === 0) {
       expect(certificates.current.context).to.equal(context)
-      await new Promise((resolve) => { setTimeout(resolve, 20) })
+      await new Promise((resolve) => {
+        setTimeout(resolve, 20)
+      })
     }
     expect([faults.length, await call(certificates)]).to.deep.equal([1, 'ok'])
   })

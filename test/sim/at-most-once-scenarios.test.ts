@@ -17,8 +17,8 @@ async function takeOne(consumer: GroupConsumer): Promise<ConsumedRecord> {
 
 describe('at-most-once delivery', () => {
   for (const autoCommit of [true, false]) {
-    it(`loses no record at an orderly close, with autoCommit: ${autoCommit}`, () => scenario(51, 2,
-      async ({ weir }) => {
+    it(`loses no record at an orderly close, with autoCommit: ${autoCommit}`, () =>
+      scenario(51, 2, async ({ weir }) => {
         await produce(weir, 't', VALUES)
         const first = weir.consumer({ ...MEMBER, autoCommit })
         expect(await takeOne(first)).to.include({ offset: 0 })
@@ -27,25 +27,32 @@ describe('at-most-once delivery', () => {
       }))
   }
 
-  it('loses no record when onRevoked throws', () => scenario(55, 2, async ({ weir }) => {
-    await produce(weir, 't', VALUES)
-    const first = weir.consumer({ ...MEMBER, onRevoked: () => { throw new Error('no database') } })
-    await takeOne(first)
-    expect(await failureOf(first.close())).to.include({ message: 'no database' })
-    expect(await drain(weir.consumer(MEMBER))).to.deep.equal(VALUES.slice(1))
-  }))
+  it('loses no record when onRevoked throws', () =>
+    scenario(55, 2, async ({ weir }) => {
+      await produce(weir, 't', VALUES)
+      const first = weir.consumer({
+        ...MEMBER,
+        onRevoked: () => {
+          throw new Error('no database')
+        }
+      })
+      await takeOne(first)
+      expect(await failureOf(first.close())).to.include({ message: 'no database' })
+      expect(await drain(weir.consumer(MEMBER))).to.deep.equal(VALUES.slice(1))
+    }))
 
-  it('loses and repeats no record when it is closed during a commit', () => scenario(52, 2, async ({ weir, world }) => {
-    await produce(weir, 't', VALUES)
-    const first = weir.consumer(MEMBER)
-    await world.sleep(5_000)
-    const polled = first.poll(1_000)
-    await first.close()
-    expect([...valuesOf(await polled), ...await drain(weir.consumer(MEMBER))]).to.deep.equal(VALUES)
-  }))
+  it('loses and repeats no record when it is closed during a commit', () =>
+    scenario(52, 2, async ({ weir, world }) => {
+      await produce(weir, 't', VALUES)
+      const first = weir.consumer(MEMBER)
+      await world.sleep(5_000)
+      const polled = first.poll(1_000)
+      await first.close()
+      expect([...valuesOf(await polled), ...(await drain(weir.consumer(MEMBER)))]).to.deep.equal(VALUES)
+    }))
 
-  it('leaves the undelivered records of a revoked partition to its next owner', () => scenario(53, 2,
-    async ({ weir, world }) => {
+  it('leaves the undelivered records of a revoked partition to its next owner', () =>
+    scenario(53, 2, async ({ weir, world }) => {
       await weir.admin.createTopic({ name: 'two', partitions: 2 })
       for (const partition of [0, 1]) await produce(weir, 'two', numbered(`p${partition}-`, 5), partition)
       const first = weir.consumer({ ...MEMBER, topics: ['two'] })
@@ -57,8 +64,8 @@ describe('at-most-once delivery', () => {
       expect([...taken, ...ofFirst, ...ofSecond].sort()).to.deep.equal([...numbered('p0-', 5), ...numbered('p1-', 5)])
     }))
 
-  it('honours position, finished, pause and seek for records that are committed in advance', () => scenario(54, 2,
-    async ({ weir }) => {
+  it('honours position, finished, pause and seek for records that are committed in advance', () =>
+    scenario(54, 2, async ({ weir }) => {
       await produce(weir, 't', VALUES)
       const consumer = weir.consumer({ ...MEMBER, until: 'end' })
       await takeOne(consumer)

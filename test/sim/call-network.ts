@@ -41,7 +41,9 @@ export interface CallNetwork {
 }
 
 /** A call or stream that waits for a connection. */
-export interface PendingExchange extends Exchange { begin(connection: Connection, service: Service): void }
+export interface PendingExchange extends Exchange {
+  begin(connection: Connection, service: Service): void
+}
 
 /** The calling side of calls and streams. */
 export interface CallingPeer {

@@ -16,6 +16,9 @@ export interface Case {
 export function caseText({ simulator, seed, ms, mutant, steps }: Case): string {
   return [
     ...(simulator === 'swarm' ? ['SWARM=1'] : []),
-    `SEED=${seed}`, ...(ms === undefined ? [] : [`MS=${ms}`]), ...(mutant === undefined ? [] : [`MUTANT=${mutant}`]),
-    ...(steps === undefined ? [] : [`STEPS='${stepsText(steps)}'`])].join(' ')
+    `SEED=${seed}`,
+    ...(ms === undefined ? [] : [`MS=${ms}`]),
+    ...(mutant === undefined ? [] : [`MUTANT=${mutant}`]),
+    ...(steps === undefined ? [] : [`STEPS='${stepsText(steps)}'`])
+  ].join(' ')
 }

@@ -34,19 +34,40 @@ export class SimCluster {
     const numbers = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
     const controllers = numbers(options.controllers ?? 3)
     const flags = (name: string, id: number) => ({
-      'node.id': String(id), 'cluster.id': 'sim', 'listen': `${name}:9000`, 'data.dir': `/${name}/data`,
-      'controllers': controllers.map((one) => `${one}@c${one}:9000`).join(',') })
-    this.controllers = controllers.map((id) => new SimNode(world, this.network, `c${id}`, {
-      kind: 'controller', config: loadConfig(CONTROLLER_KEYS, 'controller', {
-        flags: { ...flags(`c${id}`, id), ...options.controllerConfig } }) }))
-    this.brokers = numbers(options.brokers ?? 3).map((id) => new SimNode(world, this.network, `b${id}`, {
-      kind: 'broker', config: loadConfig(BROKER_KEYS, 'broker', {
-        flags: {
-          ...flags(`b${id}`, id), 'kafka.listen': `b${id}:9092`, ...options.hasRacks === true ? { rack: `r${id}` } : {},
-          ...options.brokerConfig } }) }))
+      'node.id': String(id),
+      'cluster.id': 'sim',
+      listen: `${name}:9000`,
+      'data.dir': `/${name}/data`,
+      controllers: controllers.map((one) => `${one}@c${one}:9000`).join(',')
+    })
+    this.controllers = controllers.map(
+      (id) =>
+        new SimNode(world, this.network, `c${id}`, {
+          kind: 'controller',
+          config: loadConfig(CONTROLLER_KEYS, 'controller', {
+            flags: { ...flags(`c${id}`, id), ...options.controllerConfig }
+          })
+        })
+    )
+    this.brokers = numbers(options.brokers ?? 3).map(
+      (id) =>
+        new SimNode(world, this.network, `b${id}`, {
+          kind: 'broker',
+          config: loadConfig(BROKER_KEYS, 'broker', {
+            flags: {
+              ...flags(`b${id}`, id),
+              'kafka.listen': `b${id}:9092`,
+              ...(options.hasRacks === true ? { rack: `r${id}` } : {}),
+              ...options.brokerConfig
+            }
+          })
+        })
+    )
   }
 
-  get nodes(): readonly SimNode[] { return [...this.controllers, ...this.brokers] }
+  get nodes(): readonly SimNode[] {
+    return [...this.controllers, ...this.brokers]
+  }
 
   node(name: string): SimNode {
     const found = this.nodes.find((one) => one.name === name)
@@ -54,13 +75,17 @@ export class SimCluster {
     return found
   }
 
-  start(): void { for (const node of this.nodes) node.start() }
+  start(): void {
+    for (const node of this.nodes) node.start()
+  }
 
   /** Connects an SDK client that runs on a host of its own. */
   connect(options: { readonly name?: string; readonly timeoutMs?: number } = {}): Promise<Weir> {
     return connect({
-      bootstrap: this.brokers.map(({ address }) => address), timeoutMs: options.timeoutMs ?? 10_000,
-      ports: this.clientPorts(options.name ?? `x${++this.#clients}`) })
+      bootstrap: this.brokers.map(({ address }) => address),
+      timeoutMs: options.timeoutMs ?? 10_000,
+      ports: this.clientPorts(options.name ?? `x${++this.#clients}`)
+    })
   }
 
   clientPorts(host: string): ClientPorts {
@@ -87,11 +112,16 @@ export class SimCluster {
   /** Every node serves, and the newest image shows every broker unfenced. */
   get isWhole(): boolean {
     const { image } = this
-    return this.nodes.every((node) => node.isServing) && this.activeController !== undefined
-      && this.brokers.every(({ id }) => image?.brokers.get(id)?.fenced === false)
+    return (
+      this.nodes.every((node) => node.isServing) &&
+      this.activeController !== undefined &&
+      this.brokers.every(({ id }) => image?.brokers.get(id)?.fenced === false)
+    )
   }
 
-  get detail(): string { return this.nodes.map((node) => `${node.name} ${node.detail}`).join(', ') }
+  get detail(): string {
+    return this.nodes.map((node) => `${node.name} ${node.detail}`).join(', ')
+  }
 
   // ---- the wires between nodes ----------------------------------------------------------------------------
 
@@ -101,8 +131,7 @@ export class SimCluster {
    */
   split(some: readonly string[], others: readonly string[], way: 'both' | 'out' | 'in' = 'both'): () => void {
     const pairs = some.flatMap((a) => others.map((b) => [a, b] as const)).filter(([a, b]) => a !== b)
-    const ways = [
-      ...(way === 'in' ? [] : pairs), ...(way === 'out' ? [] : pairs.map(([a, b]) => [b, a] as const))]
+    const ways = [...(way === 'in' ? [] : pairs), ...(way === 'out' ? [] : pairs.map(([a, b]) => [b, a] as const))]
     for (const [from, to] of ways) this.network.links.cut(from, to)
     let healed = false
     return () => {

@@ -31,7 +31,12 @@ export class CompactedTopic {
 
   /** Writes values and deletions of a few keys, one at a time for each key. */
   async write(weir: Weir): Promise<void> {
-    const { cluster: { world }, isStopping, note, plan: { script } } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      note,
+      plan: { script }
+    } = this.#needs
     await this.#create(weir)
     const producer = weir.producer({ deliveryTimeoutMs: SEND_TIMEOUT_MS })
     const writeKey = async (slot: number) => {
@@ -61,12 +66,24 @@ export class CompactedTopic {
   }
 
   async #create(weir: Weir): Promise<void> {
-    const { cluster: { world }, isStopping, note } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      note
+    } = this.#needs
     while (!isStopping()) {
       try {
-        await weir.admin.createTopic({ name: COMPACTED_TOPIC, partitions: 1, configs: {
-          'cleanup.policy': 'compact', 'segment.bytes': '1500', 'max.message.bytes': '1000',
-          'min.cleanable.dirty.ratio': '0.01', 'delete.retention.ms': String(this.#deleteRetentionMs) } })
+        await weir.admin.createTopic({
+          name: COMPACTED_TOPIC,
+          partitions: 1,
+          configs: {
+            'cleanup.policy': 'compact',
+            'segment.bytes': '1500',
+            'max.message.bytes': '1000',
+            'min.cleanable.dirty.ratio': '0.01',
+            'delete.retention.ms': String(this.#deleteRetentionMs)
+          }
+        })
         return
       } catch (error) {
         note(error)
@@ -78,7 +95,11 @@ export class CompactedTopic {
 
   /** Reads from the start to the end again and again, with pauses between two requests. */
   async read(weir: Weir): Promise<void> {
-    const { cluster: { world }, isStopping, plan: { script, weights } } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      plan: { script, weights }
+    } = this.#needs
     // Deletions are kept by the clock of the broker.
     const clocksJump = weights.some(([fault]) => fault === 'clockJump')
     for (let round = 0; !isStopping(); round++) {
@@ -105,11 +126,17 @@ export class CompactedTopic {
 
   /** Resolves with undefined when the topic cannot be read. */
   async #readOnce(weir: Weir, pauseMs: number): Promise<Reading | undefined> {
-    const { cluster: { world }, isStopping, note } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      note
+    } = this.#needs
     const reading: Reading = { found: new Map(), end: 0 }
     while (!isStopping()) {
       const consumer = weir.consumer({
-        partitions: [{ topic: COMPACTED_TOPIC, partition: 0, from: reading.end }], until: 'end' })
+        partitions: [{ topic: COMPACTED_TOPIC, partition: 0, from: reading.end }],
+        until: 'end'
+      })
       try {
         const records = (await consumer.poll(300)).slice(0, RECORDS_AT_ONCE)
         if (records.length === 0 && consumer.finished) return reading

@@ -21,9 +21,16 @@ export interface ConnectionNetwork {
 }
 
 /** A call or stream that uses a connection. */
-export interface Exchange { connectionLost(error: NetworkError): void }
+export interface Exchange {
+  connectionLost(error: NetworkError): void
+}
 
-interface Frame { readonly kind: string; readonly detail: string; readonly deliver: () => void; readonly sum: number }
+interface Frame {
+  readonly kind: string
+  readonly detail: string
+  readonly deliver: () => void
+  readonly sum: number
+}
 
 export class ConnectionEnd {
   readonly host: string
@@ -64,9 +71,13 @@ export class Connection {
     this.server = server
   }
 
-  get dead(): boolean { return !this.client.open && !this.server.open }
+  get dead(): boolean {
+    return !this.client.open && !this.server.open
+  }
 
-  other(end: ConnectionEnd): ConnectionEnd { return end === this.client ? this.server : this.client }
+  other(end: ConnectionEnd): ConnectionEnd {
+    return end === this.client ? this.server : this.client
+  }
 
   /** Delivers a frame after everything that `from` sent before. `sum` is the checksum of its bytes for the trace. */
   send(from: ConnectionEnd, kind: string, detail: string, deliver: () => void, sum = 0): void {
@@ -97,7 +108,9 @@ export class Connection {
   /** The machine at the other end has restarted and does not know this connection: it answers with a reset. */
   forgotten(end: ConnectionEnd): void {
     const { world, links } = this.#network
-    world.after(links.retransmitMs(), end.lifetime, 'rst', () => { this.#lost(end, 'it was reset by the peer') })
+    world.after(links.retransmitMs(), end.lifetime, 'rst', () => {
+      this.#lost(end, 'it was reset by the peer')
+    })
   }
 
   /** `end` closes the connection after all that it has sent. */
@@ -111,8 +124,14 @@ export class Connection {
   reset(): void {
     for (const end of [this.client, this.server]) {
       this.#direction(end).severed = true
-      this.#network.world.after(this.#network.links.latency(this.client.host, this.server.host), end.lifetime, 'reset',
-        () => { this.#lost(end, 'it was reset') })
+      this.#network.world.after(
+        this.#network.links.latency(this.client.host, this.server.host),
+        end.lifetime,
+        'reset',
+        () => {
+          this.#lost(end, 'it was reset')
+        }
+      )
     }
   }
 
@@ -132,17 +151,30 @@ export class Connection {
     const { world, links, resetOneIn, random } = this.#network
     if (!direction.stalled) return
     if (random.below(resetOneIn) === 0) return this.reset()
-    world.after(links.retransmitMs(), undefined, 'retransmit', () => {
-      if (links.isCut(from, to)) return
-      direction.stalled = false
-      for (; direction.missed > 0; direction.missed--) this.#fly(end, 'again', from)
-    }, `${from}>${to}`)
+    world.after(
+      links.retransmitMs(),
+      undefined,
+      'retransmit',
+      () => {
+        if (links.isCut(from, to)) return
+        direction.stalled = false
+        for (; direction.missed > 0; direction.missed--) this.#fly(end, 'again', from)
+      },
+      `${from}>${to}`
+    )
   }
 
   // ---------------------------------------------------------------------------------------------------------
 
   #fin(from: ConnectionEnd, why: string): void {
-    this.#push(from, { kind: 'fin', detail: '', deliver: () => { this.#lost(this.other(from), why) }, sum: 0 })
+    this.#push(from, {
+      kind: 'fin',
+      detail: '',
+      deliver: () => {
+        this.#lost(this.other(from), why)
+      },
+      sum: 0
+    })
   }
 
   #push(from: ConnectionEnd, frame: Frame): void {
@@ -159,13 +191,20 @@ export class Connection {
     const { world, links } = this.#network
     const atMs = Math.max(direction.lastArrivalMs, world.nowMs + links.latency(from.host, to.host))
     direction.lastArrivalMs = atMs
-    world.after(atMs - world.nowMs, to.lifetime, kind, () => {
-      if (!to.open) return
-      if (direction.stalled || links.isCut(from.host, to.host)) {
-        direction.stalled = true
-        direction.missed++
-      } else direction.queue.shift()?.deliver()
-    }, detail, sum)
+    world.after(
+      atMs - world.nowMs,
+      to.lifetime,
+      kind,
+      () => {
+        if (!to.open) return
+        if (direction.stalled || links.isCut(from.host, to.host)) {
+          direction.stalled = true
+          direction.missed++
+        } else direction.queue.shift()?.deliver()
+      },
+      detail,
+      sum
+    )
   }
 
   #impatient(end: ConnectionEnd, still: () => boolean): void {
@@ -186,7 +225,9 @@ export class Connection {
     end.onClosed?.()
   }
 
-  #direction(from: ConnectionEnd): Direction { return this.#directions[from === this.client ? 0 : 1] }
+  #direction(from: ConnectionEnd): Direction {
+    return this.#directions[from === this.client ? 0 : 1]
+  }
 
   /** The end that sends from host `from` to host `to`, if this connection links them. */
   #endOn(from: string, to: string): ConnectionEnd | undefined {

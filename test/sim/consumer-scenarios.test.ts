@@ -23,8 +23,8 @@ function resetConnections({ cluster }: Pick<Scenario, 'cluster'>, client: string
 }
 
 describe('scenarios of consumers', () => {
-  it('a former leader that lacks the committed offset does not send a member back', () => scenario(21, 2,
-    async ({ world, cluster, weir, leader }) => {
+  it('a former leader that lacks the committed offset does not send a member back', () =>
+    scenario(21, 2, async ({ world, cluster, weir, leader }) => {
       await write(weir, 2)
       const first = weir.consumer(MEMBER)
       expect(await nextOffsets(first)).to.deep.equal([0, 1])
@@ -33,7 +33,10 @@ describe('scenarios of consumers', () => {
       const late = await cluster.connect({ name: 'late' })
       const second = late.consumer(MEMBER)
       await world.sleep(1_000)
-      cluster.split([old.name], cluster.nodes.filter((node) => node !== old).map(({ name }) => name))
+      cluster.split(
+        [old.name],
+        cluster.nodes.filter((node) => node !== old).map(({ name }) => name)
+      )
       cluster.split([old.name], ['x1'])
       resetConnections({ cluster }, 'x1')
       await write(weir, 2)
@@ -46,20 +49,29 @@ describe('scenarios of consumers', () => {
       expect(await second.poll(3_000)).to.deep.equal([])
     }))
 
-  it('a dropped member that loses its stream again cannot commit, and goes on where the group is', () => scenario(22, 2,
-    async (stage) => {
+  it('a dropped member that loses its stream again cannot commit, and goes on where the group is', () =>
+    scenario(22, 2, async (stage) => {
       const { cluster, weir, world } = stage
       await write(weir, 2)
       const away = await cluster.connect({ name: 'away' })
       const slow = away.consumer(MEMBER)
       expect(await nextOffsets(slow)).to.deep.equal([0, 1])
       const work = deferred<void>()
-      const outcome = away.producer({ transactionalId: 'slow' }).transaction(async (transaction) => {
-        await work.promise
-        transaction.commitOffsets(slow)
-      }).then(() => 'committed', (error: unknown) => (error as Error).name)
+      const outcome = away
+        .producer({ transactionalId: 'slow' })
+        .transaction(async (transaction) => {
+          await work.promise
+          transaction.commitOffsets(slow)
+        })
+        .then(
+          () => 'committed',
+          (error: unknown) => (error as Error).name
+        )
       resetConnections(stage, 'away')
-      const heal = cluster.split(['away'], cluster.brokers.map(({ name }) => name))
+      const heal = cluster.split(
+        ['away'],
+        cluster.brokers.map(({ name }) => name)
+      )
       await write(weir, 1)
       const other = weir.consumer(MEMBER)
       expect(await nextOffsets(other)).to.deep.equal([0, 1, 2])
@@ -75,8 +87,8 @@ describe('scenarios of consumers', () => {
       expect(await nextOffsets(slow)).to.deep.equal([3])
     }))
 
-  it('a member that cannot learn where to go on after an abort hands out and commits nothing', () => scenario(24, 2,
-    async ({ cluster, weir, world }) => {
+  it('a member that cannot learn where to go on after an abort hands out and commits nothing', () =>
+    scenario(24, 2, async ({ cluster, weir, world }) => {
       await write(weir, 1)
       const away = await cluster.connect({ name: 'away', timeoutMs: 3_000 })
       const consumer = away.consumer(MEMBER)
@@ -84,8 +96,14 @@ describe('scenarios of consumers', () => {
       expect(await nextOffsets(consumer)).to.deep.equal([0])
       await write(weir, 1)
       await world.sleep(100)
-      const heal = cluster.split(['away'], cluster.brokers.map(({ name }) => name))
-      const commit = () => producer.transaction((transaction) => { transaction.commitOffsets(consumer) })
+      const heal = cluster.split(
+        ['away'],
+        cluster.brokers.map(({ name }) => name)
+      )
+      const commit = () =>
+        producer.transaction((transaction) => {
+          transaction.commitOffsets(consumer)
+        })
       await failureOf(commit())
       const failure = await failureOf(consumer.poll(100))
       heal()
@@ -95,8 +113,8 @@ describe('scenarios of consumers', () => {
       expect(await nextOffsets(weir.consumer(MEMBER))).to.include(0)
     }))
 
-  it('a partition that is given up across a lost stream is read again when nobody else wants it', () => scenario(23, 2,
-    async (stage) => {
+  it('a partition that is given up across a lost stream is read again when nobody else wants it', () =>
+    scenario(23, 2, async (stage) => {
       const { cluster, weir, world } = stage
       await weir.admin.createTopic({ name: 'two', partitions: 2 })
       const work = deferred<void>()

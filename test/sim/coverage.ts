@@ -3,37 +3,65 @@
 
 /** Log messages of the production code that mark a rare state, word for word. */
 const LOGGED = [
-  'torn tail cut', 'truncates to where the logs agree', 'replication stream lost', 'ISR proposal not taken',
-  'followers lag: asks to shrink the ISR', 'broker is fenced', 'registration not taken',
-  'the controller is silent: tries another', 'gap in the metadata feed: asks again',
-  'this controller stood still: sessions are extended', 'partition log is offline',
-  'partition directory set aside', 'checkpoint failed', 'snapshot', 'no longer the active controller',
+  'torn tail cut',
+  'truncates to where the logs agree',
+  'replication stream lost',
+  'ISR proposal not taken',
+  'followers lag: asks to shrink the ISR',
+  'broker is fenced',
+  'registration not taken',
+  'the controller is silent: tries another',
+  'gap in the metadata feed: asks again',
+  'this controller stood still: sessions are extended',
+  'partition log is offline',
+  'partition directory set aside',
+  'checkpoint failed',
+  'snapshot',
+  'no longer the active controller',
   'the volume of data.dir is nearly full: no records are taken',
   'no space for what the leader sends: this replica waits',
-  'log compacted', 'durable records are lost on this disk', 'committed records are cut from this replica',
-  'records are damaged on this disk', 'damaged records are repaired', 'brokers cannot reach each other',
+  'log compacted',
+  'durable records are lost on this disk',
+  'committed records are cut from this replica',
+  'records are damaged on this disk',
+  'damaged records are repaired',
+  'brokers cannot reach each other',
   'replica cannot continue from the compacted log of its leader, rebuilding it'
 ] as const
 
 /** Rare states that the checkers observe. */
 const OBSERVED = [
-  'two controllers believe that they lead', 'a term passes without a leader', 'an emptied controller may vote again',
-  'a controller continues from the snapshot of another', 'a request is repeated after it was carried out',
-  'a process is killed while it starts', 'a process is killed while it stops', 'a topic is created again',
-  'two brokers believe that they lead a partition', 'a partition has no leader',
-  'a leader is elected from an ISR of two', 'a leader begins with records that are not replicated yet',
-  'the high watermark moves while the ISR is changed', 'the ISR is too small for acks=all',
-  'a deposed leader still waits for acknowledgements', 'leadership moves although the old leader is in sync',
-  'a log is truncated twice in one leader epoch', 'a partition may lose acknowledged records',
-  'a repeated batch is in the log once', 'a record is in the log although its send failed',
-  'a record with acks=1 is lost with its leader', 'a replica is removed from a partition',
-  'a commit of a former generation is refused', 'a producer is fenced by another one',
-  'a transaction fails, and its input comes again', 'a transaction commits after it has read others',
+  'two controllers believe that they lead',
+  'a term passes without a leader',
+  'an emptied controller may vote again',
+  'a controller continues from the snapshot of another',
+  'a request is repeated after it was carried out',
+  'a process is killed while it starts',
+  'a process is killed while it stops',
+  'a topic is created again',
+  'two brokers believe that they lead a partition',
+  'a partition has no leader',
+  'a leader is elected from an ISR of two',
+  'a leader begins with records that are not replicated yet',
+  'the high watermark moves while the ISR is changed',
+  'the ISR is too small for acks=all',
+  'a deposed leader still waits for acknowledgements',
+  'leadership moves although the old leader is in sync',
+  'a log is truncated twice in one leader epoch',
+  'a partition may lose acknowledged records',
+  'a repeated batch is in the log once',
+  'a record is in the log although its send failed',
+  'a record with acks=1 is lost with its leader',
+  'a replica is removed from a partition',
+  'a commit of a former generation is refused',
+  'a producer is fenced by another one',
+  'a transaction fails, and its input comes again',
+  'a transaction commits after it has read others',
   'a late end of a transaction is refused'
 ] as const
 
 const RARE_STATES = [...LOGGED, ...OBSERVED] as const
-export type RareState = typeof RARE_STATES[number]
+export type RareState = (typeof RARE_STATES)[number]
 
 export class Coverage {
   readonly counts: Readonly<Record<string, number>>
@@ -44,8 +72,12 @@ export class Coverage {
     this.counts = this.#counts
   }
 
-  reached(state: RareState): void { this.#counts[state]!++ }
+  reached(state: RareState): void {
+    this.#counts[state]!++
+  }
 
   /** Counts a log message of a node if it is one of the rare states. */
-  countLogLine(text: string): void { if (Object.hasOwn(this.#counts, text)) this.#counts[text]!++ }
+  countLogLine(text: string): void {
+    if (Object.hasOwn(this.#counts, text)) this.#counts[text]!++
+  }
 }

@@ -12,88 +12,116 @@ function termOf({ cluster }: Scenario): number {
 
 describe('an active controller that brokers cannot reach', () => {
   for (const [seed, way] of (['both', 'in', 'out'] as const).entries()) {
-    it(`is replaced, and writes resume (cut: ${way})`, () => scenario(70 + seed, 2, async (stage) => {
-      const { cluster, leader, weir, world } = stage
-      cluster.split([cluster.activeController!.name], cluster.brokers.map(({ name }) => name), way)
-      const oldLeader = leader()
-      await world.sleep(300)
-      oldLeader.kill()
-      await world.sleep(100)
-      oldLeader.start()
+    it(`is replaced, and writes resume (cut: ${way})`, () =>
+      scenario(70 + seed, 2, async (stage) => {
+        const { cluster, leader, weir, world } = stage
+        cluster.split(
+          [cluster.activeController!.name],
+          cluster.brokers.map(({ name }) => name),
+          way
+        )
+        const oldLeader = leader()
+        await world.sleep(300)
+        oldLeader.kill()
+        await world.sleep(100)
+        oldLeader.start()
+        await world.sleep(RECOVERY_MS)
+        await weir.producer({ deliveryTimeoutMs: 3_000 }).send({ topic: 't', value: 'after' })
+        expect(cluster.isWhole).to.equal(true)
+      }))
+  }
+
+  for (const [way, minIsr] of [
+    ['both', 2],
+    ['in', 1],
+    ['out', 2]
+  ] as const) {
+    it(`leaves the ISR to the surviving brokers when one loses power (cut: ${way})`, () =>
+      scenario(
+        78,
+        minIsr,
+        async ({ cluster, weir, world }) => {
+          const producer = weir.producer({ deliveryTimeoutMs: RECOVERY_MS })
+          await producer.send({ topic: 't', value: 'before' })
+          const cut = (names: readonly string[]) => cluster.split([cluster.activeController!.name], names, way)
+          // The session of b3 expires last.
+          cut(['b1', 'b2'])
+          await world.sleep(160)
+          cut(['b3'])
+          cluster.node('b3').losePower()
+          await world.sleep(1_000)
+          await producer.send({ topic: 't', value: 'after' })
+          const [topic] = cluster.image!.topics.values()
+          expect(topic!.partitions[0]!.isr).to.have.members([1, 2])
+        },
+        10_000
+      ))
+  }
+
+  it('is replaced for the sake of a single broker', () =>
+    scenario(73, 2, async ({ cluster, world }) => {
+      cluster.split([cluster.activeController!.name], ['b1'])
       await world.sleep(RECOVERY_MS)
-      await weir.producer({ deliveryTimeoutMs: 3_000 }).send({ topic: 't', value: 'after' })
       expect(cluster.isWhole).to.equal(true)
     }))
-  }
 
-  for (const [way, minIsr] of [['both', 2], ['in', 1], ['out', 2]] as const) {
-    it(`leaves the ISR to the surviving brokers when one loses power (cut: ${way})`, () => (
-      scenario(78, minIsr, async ({ cluster, weir, world }) => {
-        const producer = weir.producer({ deliveryTimeoutMs: RECOVERY_MS })
-        await producer.send({ topic: 't', value: 'before' })
-        const cut = (names: readonly string[]) => cluster.split([cluster.activeController!.name], names, way)
-        // The session of b3 expires last.
-        cut(['b1', 'b2'])
-        await world.sleep(160)
-        cut(['b3'])
-        cluster.node('b3').losePower()
-        await world.sleep(1_000)
-        await producer.send({ topic: 't', value: 'after' })
-        const [topic] = cluster.image!.topics.values()
-        expect(topic!.partitions[0]!.isr).to.have.members([1, 2])
-      }, 10_000)))
-  }
-
-  it('is replaced for the sake of a single broker', () => scenario(73, 2, async ({ cluster, world }) => {
-    cluster.split([cluster.activeController!.name], ['b1'])
-    await world.sleep(RECOVERY_MS)
-    expect(cluster.isWhole).to.equal(true)
-  }))
-
-  it('is replaced when only its responses are lost', () => (
+  it('is replaced when only its responses are lost', () =>
     scenario(76, 2, async ({ cluster, world }) => {
       const old = cluster.activeController!
-      cluster.split([old.name], cluster.brokers.map(({ name }) => name), 'out')
+      cluster.split(
+        [old.name],
+        cluster.brokers.map(({ name }) => name),
+        'out'
+      )
       await world.sleep(RECOVERY_MS)
       expect(cluster.activeController?.name).to.not.equal(old.name)
       expect(cluster.isWhole).to.equal(true)
-    })))
+    }))
 
-  it('does not change again and again when each controller misses one broker', () => scenario(74, 2, async (stage) => {
-    const { cluster, world } = stage
-    for (const id of [1, 2, 3]) cluster.split([`c${id}`], [`b${id}`])
-    await world.sleep(4 * RECOVERY_MS)
-    const term = termOf(stage)
-    await world.sleep(2 * RECOVERY_MS)
-    expect(termOf(stage)).to.equal(term)
-  }))
+  it('does not change again and again when each controller misses one broker', () =>
+    scenario(74, 2, async (stage) => {
+      const { cluster, world } = stage
+      for (const id of [1, 2, 3]) cluster.split([`c${id}`], [`b${id}`])
+      await world.sleep(4 * RECOVERY_MS)
+      const term = termOf(stage)
+      await world.sleep(2 * RECOVERY_MS)
+      expect(termOf(stage)).to.equal(term)
+    }))
 
-  it('changes less and less often when the links to all controllers are slow', () => scenario(77, 2, async (stage) => {
-    const { cluster, world } = stage
-    for (const { name } of cluster.controllers) {
-      for (const broker of cluster.brokers) cluster.network.links.slow(name, broker.name, 1_500)
-    }
-    await world.sleep(180_000)
-    const term = termOf(stage)
-    await world.sleep(60_000)
-    expect(termOf(stage) - term).to.be.at.most(5)
-    cluster.network.links.healAll()
-    await world.sleep(70_000)
-    const old = cluster.activeController!
-    cluster.split([old.name], cluster.brokers.map(({ name }) => name))
-    await world.sleep(RECOVERY_MS)
-    expect(cluster.activeController?.name).to.not.equal(old.name)
-  }))
+  it('changes less and less often when the links to all controllers are slow', () =>
+    scenario(77, 2, async (stage) => {
+      const { cluster, world } = stage
+      for (const { name } of cluster.controllers) {
+        for (const broker of cluster.brokers) cluster.network.links.slow(name, broker.name, 1_500)
+      }
+      await world.sleep(180_000)
+      const term = termOf(stage)
+      await world.sleep(60_000)
+      expect(termOf(stage) - term).to.be.at.most(5)
+      cluster.network.links.healAll()
+      await world.sleep(70_000)
+      const old = cluster.activeController!
+      cluster.split(
+        [old.name],
+        cluster.brokers.map(({ name }) => name)
+      )
+      await world.sleep(RECOVERY_MS)
+      expect(cluster.activeController?.name).to.not.equal(old.name)
+    }))
 
-  it('stays when a broker keeps restarting or reaches no controller', () => scenario(75, 2, async (stage) => {
-    const { cluster, world } = stage
-    const term = termOf(stage)
-    cluster.split(['b2'], cluster.controllers.map(({ name }) => name))
-    for (let restarts = 0; restarts < 8; restarts++) {
-      cluster.node('b1').kill()
-      cluster.node('b1').start()
-      await world.sleep(1_000)
-    }
-    expect(termOf(stage)).to.equal(term)
-  }))
+  it('stays when a broker keeps restarting or reaches no controller', () =>
+    scenario(75, 2, async (stage) => {
+      const { cluster, world } = stage
+      const term = termOf(stage)
+      cluster.split(
+        ['b2'],
+        cluster.controllers.map(({ name }) => name)
+      )
+      for (let restarts = 0; restarts < 8; restarts++) {
+        cluster.node('b1').kill()
+        cluster.node('b1').start()
+        await world.sleep(1_000)
+      }
+      expect(termOf(stage)).to.equal(term)
+    }))
 })

@@ -1,6 +1,11 @@
 // Draws a trace as text: one row for each event, one column for each node, the violation last.
 
-export interface Line { readonly atMs: number; readonly node: string; readonly kind: string; readonly detail: string }
+export interface Line {
+  readonly atMs: number
+  readonly node: string
+  readonly kind: string
+  readonly detail: string
+}
 
 const LANES = ['c1', 'c2', 'c3', 'c4', 'c5', 'b1', 'b2', 'b3', 'b4', 'b5']
 const LEGEND = '| serves, L leads the controllers, : starts or is fenced, . is down; X it ends, * of it tells the line'
@@ -26,11 +31,13 @@ export function diagram(lines: readonly Line[]): string {
     const before = lanes.get(node)
     const now = TURNS.find(([pattern]) => pattern.test(what))?.[1] ?? before
     if (before === now && ECHO.test(what)) continue
-    const symbols = [...lanes].map(([lane, state]) => (
-      lane !== node ? state : now === before ? '*' : now === '.' ? 'X' : now!).padEnd(lane.length))
+    const symbols = [...lanes].map(([lane, state]) =>
+      (lane !== node ? state : now === before ? '*' : now === '.' ? 'X' : now!).padEnd(lane.length)
+    )
     if (before !== undefined) lanes.set(node, now!)
-    rows.push(`${atMs.toFixed(3).padStart(11)}  ${symbols.join(' ')}  ${node.padEnd(7)} ${what.replace(/^info /, '')}`
-      .trimEnd())
+    rows.push(
+      `${atMs.toFixed(3).padStart(11)}  ${symbols.join(' ')}  ${node.padEnd(7)} ${what.replace(/^info /, '')}`.trimEnd()
+    )
   }
   return `${rows.join('\n')}\n`
 }

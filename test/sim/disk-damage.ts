@@ -9,12 +9,23 @@ import type { SimNode } from './sim-node.ts'
 
 const BASE_OFFSET_BYTES = 8
 
-interface Place { readonly topic: string; readonly index: number }
-interface StoredBatch { readonly file: SimFile; readonly at: number; readonly size: number; readonly last: number }
+interface Place {
+  readonly topic: string
+  readonly index: number
+}
+interface StoredBatch {
+  readonly file: SimFile
+  readonly at: number
+  readonly size: number
+  readonly last: number
+}
 
 function logFiles({ dir, disk }: SimNode, { index, topic }: Place): readonly SimFile[] {
   const logDir = `${dir}/${topic}-${index}`
-  return disk.names(logDir).filter((name) => name.endsWith('.log')).map((name) => disk.peek(`${logDir}/${name}`)!)
+  return disk
+    .names(logDir)
+    .filter((name) => name.endsWith('.log'))
+    .map((name) => disk.peek(`${logDir}/${name}`)!)
 }
 
 function batchesOf(file: SimFile, endOffset: number): readonly StoredBatch[] {
@@ -38,7 +49,9 @@ function recoveryPoint({ dir, disk }: SimNode, { index, topic }: Place): number 
 
 /** Cuts the newest segment of a broker that is down before a durable batch. False when there is none. */
 export function loseWrites(node: SimNode, place: Place, random: Random): boolean {
-  const batches = logFiles(node, place).slice(-1).flatMap((file) => batchesOf(file, recoveryPoint(node, place)))
+  const batches = logFiles(node, place)
+    .slice(-1)
+    .flatMap((file) => batchesOf(file, recoveryPoint(node, place)))
   if (batches.length === 0) return false
   const { at, file } = batches[random.below(batches.length)]!
   file.truncate(at)
@@ -52,11 +65,16 @@ export function loseWrites(node: SimNode, place: Place, random: Random): boolean
  * the gaps of a compacted log nobody can tell a wrong base offset, so there it stays as it is.
  */
 export function flipBit(
-  node: SimNode, place: Place, { endOffset, hasGaps }: { endOffset: number; hasGaps: boolean }, random: Random
+  node: SimNode,
+  place: Place,
+  { endOffset, hasGaps }: { endOffset: number; hasGaps: boolean },
+  random: Random
 ): boolean {
   const end = Math.min(endOffset, recoveryPoint(node, place))
   // Recovery may cut the rest of the last one away, and checkers could not read the file.
-  const batches = logFiles(node, place).flatMap((file) => batchesOf(file, end)).slice(0, -1)
+  const batches = logFiles(node, place)
+    .flatMap((file) => batchesOf(file, end))
+    .slice(0, -1)
   if (batches.length === 0) return false
   const { at, file, size } = batches[random.below(batches.length)]!
   const first = hasGaps ? BASE_OFFSET_BYTES : 0
@@ -69,9 +87,13 @@ export function flipBit(
 export function unrepaired(node: SimNode): string | undefined {
   for (const replica of node.broker?.replicas.partitions() ?? []) {
     const { logEndOffset, logStartOffset } = replica.log
-    const rotten = logFiles(node, replica).filter(({ rot }) => rot.size > 0)
-      .flatMap((file) => batchesOf(file, logEndOffset)).find(({ at, file, last, size }) => (
-        last >= logStartOffset && [...file.rot.keys()].some((byte) => byte >= at && byte < at + size)))
+    const rotten = logFiles(node, replica)
+      .filter(({ rot }) => rot.size > 0)
+      .flatMap((file) => batchesOf(file, logEndOffset))
+      .find(
+        ({ at, file, last, size }) =>
+          last >= logStartOffset && [...file.rot.keys()].some((byte) => byte >= at && byte < at + size)
+      )
     if (rotten !== undefined) return `${node.name} ${replica.topic}-${replica.index} at offset ${rotten.last}`
   }
   return undefined

@@ -18,7 +18,9 @@ export interface SimEvent {
 export class EventHeap {
   readonly #events: SimEvent[] = []
 
-  get size(): number { return this.#events.length }
+  get size(): number {
+    return this.#events.length
+  }
 
   push(event: SimEvent): void {
     const events = this.#events

@@ -24,7 +24,7 @@ async function copy(consumer: GroupConsumer, transaction: Transaction, maxWaitMs
 }
 
 async function copyAtLeast(count: number, consumer: GroupConsumer, transaction: Transaction): Promise<void> {
-  for (let copied = 0; copied < count;) copied += await copy(consumer, transaction)
+  for (let copied = 0; copied < count; ) copied += await copy(consumer, transaction)
 }
 
 /** Lets each member copy what is left, and returns the committed output. */
@@ -40,23 +40,29 @@ async function finish(weir: Weir, members: readonly GroupConsumer[]): Promise<st
 }
 
 describe('a transaction that spans several polls', () => {
-  it('fails when a partition that it has read was revoked before commitOffsets', () => scenario(31, 2,
-    async ({ weir, world }) => {
+  it('fails when a partition that it has read was revoked before commitOffsets', () =>
+    scenario(31, 2, async ({ weir, world }) => {
       await createInput(weir)
       const members = [weir.consumer(MEMBER)]
-      const outcome = await weir.producer({ transactionalId: 'copier' }).transaction(async (transaction) => {
-        await copyAtLeast(2, members[0]!, transaction)
-        members.push(weir.consumer(MEMBER))
-        await world.sleep(1_000)
-        await copy(members[0]!, transaction)
-        transaction.commitOffsets(members[0]!)
-      }).then(() => 'committed', (error: Error) => error.name)
+      const outcome = await weir
+        .producer({ transactionalId: 'copier' })
+        .transaction(async (transaction) => {
+          await copyAtLeast(2, members[0]!, transaction)
+          members.push(weir.consumer(MEMBER))
+          await world.sleep(1_000)
+          await copy(members[0]!, transaction)
+          transaction.commitOffsets(members[0]!)
+        })
+        .then(
+          () => 'committed',
+          (error: Error) => error.name
+        )
       expect(await finish(weir, members)).to.deep.equal(['a', 'b'])
       expect(outcome).to.equal('STALE_MEMBER_EPOCH')
     }))
 
-  it('keeps polling and postpones the rebalance once it has called commitOffsets', () => scenario(32, 2,
-    async ({ weir, world }) => {
+  it('keeps polling and postpones the rebalance once it has called commitOffsets', () =>
+    scenario(32, 2, async ({ weir, world }) => {
       await createInput(weir)
       const first = weir.consumer(MEMBER)
       const members = [first]
@@ -75,42 +81,51 @@ describe('a transaction that spans several polls', () => {
       expect(members.map(({ assignment }) => assignment.length)).to.deep.equal([1, 1])
     }))
 
-  it('postpones the rebalance for at most rebalanceTimeoutMs, and then fails', () => scenario(33, 2,
-    async ({ weir, world }) => {
+  it('postpones the rebalance for at most rebalanceTimeoutMs, and then fails', () =>
+    scenario(33, 2, async ({ weir, world }) => {
       await createInput(weir)
       const revoked: number[] = []
       const first = weir.consumer({
-        ...MEMBER, rebalanceTimeoutMs: 2_000, onRevoked: ({ length }) => { revoked.push(length) } })
+        ...MEMBER,
+        rebalanceTimeoutMs: 2_000,
+        onRevoked: ({ length }) => {
+          revoked.push(length)
+        }
+      })
       const members = [first]
-      const failure = await failureOf(weir.producer({ transactionalId: 'copier' }).transaction(async (transaction) => {
-        await copyAtLeast(2, first, transaction)
-        transaction.commitOffsets(first)
-        members.push(weir.consumer(MEMBER))
-        for (let polls = 0; polls < 10; polls++) await Promise.race([copy(first, transaction), world.sleep(600)])
-        expect(revoked).to.include(1)
-      }))
+      const failure = await failureOf(
+        weir.producer({ transactionalId: 'copier' }).transaction(async (transaction) => {
+          await copyAtLeast(2, first, transaction)
+          transaction.commitOffsets(first)
+          members.push(weir.consumer(MEMBER))
+          for (let polls = 0; polls < 10; polls++) await Promise.race([copy(first, transaction), world.sleep(600)])
+          expect(revoked).to.include(1)
+        })
+      )
       expect(failure).to.include({ name: 'STALE_MEMBER_EPOCH' })
       expect(await finish(weir, members)).to.deep.equal(['a', 'b'])
     }))
 
-  it('redelivers after an abort the records of a partition that was assigned after commitOffsets', () => scenario(34, 2,
-    async ({ cluster, weir, world }) => {
+  it('redelivers after an abort the records of a partition that was assigned after commitOffsets', () =>
+    scenario(34, 2, async ({ cluster, weir, world }) => {
       await createInput(weir)
       const member = weir.consumer(MEMBER)
-      await failureOf(weir.producer({ transactionalId: 'copier' }).transaction(async (transaction) => {
-        await copyAtLeast(2, member, transaction)
-        transaction.commitOffsets(member)
-        await weir.admin.addPartitions('in', 3)
-        await world.sleep(1_000)
-        await produce(await cluster.connect(), 'in', ['c'], 2)
-        await copyAtLeast(1, member, transaction)
-        throw new Error('abort')
-      }))
+      await failureOf(
+        weir.producer({ transactionalId: 'copier' }).transaction(async (transaction) => {
+          await copyAtLeast(2, member, transaction)
+          transaction.commitOffsets(member)
+          await weir.admin.addPartitions('in', 3)
+          await world.sleep(1_000)
+          await produce(await cluster.connect(), 'in', ['c'], 2)
+          await copyAtLeast(1, member, transaction)
+          throw new Error('abort')
+        })
+      )
       expect(await finish(weir, [member])).to.deep.equal(['a', 'b', 'c'])
     }))
 
-  it('does not redeliver the last record when the loop ends with commitOffsets and break', () => scenario(36, 2,
-    async ({ weir }) => {
+  it('does not redeliver the last record when the loop ends with commitOffsets and break', () =>
+    scenario(36, 2, async ({ weir }) => {
       await createInput(weir)
       const member = weir.consumer(MEMBER)
       await weir.producer({ transactionalId: 'copier' }).transaction(async (transaction) => {
@@ -123,36 +138,43 @@ describe('a transaction that spans several polls', () => {
       expect(await finish(weir, [member])).to.deep.equal(['a', 'b'])
     }))
 
-  it('fails when its consumer is closed before commitOffsets', () => scenario(37, 2, async ({ weir }) => {
-    await createInput(weir)
-    const producer = weir.producer({ transactionalId: 'copier' })
-    const member = weir.consumer(MEMBER)
-    await producer.transaction(async (transaction) => {
-      await copyAtLeast(2, member, transaction)
-      transaction.commitOffsets(member)
-    })
-    await produce(weir, 'in', ['c'])
-    const outcome = await producer.transaction(async (transaction) => {
-      await copyAtLeast(1, member, transaction)
-      await member.close()
-      transaction.commitOffsets(member)
-    }).then(() => 'committed', (error: Error) => error.name)
-    expect(await finish(weir, [weir.consumer(MEMBER)])).to.deep.equal(['a', 'b', 'c'])
-    expect(outcome).to.equal('STALE_MEMBER_EPOCH')
-  }))
+  it('fails when its consumer is closed before commitOffsets', () =>
+    scenario(37, 2, async ({ weir }) => {
+      await createInput(weir)
+      const producer = weir.producer({ transactionalId: 'copier' })
+      const member = weir.consumer(MEMBER)
+      await producer.transaction(async (transaction) => {
+        await copyAtLeast(2, member, transaction)
+        transaction.commitOffsets(member)
+      })
+      await produce(weir, 'in', ['c'])
+      const outcome = await producer
+        .transaction(async (transaction) => {
+          await copyAtLeast(1, member, transaction)
+          await member.close()
+          transaction.commitOffsets(member)
+        })
+        .then(
+          () => 'committed',
+          (error: Error) => error.name
+        )
+      expect(await finish(weir, [weir.consumer(MEMBER)])).to.deep.equal(['a', 'b', 'c'])
+      expect(outcome).to.equal('STALE_MEMBER_EPOCH')
+    }))
 
   // The consumer cannot tell these two apart, so it must not commit the last poll in either.
   for (const buffered of [1, 2]) {
-    it(`fails in the onRevoked of a close with ${buffered} of 2 polled records buffered`, () => scenario(38, 2,
-      async ({ weir }) => {
+    it(`fails in the onRevoked of a close with ${buffered} of 2 polled records buffered`, () =>
+      scenario(38, 2, async ({ weir }) => {
         await produce(weir, 't', ['a', 'b'])
         await weir.admin.createTopic({ name: 'out', partitions: 1 })
         const producer = weir.producer({ transactionalId: 'copier' })
         const buffer: string[] = []
-        const flush = () => producer.transaction((transaction) => {
-          for (const value of buffer.splice(0)) void transaction.send({ topic: 'out', value })
-          transaction.commitOffsets(member)
-        })
+        const flush = () =>
+          producer.transaction((transaction) => {
+            for (const value of buffer.splice(0)) void transaction.send({ topic: 'out', value })
+            transaction.commitOffsets(member)
+          })
         const options = { ...MEMBER, topics: ['t'], onRevoked: flush }
         let member: GroupConsumer = weir.consumer(options)
         const polled = valuesOf(await member.poll(10_000))
@@ -166,25 +188,28 @@ describe('a transaction that spans several polls', () => {
         buffer.push(...valuesOf(await member.poll(10_000)))
         await flush()
         await member.close()
-        expect(await drain(weir.consumer({ topics: ['out'], from: 'start', isolation: 'read_committed' })))
-          .to.deep.equal(['a', 'b'])
+        expect(
+          await drain(weir.consumer({ topics: ['out'], from: 'start', isolation: 'read_committed' }))
+        ).to.deep.equal(['a', 'b'])
       }))
   }
 
-  it('commits from onRevoked what was polled before', () => scenario(35, 2, async ({ weir, world }) => {
-    await createInput(weir)
-    const producer = weir.producer({ transactionalId: 'copier' })
-    const polled: string[] = []
-    const flush = () => producer.transaction((transaction) => {
-      for (const value of polled.splice(0)) void transaction.send({ topic: 't', value })
-      transaction.commitOffsets(first)
-    })
-    const first: GroupConsumer = weir.consumer({ ...MEMBER, onRevoked: flush })
-    while (polled.length < 2) polled.push(...valuesOf(await first.poll(500)))
-    const second = weir.consumer(MEMBER)
-    await world.sleep(1_000)
-    await first.poll(500)
-    await flush()
-    expect(await finish(weir, [first, second])).to.deep.equal(['a', 'b'])
-  }))
+  it('commits from onRevoked what was polled before', () =>
+    scenario(35, 2, async ({ weir, world }) => {
+      await createInput(weir)
+      const producer = weir.producer({ transactionalId: 'copier' })
+      const polled: string[] = []
+      const flush = () =>
+        producer.transaction((transaction) => {
+          for (const value of polled.splice(0)) void transaction.send({ topic: 't', value })
+          transaction.commitOffsets(first)
+        })
+      const first: GroupConsumer = weir.consumer({ ...MEMBER, onRevoked: flush })
+      while (polled.length < 2) polled.push(...valuesOf(await first.poll(500)))
+      const second = weir.consumer(MEMBER)
+      await world.sleep(1_000)
+      await first.poll(500)
+      await flush()
+      expect(await finish(weir, [first, second])).to.deep.equal(['a', 'b'])
+    }))
 })

@@ -11,14 +11,27 @@ import type { SimNode } from './sim-node.ts'
 
 const CLIENTS = ['setup', 'pa', 'pb', 'p1', 'p0', 'tail', 'reread', 'admin']
 /** Paths of messages with which a node promises something: good moments to kill it. */
-const PROMISE_PATHS = ['/weir.v1.Raft/Exchange', '/weir.v1.Replica/FetchStream', '/weir.v1.Replica/FetchStream<',
-  '/weir.v1.Data/ProduceStream<', '/weir.v1.BrokerLink/AlterPartitions', '/weir.v1.BrokerLink/AlterPartitions<',
-  '/weir.v1.BrokerLink/Watch<', '/weir.v1.BrokerLink/Register<']
+const PROMISE_PATHS = [
+  '/weir.v1.Raft/Exchange',
+  '/weir.v1.Replica/FetchStream',
+  '/weir.v1.Replica/FetchStream<',
+  '/weir.v1.Data/ProduceStream<',
+  '/weir.v1.BrokerLink/AlterPartitions',
+  '/weir.v1.BrokerLink/AlterPartitions<',
+  '/weir.v1.BrokerLink/Watch<',
+  '/weir.v1.BrokerLink/Register<'
+]
 
 /** Disk operations that leave something half done when they are interrupted. */
 const DISK_WORK = [
-  ['sync', /[.]log$/], ['sync', /[.]log$/], ['sync', /[.]log$/], ['sync', /./], ['truncate', /./], ['rename', /./],
-  ['remove', /./], ['syncDir', /./]
+  ['sync', /[.]log$/],
+  ['sync', /[.]log$/],
+  ['sync', /[.]log$/],
+  ['sync', /./],
+  ['truncate', /./],
+  ['rename', /./],
+  ['remove', /./],
+  ['syncDir', /./]
 ] as const
 const METADATA_PATH = '/weir.v1.BrokerLink/Watch'
 
@@ -44,37 +57,70 @@ export class FaultActions {
   start(name: FaultName): void {
     const { brokers, controllers, nodes, world } = this.#cluster
     switch (name) {
-      case 'kill': return this.#down([this.#any(brokers)], (node) => { node.kill() })
-      case 'killController': return this.#down([this.#any(controllers)], (node) => { node.kill() })
-      case 'killAll': return this.#down(this.#random.below(2) === 0 ? nodes : brokers, (node) => { node.kill() })
-      case 'powerLoss': return this.#down([this.#any(nodes)], (node) => { node.losePower() })
+      case 'kill':
+        return this.#down([this.#any(brokers)], (node) => {
+          node.kill()
+        })
+      case 'killController':
+        return this.#down([this.#any(controllers)], (node) => {
+          node.kill()
+        })
+      case 'killAll':
+        return this.#down(this.#random.below(2) === 0 ? nodes : brokers, (node) => {
+          node.kill()
+        })
+      case 'powerLoss':
+        return this.#down([this.#any(nodes)], (node) => {
+          node.losePower()
+        })
       case 'powerLossAll': {
-        return this.#down([nodes, brokers, controllers][this.#random.below(3)]!, (node) => { node.losePower() })
+        return this.#down([nodes, brokers, controllers][this.#random.below(3)]!, (node) => {
+          node.losePower()
+        })
       }
-      case 'stop': return this.#stop(this.#any(nodes))
-      case 'isolate': return this.#cut([this.#any(nodes).name], this.#everybody(), 'both')
+      case 'stop':
+        return this.#stop(this.#any(nodes))
+      case 'isolate':
+        return this.#cut([this.#any(nodes).name], this.#everybody(), 'both')
       case 'oneWayCut': {
         return this.#cut([this.#any(nodes).name], this.#everybody(), this.#random.below(2) === 0 ? 'in' : 'out')
       }
-      case 'cutPair': return this.#cut([this.#any(nodes).name], [this.#any(nodes).name], 'both')
+      case 'cutPair':
+        return this.#cut([this.#any(nodes).name], [this.#any(nodes).name], 'both')
       case 'splitControllers': {
-        return this.#cut([this.#any(controllers).name], controllers.map((node) => node.name), 'both')
+        return this.#cut(
+          [this.#any(controllers).name],
+          controllers.map((node) => node.name),
+          'both'
+        )
       }
       case 'cutLeaderFromController': {
-        return this.#cut([this.#any(brokers).name], controllers.map((node) => node.name), 'both')
+        return this.#cut(
+          [this.#any(brokers).name],
+          controllers.map((node) => node.name),
+          'both'
+        )
       }
       case 'cutBrokerFromBrokers': {
         const way = this.#any(['both', 'in', 'out'] as const)
-        return this.#cut([this.#any(brokers).name], brokers.map((node) => node.name), way)
+        return this.#cut(
+          [this.#any(brokers).name],
+          brokers.map((node) => node.name),
+          way
+        )
       }
-      case 'slowLink': return this.#slow()
-      case 'reset': return this.#reset()
-      case 'diskStall': return this.#stall(this.#any(nodes))
+      case 'slowLink':
+        return this.#slow()
+      case 'reset':
+        return this.#reset()
+      case 'diskStall':
+        return this.#stall(this.#any(nodes))
       case 'clockJump': {
         this.#any(nodes).clock.jumpWall((unit(this.#random) - 0.5) * 20_000)
         return world.note('nemesis', 'clockJump')
       }
-      case 'crashAtSend': return this.#crashAtSend()
+      case 'crashAtSend':
+        return this.#crashAtSend()
       case 'moveLeaders': {
         const { id } = this.#any(brokers)
         return this.#runAdminCommand(name, `off b${id}`, async ({ admin }) => {
@@ -92,32 +138,51 @@ export class FaultActions {
         const { id } = this.#any(controllers)
         return this.#runAdminCommand(name, `to c${id}`, ({ admin }) => admin.transferLeadership(id))
       }
-      case 'movePartitions': return this.#movePartitions()
+      case 'movePartitions':
+        return this.#movePartitions()
       case 'failedSync':
-      case 'fullDisk': return this.#failDisk(name)
-      case 'crashAtDisk': return this.#crashAtDisk(this.#any([...brokers, ...nodes]))
-      case 'lostMetadata': return this.#loseMetadata(this.#any(brokers))
-      case 'leaderChurn': return void this.#leaderChurn()
-      case 'processPause': return this.#any(nodes).pause(this.#duration())
-      case 'emptyController': return this.#emptyController()
-      case 'lostWrites': return this.#loseWrites(this.#any(brokers))
-      case 'bitRot': return this.#rot(brokers[0]!)
+      case 'fullDisk':
+        return this.#failDisk(name)
+      case 'crashAtDisk':
+        return this.#crashAtDisk(this.#any([...brokers, ...nodes]))
+      case 'lostMetadata':
+        return this.#loseMetadata(this.#any(brokers))
+      case 'leaderChurn':
+        return void this.#leaderChurn()
+      case 'processPause':
+        return this.#any(nodes).pause(this.#duration())
+      case 'emptyController':
+        return this.#emptyController()
+      case 'lostWrites':
+        return this.#loseWrites(this.#any(brokers))
+      case 'bitRot':
+        return this.#rot(brokers[0]!)
     }
   }
 
-  #any<T>(of: readonly T[]): T { return of[this.#random.below(of.length)]! }
+  #any<T>(of: readonly T[]): T {
+    return of[this.#random.below(of.length)]!
+  }
 
-  #everybody(): readonly string[] { return [...this.#cluster.nodes.map(({ name }) => name), ...CLIENTS] }
+  #everybody(): readonly string[] {
+    return [...this.#cluster.nodes.map(({ name }) => name), ...CLIENTS]
+  }
 
   /** Mostly short, sometimes longer than a session timeout, rarely longer than a failover. */
-  #duration(): number { return 10 * power(800, unit(this.#random)) }
+  #duration(): number {
+    return 10 * power(800, unit(this.#random))
+  }
 
-  #later(undo: () => void): void { this.#phase.undoAfter(this.#duration(), undo) }
+  #later(undo: () => void): void {
+    this.#phase.undoAfter(this.#duration(), undo)
+  }
 
   #down(nodes: readonly SimNode[], how: (node: SimNode) => void): void {
     for (const node of nodes) {
       how(node)
-      this.#later(() => { repair(node) })
+      this.#later(() => {
+        repair(node)
+      })
     }
   }
 
@@ -145,7 +210,9 @@ export class FaultActions {
     const ms = 5 * power(300, unit(this.#random))
     this.#cluster.world.note('nemesis', 'slow', `${from}>${to} ${ms.toFixed(0)} ms`)
     links.slow(from, to, ms)
-    this.#later(() => { links.slow(from, to, 0) })
+    this.#later(() => {
+      links.slow(from, to, 0)
+    })
   }
 
   #reset(): void {
@@ -175,7 +242,10 @@ export class FaultActions {
       world.after(delayMs, undefined, 'crash', () => {
         if (this.#phase.isOver) return
         world.note('nemesis', 'crash at send', `${target.name} ${path}`)
-        this.#down([target], (node) => { if (losesPower) node.losePower(); else node.kill() })
+        this.#down([target], (node) => {
+          if (losesPower) node.losePower()
+          else node.kill()
+        })
       })
     }
   }
@@ -194,7 +264,9 @@ export class FaultActions {
       world.after(delayMs, undefined, 'crash', () => {
         if (this.#phase.isOver) return
         world.note('nemesis', 'crash at disk', `${target.name} ${op}`)
-        this.#down([target], (node) => { node.losePower() })
+        this.#down([target], (node) => {
+          node.losePower()
+        })
       })
     }
   }
@@ -220,8 +292,9 @@ export class FaultActions {
     const names = brokers.map(({ name }) => name)
     const heal = this.#cluster.split(names, names)
     for (let left = 3 + this.#random.below(4); left > 0 && !this.#phase.isOver; left--) {
-      const leaders = brokers.filter(({ broker }) => (
-        [...broker?.replicas.partitions() ?? []].some(({ role }) => role === 'leader')))
+      const leaders = brokers.filter(({ broker }) =>
+        [...(broker?.replicas.partitions() ?? [])].some(({ role }) => role === 'leader')
+      )
       if (leaders.length > 0) {
         const leader = this.#any(leaders)
         leader.kill()
@@ -238,31 +311,43 @@ export class FaultActions {
   #emptyController(): void {
     const { controllers } = this.#cluster
     if (controllers.some(({ emptied, isServing }) => emptied || !isServing)) return
-    this.#down([this.#any(controllers)], (node) => { node.loseDisks() })
+    this.#down([this.#any(controllers)], (node) => {
+      node.loseDisks()
+    })
   }
 
   /** Strikes a committed batch that all replicas have. Recovery, a reader or the scrub may be the first to meet it. */
   #rot(node: SimNode): void {
-    const hosted = [...node.broker?.replicas.partitions() ?? []].filter(({ config, image }) => (
-      image.replicas.length > 1 && !config['unclean.leader.election.enable']))
+    const hosted = [...(node.broker?.replicas.partitions() ?? [])].filter(
+      ({ config, image }) => image.replicas.length > 1 && !config['unclean.leader.election.enable']
+    )
     if (hosted.length === 0) return
     const replica = this.#any(hosted)
     const { image, index, log, topic, topicId } = replica
-    const endOffset = Math.min(...this.#cluster.brokers.filter(({ id }) => image.replicas.includes(id)).map((one) => {
-      const other = one.broker?.replicas.partition(topicId, index)?.log
-      return other === undefined ? 0 : Math.min(other.flushedOffset, other.highWatermark)
-    }))
+    const endOffset = Math.min(
+      ...this.#cluster.brokers
+        .filter(({ id }) => image.replicas.includes(id))
+        .map((one) => {
+          const other = one.broker?.replicas.partition(topicId, index)?.log
+          return other === undefined ? 0 : Math.min(other.flushedOffset, other.highWatermark)
+        })
+    )
     if (!flipBit(node, replica, { endOffset, hasGaps: log.compaction.cleanedOffset >= 0 }, this.#random)) return
     this.#cluster.world.note(node.name, 'BIT ROT', `${topic}-${index}`)
-    if (this.#random.below(3) === 0) this.#down([node], () => { node.losePower() })
+    if (this.#random.below(3) === 0)
+      this.#down([node], () => {
+        node.losePower()
+      })
   }
 
   #loseWrites(node: SimNode): void {
-    const hosted = [...node.broker?.replicas.partitions() ?? []]
+    const hosted = [...(node.broker?.replicas.partitions() ?? [])]
     // One corrupted disk is enough. After a clean stop, recovery would not read the batch.
     if (hosted.length === 0 || node.isStopping || this.#cluster.brokers.some(({ disk }) => disk.hasLostWrites)) return
     const { topic, index } = this.#any(hosted)
-    this.#down([node], () => { node.losePower() })
+    this.#down([node], () => {
+      node.losePower()
+    })
     if (!loseWrites(node, { topic, index }, this.#random)) return
     this.#cluster.world.note(node.name, 'LOST WRITES', `${topic}-${index}`)
   }
@@ -279,19 +364,25 @@ export class FaultActions {
         await weir.close()
       }
     }
-    run().catch((error: unknown) => { world.note('nemesis', `${what} failed`, (error as Error).name) })
+    run().catch((error: unknown) => {
+      world.note('nemesis', `${what} failed`, (error as Error).name)
+    })
   }
 
   /** Assigns random replicas to every partition. An empty list cancels a reassignment. */
   #movePartitions(): void {
-    const topics = [...this.#cluster.image?.topics.values() ?? []]
+    const topics = [...(this.#cluster.image?.topics.values() ?? [])]
     if (topics.length === 0) return
-    const moves = topics.flatMap(({ name: topic, partitions }) => partitions.map((_state, partition) => {
-      const left = this.#cluster.brokers.map(({ id }) => id)
-      const replicas = Array.from({ length: this.#random.below(left.length + 1) }, () => (
-        left.splice(this.#random.below(left.length), 1)[0]!))
-      return { topic, partition, replicas }
-    }))
+    const moves = topics.flatMap(({ name: topic, partitions }) =>
+      partitions.map((_state, partition) => {
+        const left = this.#cluster.brokers.map(({ id }) => id)
+        const replicas = Array.from(
+          { length: this.#random.below(left.length + 1) },
+          () => left.splice(this.#random.below(left.length), 1)[0]!
+        )
+        return { topic, partition, replicas }
+      })
+    )
     const how = moves.map(({ topic, partition, replicas }) => `${topic}-${partition}→${replicas.join()}`).join(' ')
     this.#runAdminCommand('movePartitions', how, ({ admin }) => admin.movePartitions(moves))
   }
@@ -306,7 +397,9 @@ export class FaultActions {
       if (node.kind === 'controller') node.stores.fill()
     } else if (node.kind === 'controller') node.stores.failNextWrite('EIO')
     else node.disk.failNext('sync', /[.]log$/, 'EIO')
-    this.#later(() => { repair(node) })
+    this.#later(() => {
+      repair(node)
+    })
   }
 }
 

@@ -42,7 +42,11 @@ export class CoordinatorClient {
 
   /** Rejects with NetworkError. */
   async ask<Req extends Shape, Res extends Shape>(
-    api: Api<Req, Res>, request: Sent<Req>, timeoutMs = ANSWER_MS, version = api.last): Promise<Received<Res>> {
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    timeoutMs = ANSWER_MS,
+    version = api.last
+  ): Promise<Received<Res>> {
     this.#connection ??= await this.#connect()
     return this.#connection.ask(api, request, timeoutMs, version)
   }
@@ -52,8 +56,9 @@ export class CoordinatorClient {
     const from = { host: this.#host, lifetime: this.#lifetime }
     const any = await KafkaClient.connect(network, from, brokers[this.#random().below(brokers.length)]!.kafkaAddress)
     try {
-      const { coordinators: [found] } = await any.ask(
-        findCoordinator, { coordinatorKeys: [this.#groupId] }, 2 * ANSWER_MS)
+      const {
+        coordinators: [found]
+      } = await any.ask(findCoordinator, { coordinatorKeys: [this.#groupId] }, 2 * ANSWER_MS)
       expectOk(found!)
       return await KafkaClient.connect(network, from, `${found!.host}:${found!.port}`)
     } finally {

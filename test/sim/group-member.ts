@@ -7,7 +7,11 @@ import { NetworkError, type Random } from '../../src/ports.ts'
 import type { SimCluster } from './cluster.ts'
 import { ANSWER_MS, CoordinatorClient, expectOk, Refused } from './group-coordinator-client.ts'
 import {
-  ClassicMembership, ConsumerMembership, SESSION_MS, type Membership, type MembershipNeeds
+  ClassicMembership,
+  ConsumerMembership,
+  SESSION_MS,
+  type Membership,
+  type MembershipNeeds
 } from './group-memberships.ts'
 import { unit } from './links.ts'
 import type { Script } from './script.ts'
@@ -46,11 +50,13 @@ export class GroupMember {
     this.#coordinator = new CoordinatorClient(cluster, name, groupId, random)
     const its = { ...needs, coordinator: this.#coordinator, image: () => cluster.image! }
     let ids = 0
-    this.#membership = protocol === 'classic' ? new ClassicMembership(its)
-      : new ConsumerMembership(its, () => `${name}-${++ids}`)
+    this.#membership =
+      protocol === 'classic' ? new ClassicMembership(its) : new ConsumerMembership(its, () => `${name}-${++ids}`)
   }
 
-  get owned(): readonly string[] { return [...this.#offsets.keys()] }
+  get owned(): readonly string[] {
+    return [...this.#offsets.keys()]
+  }
   get detail(): string {
     return `${this.name} in ${this.#membership.epoch} owns ${this.owned.join(', ') || 'nothing'}`
   }
@@ -68,7 +74,10 @@ export class GroupMember {
       }
       await this.#pause(50)
     }
-    if (this.#membership.memberId !== '') await this.#membership.leave().catch(() => { /* its session ends */ })
+    if (this.#membership.memberId !== '')
+      await this.#membership.leave().catch(() => {
+        /* its session ends */
+      })
     this.#coordinator.disconnect()
   }
 
@@ -90,7 +99,10 @@ export class GroupMember {
       const step = `${this.name} ${++this.#rounds}`
       const random = script.randomFor(step)
       await this.#pause(ROUND_MS, random)
-      if (script.take(step)) await this.#act(random, (what) => { script.tell(step, what) })
+      if (script.take(step))
+        await this.#act(random, (what) => {
+          script.tell(step, what)
+        })
       if (this.#membership.memberId !== '') await this.#own(await this.#membership.heartbeat())
     }
   }
@@ -124,15 +136,29 @@ export class GroupMember {
     if (owned.every((partition) => this.#offsets.has(partition))) return
     const { groupId, history, partitions } = this.#needs
     const fetched = history.fetching(this.name)
-    const { groups: [group] } = await this.#coordinator.ask(offsetFetch, {
-      groups: [{
-        groupId, memberId: null,
-        topics: partitions.map(({ partition, topic }) => ({ name: topic, partitionIndexes: [partition] })) }],
-      requireStable: true
-    }, ANSWER_MS, BY_NAME)
+    const {
+      groups: [group]
+    } = await this.#coordinator.ask(
+      offsetFetch,
+      {
+        groups: [
+          {
+            groupId,
+            memberId: null,
+            topics: partitions.map(({ partition, topic }) => ({ name: topic, partitionIndexes: [partition] }))
+          }
+        ],
+        requireStable: true
+      },
+      ANSWER_MS,
+      BY_NAME
+    )
     expectOk(group!)
-    const found = new Map<string, number>(group!.topics.flatMap(({ name, partitions: offsets }) => offsets.map(
-      ({ committedOffset, partitionIndex }) => [`${name}-${partitionIndex}`, committedOffset] as const)))
+    const found = new Map<string, number>(
+      group!.topics.flatMap(({ name, partitions: offsets }) =>
+        offsets.map(({ committedOffset, partitionIndex }) => [`${name}-${partitionIndex}`, committedOffset] as const)
+      )
+    )
     fetched(found)
     for (const partition of owned) {
       if (!this.#offsets.has(partition)) this.#offsets.set(partition, (found.get(partition) ?? -1) + 1)
@@ -146,14 +172,28 @@ export class GroupMember {
     const acknowledge = history.committing(memberId, protocol === 'classic' ? epoch : undefined, offsets)
     if (offsets.size > 0) {
       tell(`commits ${[...offsets].map(([partition, offset]) => `${partition}@${offset}`).join(', ')}`)
-      const { topics } = await this.#coordinator.ask(offsetCommit, {
-        groupId, generationIdOrMemberEpoch: epoch, memberId, groupInstanceId: null,
-        topics: partitions.flatMap(({ partition, topic }) => {
-          const committedOffset = offsets.get(`${topic}-${partition}`)
-          return committedOffset === undefined ? [] : [{
-            name: topic, partitions: [{ partitionIndex: partition, committedOffset, committedMetadata: null }] }]
-        })
-      }, ANSWER_MS, BY_NAME)
+      const { topics } = await this.#coordinator.ask(
+        offsetCommit,
+        {
+          groupId,
+          generationIdOrMemberEpoch: epoch,
+          memberId,
+          groupInstanceId: null,
+          topics: partitions.flatMap(({ partition, topic }) => {
+            const committedOffset = offsets.get(`${topic}-${partition}`)
+            return committedOffset === undefined
+              ? []
+              : [
+                  {
+                    name: topic,
+                    partitions: [{ partitionIndex: partition, committedOffset, committedMetadata: null }]
+                  }
+                ]
+          })
+        },
+        ANSWER_MS,
+        BY_NAME
+      )
       const errorCode = topics.flatMap((topic) => topic.partitions).find((one) => one.errorCode !== 0)?.errorCode ?? 0
       if (errorCode !== 0) tell(`is refused: ${errorName(errorCode)}`)
       if (OUTDATED.has(errorCode)) cluster.world.coverage.reached('a commit of a former generation is refused')

@@ -3,10 +3,16 @@
 import { ErrorCode } from '../../src/base/error-code.ts'
 import type { GroupHistory } from './checkers/group-history.ts'
 import {
-  readConsumerAssignment, writeConsumerAssignment, writeConsumerSubscription
+  readConsumerAssignment,
+  writeConsumerAssignment,
+  writeConsumerSubscription
 } from '../../src/kafka/consumer-protocol.ts'
 import {
-  consumerGroupHeartbeat, heartbeat, joinGroup, leaveGroup, syncGroup
+  consumerGroupHeartbeat,
+  heartbeat,
+  joinGroup,
+  leaveGroup,
+  syncGroup
 } from '../../src/kafka/messages/group-messages.ts'
 import type { Received } from '../../src/kafka/schema.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -16,7 +22,10 @@ export const SESSION_MS = 2_000
 const REBALANCE_MS = 3_000
 const PROTOCOL = { protocolType: 'consumer', protocolName: 'sim' } as const
 
-export interface Share { readonly topic: string; readonly partition: number }
+export interface Share {
+  readonly topic: string
+  readonly partition: number
+}
 
 export interface MembershipNeeds {
   readonly groupId: string
@@ -56,14 +65,24 @@ export class ClassicMembership implements Membership {
     const joined = await this.#joined()
     this.epoch = joined.generationId
     const { coordinator, groupId, history } = this.#needs
-    const { assignment, errorCode } = await coordinator.ask(syncGroup, {
-      groupId, generationId: this.epoch, memberId: this.memberId, groupInstanceId: null, ...PROTOCOL,
-      assignments: this.#assign(joined) }, REBALANCE_MS + ANSWER_MS)
+    const { assignment, errorCode } = await coordinator.ask(
+      syncGroup,
+      {
+        groupId,
+        generationId: this.epoch,
+        memberId: this.memberId,
+        groupInstanceId: null,
+        ...PROTOCOL,
+        assignments: this.#assign(joined)
+      },
+      REBALANCE_MS + ANSWER_MS
+    )
     expectOk({ errorCode })
     const share = readConsumerAssignment(assignment)
     if (!share.ok) throw new Error(share.fault.message)
-    this.#owned = share.value.assignedPartitions.flatMap(({ partitions, topic }) => (
-      partitions.map((partition) => `${topic}-${partition}`)))
+    this.#owned = share.value.assignedPartitions.flatMap(({ partitions, topic }) =>
+      partitions.map((partition) => `${topic}-${partition}`)
+    )
     history.assigned(this.memberId, this.epoch, this.#owned)
     return this.#owned
   }
@@ -74,10 +93,20 @@ export class ClassicMembership implements Membership {
     const metadata = writeConsumerSubscription({ topics, userData: null, ownedPartitions: [], rackId: null })
     for (;;) {
       const joined = history.joining(this.memberId)
-      const answer = await coordinator.ask(joinGroup, {
-        groupId, sessionTimeoutMs: SESSION_MS, rebalanceTimeoutMs: REBALANCE_MS, memberId: this.memberId,
-        protocolType: PROTOCOL.protocolType, groupInstanceId: null, reason: null,
-        protocols: [{ name: PROTOCOL.protocolName, metadata }] }, 2 * REBALANCE_MS + ANSWER_MS)
+      const answer = await coordinator.ask(
+        joinGroup,
+        {
+          groupId,
+          sessionTimeoutMs: SESSION_MS,
+          rebalanceTimeoutMs: REBALANCE_MS,
+          memberId: this.memberId,
+          protocolType: PROTOCOL.protocolType,
+          groupInstanceId: null,
+          reason: null,
+          protocols: [{ name: PROTOCOL.protocolName, metadata }]
+        },
+        2 * REBALANCE_MS + ANSWER_MS
+      )
       if (answer.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) expectOk(answer)
       this.memberId = answer.memberId
       if (answer.errorCode !== 0) continue
@@ -91,16 +120,26 @@ export class ClassicMembership implements Membership {
     if (leader !== this.memberId) return []
     return members.map(({ memberId }, index) => {
       const share = this.#needs.partitions.filter((_, at) => at % members.length === index)
-      return { memberId, assignment: writeConsumerAssignment({
-        assignedPartitions: share.map(({ topic, partition }) => ({ topic, partitions: [partition] })),
-        userData: null }) }
+      return {
+        memberId,
+        assignment: writeConsumerAssignment({
+          assignedPartitions: share.map(({ topic, partition }) => ({ topic, partitions: [partition] })),
+          userData: null
+        })
+      }
     })
   }
 
   async heartbeat(): Promise<readonly string[]> {
     const { coordinator, groupId } = this.#needs
-    expectOk(await coordinator.ask(
-      heartbeat, { groupId, generationId: this.epoch, memberId: this.memberId, groupInstanceId: null }))
+    expectOk(
+      await coordinator.ask(heartbeat, {
+        groupId,
+        generationId: this.epoch,
+        memberId: this.memberId,
+        groupInstanceId: null
+      })
+    )
     return this.#owned
   }
 
@@ -111,7 +150,9 @@ export class ClassicMembership implements Membership {
     await coordinator.ask(leaveGroup, { groupId, members: [{ memberId, groupInstanceId: null, reason: null }] })
   }
 
-  forget(): void { this.memberId = '' }
+  forget(): void {
+    this.memberId = ''
+  }
 }
 
 /** The coordinator assigns. What it takes away is given up with the next heartbeat. */
@@ -140,16 +181,25 @@ export class ConsumerMembership implements Membership {
     const isFirst = this.epoch === 0
     const accepted = history.heartbeating(this.memberId, this.#owned)
     const answer = await coordinator.ask(consumerGroupHeartbeat, {
-      groupId, memberId: this.memberId, memberEpoch: this.epoch, instanceId: null, rackId: null,
-      rebalanceTimeoutMs: isFirst ? REBALANCE_MS : -1, subscribedTopicRegex: null, serverAssignor: null,
+      groupId,
+      memberId: this.memberId,
+      memberEpoch: this.epoch,
+      instanceId: null,
+      rackId: null,
+      rebalanceTimeoutMs: isFirst ? REBALANCE_MS : -1,
+      subscribedTopicRegex: null,
+      serverAssignor: null,
       subscribedTopicNames: isFirst ? [...new Set(partitions.map(({ topic }) => topic))] : null,
-      topicPartitions: partitions.filter(({ partition, topic }) => this.#owned.includes(`${topic}-${partition}`))
-        .map(({ partition, topic }) => ({ topicId: topicIdByName.get(topic)!, partitions: [partition] })) })
+      topicPartitions: partitions
+        .filter(({ partition, topic }) => this.#owned.includes(`${topic}-${partition}`))
+        .map(({ partition, topic }) => ({ topicId: topicIdByName.get(topic)!, partitions: [partition] }))
+    })
     expectOk(answer)
     this.epoch = answer.memberEpoch
     if (answer.assignment !== null) {
-      this.#owned = answer.assignment.topicPartitions.flatMap(({ partitions: assigned, topicId }) => (
-        assigned.map((partition) => `${topics.get(topicId)!.name}-${partition}`)))
+      this.#owned = answer.assignment.topicPartitions.flatMap(({ partitions: assigned, topicId }) =>
+        assigned.map((partition) => `${topics.get(topicId)!.name}-${partition}`)
+      )
     }
     accepted(this.#owned)
     return this.#owned
@@ -160,8 +210,16 @@ export class ConsumerMembership implements Membership {
     this.forget()
     const { coordinator, groupId } = this.#needs
     await coordinator.ask(consumerGroupHeartbeat, {
-      groupId, memberId, memberEpoch: -1, instanceId: null, rackId: null, subscribedTopicNames: null,
-      subscribedTopicRegex: null, serverAssignor: null, topicPartitions: null })
+      groupId,
+      memberId,
+      memberEpoch: -1,
+      instanceId: null,
+      rackId: null,
+      subscribedTopicNames: null,
+      subscribedTopicRegex: null,
+      serverAssignor: null,
+      topicPartitions: null
+    })
   }
 
   forget(): void {

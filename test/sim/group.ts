@@ -14,13 +14,20 @@ export class GroupUnderTest {
   constructor(cluster: SimCluster, { group, script, topics }: Plan, isStopping: () => boolean) {
     const history = new GroupHistory((promise, what) => {
       // Bits of the offsets topic itself may have flipped.
-      const isLossy = [...this.groundTruth?.lossy ?? []].some((log) => log.startsWith('__consumer_offsets-'))
+      const isLossy = [...(this.groundTruth?.lossy ?? [])].some((log) => log.startsWith('__consumer_offsets-'))
       if (!isLossy) cluster.world.fail('group', `${promise}: ${what}`)
     })
     this.#needs = {
-      groupId: 'g', cluster, script, history, isStopping, protocol: group.protocol,
-      partitions: topics.flatMap(({ name: topic, partitions }) => (
-        Array.from({ length: partitions }, (_, partition) => ({ topic, partition })))) }
+      groupId: 'g',
+      cluster,
+      script,
+      history,
+      isStopping,
+      protocol: group.protocol,
+      partitions: topics.flatMap(({ name: topic, partitions }) =>
+        Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))
+      )
+    }
     this.members = Array.from({ length: group.members }, (_, index) => new GroupMember(`m${index}`, this.#needs))
   }
 

@@ -36,7 +36,9 @@ export class History {
 
   constructor(world: Pick<World, 'fail' | 'coverage'>) {
     this.#world = world
-    this.#readers = new Readers((misreading, what) => { world.fail('readers', `${misreading}: ${what}`) })
+    this.#readers = new Readers((misreading, what) => {
+      world.fail('readers', `${misreading}: ${what}`)
+    })
   }
 
   get waiting(): number {
@@ -45,13 +47,30 @@ export class History {
     return count
   }
 
-  send({ topic, partition, producer, number, acks }: {
-    readonly topic: string; readonly partition: number; readonly producer: string; readonly number: number
-    readonly acks: Sent['acks'] }): Sent {
+  send({
+    topic,
+    partition,
+    producer,
+    number,
+    acks
+  }: {
+    readonly topic: string
+    readonly partition: number
+    readonly producer: string
+    readonly number: number
+    readonly acks: Sent['acks']
+  }): Sent {
     const log = `${topic}-${partition}`
     const sent: Sent = {
-      value: `${producer}#${number}`, log, line: `${producer} to ${log}`, number, acks, state: 'waiting',
-      place: undefined, timestamp: -1 }
+      value: `${producer}#${number}`,
+      log,
+      line: `${producer} to ${log}`,
+      number,
+      acks,
+      state: 'waiting',
+      place: undefined,
+      timestamp: -1
+    }
     this.sent.set(sent.value, sent)
     return sent
   }
@@ -85,8 +104,10 @@ export class History {
       if (this.groundTruth?.lossy.has(log) === true) return
       const highWatermark = this.groundTruth?.highWatermarkOf(log) ?? Infinity
       if (record.offset >= highWatermark) {
-        this.#world.fail('readers',
-          `unreplicated: ${name} was handed ${log}@${record.offset}, the high watermark is ${highWatermark}`)
+        this.#world.fail(
+          'readers',
+          `unreplicated: ${name} was handed ${log}@${record.offset}, the high watermark is ${highWatermark}`
+        )
       }
       const text = textOf(record.value)
       see({ log, offset: record.offset }, text, this.#identify(text)?.log === log)
@@ -100,8 +121,11 @@ export class History {
   foundByTime({ log, place, timestamp }: Sent, first: ConsumedRecord): void {
     if (this.groundTruth?.lossy.has(log) === true || place === undefined) return
     if (first.offset <= place.offset) return
-    this.#world.fail('readers', `wrong-time: ${timestamp} was looked for in ${log} and found at ${first.offset}; a `
-      + `record of that time is at ${place.offset}`)
+    this.#world.fail(
+      'readers',
+      `wrong-time: ${timestamp} was looked for in ${log} and found at ${first.offset}; a ` +
+        `record of that time is at ${place.offset}`
+    )
   }
 
   /** `records`: the whole partition, read after the cluster has come to rest. */
@@ -109,7 +133,9 @@ export class History {
     const log = logOf({ topic, partition })
     if (this.groundTruth?.lossy.has(log) === true) return
     this.#readers.ended(log, (records.at(-1)?.offset ?? -1) + 1)
-    const found = new ReadBack<Sent>((promise, what) => { this.#world.fail('acked-is-durable', `${promise}: ${what}`) })
+    const found = new ReadBack<Sent>((promise, what) => {
+      this.#world.fail('acked-is-durable', `${promise}: ${what}`)
+    })
     const there = new Set<Sent>()
     for (const { offset, value } of records) {
       const sent = this.#identify(textOf(value))
@@ -128,7 +154,9 @@ export class History {
     found.end([...this.sent.values()].filter((sent) => sent.log === log && sent.acks === 'all'))
   }
 
-  #identify(text: string): Sent | undefined { return this.sent.get(text.split(' ', 1)[0]!) }
+  #identify(text: string): Sent | undefined {
+    return this.sent.get(text.split(' ', 1)[0]!)
+  }
 }
 
 function logOf({ topic, partition }: { readonly topic: string; readonly partition: number }): string {

@@ -15,17 +15,43 @@ const BLOCKED_APIS: readonly (readonly [string, object, readonly string[]])[] = 
   ['performance', performance, ['now']],
   ['crypto', crypto, ['randomBytes', 'randomUUID', 'randomInt', 'randomFillSync']],
   ['net', net, ['connect', 'createConnection', 'createServer']],
-  ['fs', fs, ['open', 'openSync', 'read', 'readSync', 'write', 'writeSync', 'writevSync', 'fsync', 'fdatasync',
-    'fsyncSync', 'readFile', 'readFileSync', 'writeFile', 'writeFileSync', 'readdir', 'readdirSync', 'rename', 'mkdir',
-    'mkdirSync']],
+  [
+    'fs',
+    fs,
+    [
+      'open',
+      'openSync',
+      'read',
+      'readSync',
+      'write',
+      'writeSync',
+      'writevSync',
+      'fsync',
+      'fdatasync',
+      'fsyncSync',
+      'readFile',
+      'readFileSync',
+      'writeFile',
+      'writeFileSync',
+      'readdir',
+      'readdirSync',
+      'rename',
+      'mkdir',
+      'mkdirSync'
+    ]
+  ],
   ['fs.promises', fs.promises, ['open', 'readFile', 'writeFile', 'readdir', 'rename', 'mkdir', 'rm']]
 ]
 
 export class HostApiGuard {
   #active = false
 
-  on(): void { this.#active = true }
-  off(): void { this.#active = false }
+  on(): void {
+    this.#active = true
+  }
+  off(): void {
+    this.#active = false
+  }
 
   /** Replaces the functions. Returns a function that restores them. */
   install(): () => void {
@@ -43,8 +69,11 @@ export class HostApiGuard {
         }
         const own = Object.getOwnPropertyDescriptor(owner, member)
         Object.defineProperty(owner, member, {
-          value: Object.assign(replaced, original), configurable: true, writable: true,
-          enumerable: own?.enumerable ?? false })
+          value: Object.assign(replaced, original),
+          configurable: true,
+          writable: true,
+          enumerable: own?.enumerable ?? false
+        })
         undo.push(() => {
           if (own === undefined) Reflect.deleteProperty(owner, member)
           else Object.defineProperty(owner, member, own)

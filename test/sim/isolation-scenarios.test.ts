@@ -57,119 +57,166 @@ async function expectFullIsr(stage: Scenario): Promise<void> {
 describe('brokers that cannot reach each other', () => {
   for (const [seed, way] of (['both', 'in', 'out'] as const).entries()) {
     for (const minIsr of [1, 2]) {
-      it(`an isolated leader is replaced within 3 s and stays out (cut: ${way}, min.insync.replicas=${minIsr})`,
-        () => scenario(40 + seed, minIsr, async (stage) => {
+      it(`an isolated leader is replaced within 3 s and stays out (cut: ${way}, min.insync.replicas=${minIsr})`, () =>
+        scenario(
+          40 + seed,
+          minIsr,
+          async (stage) => {
+            const { cluster, leader, world } = stage
+            const stopWriting = startWriting(stage)
+            await world.sleep(1_000)
+            const old = leader()
+            const heal = cluster.split([old.name], otherBrokers(stage, old.name), way)
+            expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
+            expect(partitionOf(stage).isr).to.have.length(2).and.not.include(old.id)
+            await expectStable(stage, minIsr === 2 ? LONG_CUT_MS : 5_000)
+            heal()
+            await expectFullIsr(stage)
+            expect(await stopWriting()).to.be.below(FAILOVER_MS)
+          },
+          DEFAULT_LAG_MS
+        ))
+    }
+
+    it(`an isolated follower leaves the ISR within 3 s, and the leader stays (cut: ${way})`, () =>
+      scenario(
+        43 + seed,
+        2,
+        async (stage) => {
           const { cluster, leader, world } = stage
           const stopWriting = startWriting(stage)
+          await world.sleep(1_000)
+          const { leaderEpoch } = partitionOf(stage)
+          const follower = otherBrokers(stage, leader().name)[0]!
+          const heal = cluster.split([follower], otherBrokers(stage, follower), way)
+          await world.sleep(FAILOVER_MS)
+          expect(partitionOf(stage).isr).to.have.length(2).and.not.include(cluster.node(follower).id)
+          await expectStable(stage, 15_000)
+          heal()
+          await expectFullIsr(stage)
+          expect(partitionOf(stage).leaderEpoch).to.equal(leaderEpoch)
+          expect(await stopWriting()).to.be.below(FAILOVER_MS)
+        },
+        DEFAULT_LAG_MS
+      ))
+
+    it(`an idle partition fails over too, and so does a topic created during the cut (cut: ${way})`, () =>
+      scenario(
+        46 + seed,
+        2,
+        async (stage) => {
+          const { cluster, leader, weir, world } = stage
+          await weir.admin.createTopic({ name: 'spread', partitions: 6 })
           await world.sleep(1_000)
           const old = leader()
           const heal = cluster.split([old.name], otherBrokers(stage, old.name), way)
           expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
-          expect(partitionOf(stage).isr).to.have.length(2).and.not.include(old.id)
-          await expectStable(stage, minIsr === 2 ? LONG_CUT_MS : 5_000)
+          await weir.admin.createTopic({ name: 'late', partitions: 3 })
+          await expectStable(stage, 15_000)
+          for (const { isr } of await weir.admin.listPartitions()) expect(isr).to.have.length(2).and.not.include(old.id)
           heal()
           await expectFullIsr(stage)
-          expect(await stopWriting()).to.be.below(FAILOVER_MS)
-        }, DEFAULT_LAG_MS))
-    }
+        },
+        DEFAULT_LAG_MS
+      ))
+  }
 
-    it(`an isolated follower leaves the ISR within 3 s, and the leader stays (cut: ${way})`,
-      () => scenario(43 + seed, 2, async (stage) => {
+  it('a short replica.lag.time.max.ms does not leave the isolated leader alone in the ISR', () =>
+    scenario(
+      50,
+      2,
+      async (stage) => {
         const { cluster, leader, world } = stage
         const stopWriting = startWriting(stage)
         await world.sleep(1_000)
-        const { leaderEpoch } = partitionOf(stage)
-        const follower = otherBrokers(stage, leader().name)[0]!
-        const heal = cluster.split([follower], otherBrokers(stage, follower), way)
-        await world.sleep(FAILOVER_MS)
-        expect(partitionOf(stage).isr).to.have.length(2).and.not.include(cluster.node(follower).id)
-        await expectStable(stage, 15_000)
-        heal()
-        await expectFullIsr(stage)
-        expect(partitionOf(stage).leaderEpoch).to.equal(leaderEpoch)
-        expect(await stopWriting()).to.be.below(FAILOVER_MS)
-      }, DEFAULT_LAG_MS))
-
-    it(`an idle partition fails over too, and so does a topic created during the cut (cut: ${way})`,
-      () => scenario(46 + seed, 2, async (stage) => {
-        const { cluster, leader, weir, world } = stage
-        await weir.admin.createTopic({ name: 'spread', partitions: 6 })
-        await world.sleep(1_000)
         const old = leader()
-        const heal = cluster.split([old.name], otherBrokers(stage, old.name), way)
+        cluster.split([old.name], otherBrokers(stage, old.name))
         expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
-        await weir.admin.createTopic({ name: 'late', partitions: 3 })
+        expect(await stopWriting()).to.be.below(FAILOVER_MS)
+      },
+      200
+    ))
+
+  it('the leader is replaced although the active controller dies during the cut', () =>
+    scenario(
+      51,
+      2,
+      async (stage) => {
+        const { cluster, leader, world } = stage
+        const old = leader()
+        cluster.split([old.name], otherBrokers(stage, old.name))
+        await world.sleep(1_200)
+        cluster.activeController!.kill()
+        expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
         await expectStable(stage, 15_000)
-        for (const { isr } of await weir.admin.listPartitions()) expect(isr).to.have.length(2).and.not.include(old.id)
+      },
+      DEFAULT_LAG_MS
+    ))
+
+  it('with min.insync.replicas=3 and one link cut, the broker that reaches both others leads', () =>
+    scenario(
+      52,
+      3,
+      async (stage) => {
+        const { cluster, leader, world } = stage
+        const stopWriting = startWriting(stage)
+        await world.sleep(1_000)
+        const [cutOff, bridge] = otherBrokers(stage, leader().name)
+        cluster.split([leader().name], [cutOff!])
+        expect(await world.until(() => leader().name === bridge, FAILOVER_MS), 'new leader').to.equal(true)
+        await expectStable(stage, LONG_CUT_MS)
+        expect(await stopWriting()).to.be.below(FAILOVER_MS)
+      },
+      DEFAULT_LAG_MS
+    ))
+
+  it('when no broker reaches another, the ISR shrinks once and stays so', () =>
+    scenario(
+      53,
+      2,
+      async (stage) => {
+        const { cluster, weir, world } = stage
+        await world.sleep(1_000)
+        const names = cluster.brokers.map(({ name }) => name)
+        const heal = cluster.split(names, names, 'out')
+        await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
+        await world.sleep(13_000)
+        expect(partitionOf(stage).isr).to.have.length(1)
+        await expectStable(stage, 15_000)
         heal()
         await expectFullIsr(stage)
-      }, DEFAULT_LAG_MS))
-  }
+      },
+      DEFAULT_LAG_MS
+    ))
 
-  it('a short replica.lag.time.max.ms does not leave the isolated leader alone in the ISR', () => scenario(50, 2,
-    async (stage) => {
-      const { cluster, leader, world } = stage
-      const stopWriting = startWriting(stage)
-      await world.sleep(1_000)
-      const old = leader()
-      cluster.split([old.name], otherBrokers(stage, old.name))
-      expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
-      expect(await stopWriting()).to.be.below(FAILOVER_MS)
-    }, 200))
+  it('followers whose disks hang leave the ISR once, and return when they acknowledge again', () =>
+    scenario(
+      54,
+      2,
+      async (stage) => {
+        const { cluster, leader, weir, world } = stage
+        await weir.producer().send({ topic: 't', value: 'before' })
+        for (const name of otherBrokers(stage, leader().name)) cluster.node(name).disk.stall(30_000)
+        await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
+        await world.sleep(13_000)
+        expect(partitionOf(stage).isr).to.have.length(1)
+        await expectStable(stage, 15_000)
+        await expectFullIsr(stage)
+      },
+      DEFAULT_LAG_MS
+    ))
 
-  it('the leader is replaced although the active controller dies during the cut', () => scenario(51, 2,
-    async (stage) => {
-      const { cluster, leader, world } = stage
-      const old = leader()
-      cluster.split([old.name], otherBrokers(stage, old.name))
-      await world.sleep(1_200)
-      cluster.activeController!.kill()
-      expect(await world.until(() => leader() !== old, FAILOVER_MS), 'new leader').to.equal(true)
-      await expectStable(stage, 15_000)
-    }, DEFAULT_LAG_MS))
-
-  it('with min.insync.replicas=3 and one link cut, the broker that reaches both others leads', () => scenario(52, 3,
-    async (stage) => {
-      const { cluster, leader, world } = stage
-      const stopWriting = startWriting(stage)
-      await world.sleep(1_000)
-      const [cutOff, bridge] = otherBrokers(stage, leader().name)
-      cluster.split([leader().name], [cutOff!])
-      expect(await world.until(() => leader().name === bridge, FAILOVER_MS), 'new leader').to.equal(true)
-      await expectStable(stage, LONG_CUT_MS)
-      expect(await stopWriting()).to.be.below(FAILOVER_MS)
-    }, DEFAULT_LAG_MS))
-
-  it('when no broker reaches another, the ISR shrinks once and stays so', () => scenario(53, 2, async (stage) => {
-    const { cluster, weir, world } = stage
-    await world.sleep(1_000)
-    const names = cluster.brokers.map(({ name }) => name)
-    const heal = cluster.split(names, names, 'out')
-    await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
-    await world.sleep(13_000)
-    expect(partitionOf(stage).isr).to.have.length(1)
-    await expectStable(stage, 15_000)
-    heal()
-    await expectFullIsr(stage)
-  }, DEFAULT_LAG_MS))
-
-  it('followers whose disks hang leave the ISR once, and return when they acknowledge again', () => scenario(54, 2,
-    async (stage) => {
-      const { cluster, leader, weir, world } = stage
-      await weir.producer().send({ topic: 't', value: 'before' })
-      for (const name of otherBrokers(stage, leader().name)) cluster.node(name).disk.stall(30_000)
-      await weir.producer({ acks: 1 }).send({ topic: 't', value: 'uncommitted' })
-      await world.sleep(13_000)
-      expect(partitionOf(stage).isr).to.have.length(1)
-      await expectStable(stage, 15_000)
-      await expectFullIsr(stage)
-    }, DEFAULT_LAG_MS))
-
-  it('a cut of half a second changes nothing', () => scenario(55, 2, async (stage) => {
-    const { cluster, leader, world } = stage
-    await world.sleep(1_000)
-    const heal = cluster.split([leader().name], otherBrokers(stage, leader().name))
-    world.after(500, undefined, 'heal', heal)
-    await expectStable(stage, 5_000)
-  }, DEFAULT_LAG_MS))
+  it('a cut of half a second changes nothing', () =>
+    scenario(
+      55,
+      2,
+      async (stage) => {
+        const { cluster, leader, world } = stage
+        await world.sleep(1_000)
+        const heal = cluster.split([leader().name], otherBrokers(stage, leader().name))
+        world.after(500, undefined, 'heal', heal)
+        await expectStable(stage, 5_000)
+      },
+      DEFAULT_LAG_MS
+    ))
 })

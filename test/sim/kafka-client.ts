@@ -8,7 +8,10 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 import type { SimNetwork } from './sim-network.ts'
 import { dialTcp } from './sim-tcp.ts'
 
-export interface ClientProcess { readonly host: string; readonly lifetime: ProcessLifetime }
+export interface ClientProcess {
+  readonly host: string
+  readonly lifetime: ProcessLifetime
+}
 
 export class KafkaClient implements ConnectionHandlers {
   readonly #network: SimNetwork
@@ -32,7 +35,11 @@ export class KafkaClient implements ConnectionHandlers {
 
   /** Rejects with NetworkError when the connection is lost, or when nothing came in time: then it is closed. */
   async ask<Req extends Shape, Res extends Shape>(
-    api: Api<Req, Res>, request: Sent<Req>, timeoutMs: number, version = api.last): Promise<Received<Res>> {
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    timeoutMs: number,
+    version = api.last
+  ): Promise<Received<Res>> {
     const { host: clientId, lifetime } = this.#process
     const frame = await new Promise<Uint8Array>((resolve, reject) => {
       const socket = this.#socket
@@ -57,7 +64,9 @@ export class KafkaClient implements ConnectionHandlers {
     if (frame !== undefined) this.#settle(frame)
   }
 
-  drain(): void { /* one request at a time does not fill a connection */ }
+  drain(): void {
+    /* one request at a time does not fill a connection */
+  }
 
   close(): void {
     const socket = this.#socket

@@ -36,20 +36,23 @@ class DelayingNetwork implements Pick<Network, 'dial'> {
         if (method.path === methods.groups.join.path) this.joinStream = stream
         return stream
       },
-      close: () => { peer.close() }
+      close: () => {
+        peer.close()
+      }
     }
   }
 }
 
 describe('a commit that arrives after a later one', () => {
   for (const rejoins of [false, true]) {
-    it(`does not move the offset back${rejoins ? ' after the member has reconnected' : ''}`, () => scenario(91, 2,
-      async ({ cluster, weir, world }) => {
+    it(`does not move the offset back${rejoins ? ' after the member has reconnected' : ''}`, () =>
+      scenario(91, 2, async ({ cluster, weir, world }) => {
         const ports = cluster.clientPorts('delayed')
         const network = new DelayingNetwork(ports.network)
         const delayed = await connect({
           bootstrap: cluster.brokers.map(({ address }) => address),
-          ports: { ...ports, network: { ...ports.network, dial: (address) => network.dial(address) } } })
+          ports: { ...ports, network: { ...ports.network, dial: (address) => network.dial(address) } }
+        })
         const member = delayed.consumer(MEMBER)
         for (const value of ['a', 'b']) {
           await produce(weir, 't', [value])

@@ -30,7 +30,9 @@ export class Links {
     this.#random = world.random.fork('links')
   }
 
-  isCut(from: string, to: string): boolean { return this.#link(from, to).cuts > 0 }
+  isCut(from: string, to: string): boolean {
+    return this.#link(from, to).cuts > 0
+  }
 
   /** Latency of one packet, ms. */
   latency(from: string, to: string): number {
@@ -55,7 +57,9 @@ export class Links {
   }
 
   /** Adds up to `ms` to the latency of each packet; 0 ends that. */
-  slow(from: string, to: string, ms: number): void { this.#link(from, to).slowMs = ms }
+  slow(from: string, to: string, ms: number): void {
+    this.#link(from, to).slowMs = ms
+  }
 
   healAll(): void {
     for (const link of this.#links) {
@@ -67,11 +71,13 @@ export class Links {
   }
 
   /** Time until a sender retransmits lost packets, ms. */
-  retransmitMs(): number { return 5 + 400 * power(unit(this.#random), 2) }
+  retransmitMs(): number {
+    return 5 + 400 * power(unit(this.#random), 2)
+  }
 
   #link(from: string, to: string): Link {
     let byReceiver = this.#byHosts.get(from)
-    if (byReceiver === undefined) this.#byHosts.set(from, byReceiver = new Map<string, Link>())
+    if (byReceiver === undefined) this.#byHosts.set(from, (byReceiver = new Map<string, Link>()))
     let link = byReceiver.get(to)
     if (link === undefined) {
       const [low, high] = this.baseMs
@@ -84,7 +90,11 @@ export class Links {
 }
 
 /** Uniform in [0, 1). */
-export function unit(random: Random): number { return random.uint32() / 2 ** 32 }
+export function unit(random: Random): number {
+  return random.uint32() / 2 ** 32
+}
 
 /** Rounded to 24 bits: the last bit of `**` differs between releases of Node.js, and a seed must replay on all. */
-export function power(base: number, exponent: number): number { return Math.fround(base ** exponent) }
+export function power(base: number, exponent: number): number {
+  return Math.fround(base ** exponent)
+}

@@ -39,48 +39,57 @@ describe('commitOffsets after a break', () => {
 
   beforeEach(() => {
     warnings = []
-    process.emitWarning = (_, options) => { warnings.push((options as { code: string }).code) }
-  })
-  afterEach(() => { process.emitWarning = emitWarning })
-
-  it('redelivers the record that only ended a window, and warns once', () => scenario(81, 2, async ({ weir }) => {
-    const { member, producer } = await start(weir)
-    for (const next of ['b', 'c']) {
-      await producer.transaction(async (transaction) => {
-        const window: string[] = []
-        for await (const record of member) {
-          if (valuesOf([record])[0] === next) {
-            void transaction.send({ topic: 't', value: window.join('+') })
-            break
-          }
-          window.push(...valuesOf([record]))
-        }
-        transaction.commitOffsets(member)
-      })
+    process.emitWarning = (_, options) => {
+      warnings.push((options as { code: string }).code)
     }
-    expect(await finish(weir, member)).to.deep.equal(VALUES)
-    expect(warnings).to.deep.equal(['WEIR_UNCOMMITTED_RECORD'])
-  }))
+  })
+  afterEach(() => {
+    process.emitWarning = emitWarning
+  })
 
-  it('does not warn when commitOffsets comes before the break', () => scenario(82, 2, async ({ weir }) => {
-    const { member, producer } = await start(weir)
-    await producer.transaction(async (transaction) => {
-      for await (const { value } of member) {
-        void transaction.send({ topic: 't', value })
-        transaction.commitOffsets(member)
-        break
+  it('redelivers the record that only ended a window, and warns once', () =>
+    scenario(81, 2, async ({ weir }) => {
+      const { member, producer } = await start(weir)
+      for (const next of ['b', 'c']) {
+        await producer.transaction(async (transaction) => {
+          const window: string[] = []
+          for await (const record of member) {
+            if (valuesOf([record])[0] === next) {
+              void transaction.send({ topic: 't', value: window.join('+') })
+              break
+            }
+            window.push(...valuesOf([record]))
+          }
+          transaction.commitOffsets(member)
+        })
       }
-    })
-    expect([await finish(weir, member), warnings]).to.deep.equal([VALUES, []])
-  }))
-
-  it('redelivers the last record after an abort', () => scenario(83, 2, async ({ weir }) => {
-    const { member, producer } = await start(weir)
-    await failureOf(producer.transaction(async (transaction) => {
-      await copyAndBreak(2, member, transaction)
-      transaction.commitOffsets(member)
-      throw new Error('abort')
+      expect(await finish(weir, member)).to.deep.equal(VALUES)
+      expect(warnings).to.deep.equal(['WEIR_UNCOMMITTED_RECORD'])
     }))
-    expect(await finish(weir, member)).to.deep.equal(VALUES)
-  }))
+
+  it('does not warn when commitOffsets comes before the break', () =>
+    scenario(82, 2, async ({ weir }) => {
+      const { member, producer } = await start(weir)
+      await producer.transaction(async (transaction) => {
+        for await (const { value } of member) {
+          void transaction.send({ topic: 't', value })
+          transaction.commitOffsets(member)
+          break
+        }
+      })
+      expect([await finish(weir, member), warnings]).to.deep.equal([VALUES, []])
+    }))
+
+  it('redelivers the last record after an abort', () =>
+    scenario(83, 2, async ({ weir }) => {
+      const { member, producer } = await start(weir)
+      await failureOf(
+        producer.transaction(async (transaction) => {
+          await copyAndBreak(2, member, transaction)
+          transaction.commitOffsets(member)
+          throw new Error('abort')
+        })
+      )
+      expect(await finish(weir, member)).to.deep.equal(VALUES)
+    }))
 })

@@ -11,7 +11,10 @@ const MEMBER = { group: 'g', topics: ['t'] } as const
 /** Cuts off the scenario's client until its session has expired and another member has read and committed 'late'. */
 async function expire({ cluster, world }: Scenario): Promise<void> {
   const weir = await cluster.connect()
-  const heal = cluster.split(['x1'], cluster.brokers.map(({ name }) => name))
+  const heal = cluster.split(
+    ['x1'],
+    cluster.brokers.map(({ name }) => name)
+  )
   await produce(weir, 't', ['late'])
   const other = weir.consumer(MEMBER)
   expect(valuesOf(await other.poll(9_000))).to.include('late')
@@ -23,44 +26,66 @@ async function expire({ cluster, world }: Scenario): Promise<void> {
 
 describe('a member that has lost its place', () => {
   for (const delivery of ['at-least-once', 'at-most-once'] as const) {
-    it(`does not undo the commits of its successor: ${delivery}`, () => scenario(2, 2, async (stage) => {
-      const { weir } = stage
-      await produce(weir, 't', numbered('v', 5))
-      const member = weir.consumer({
-        ...MEMBER, delivery, sessionTimeoutMs: 6_000, commitIntervalMs: 600_000, onCommitError: () => {} })
-      await member[Symbol.asyncIterator]().next()
-      await expire(stage)
-      expect(await drain(member)).to.deep.equal([])
-      await member.close()
-      expect(await drain(weir.consumer(MEMBER))).to.deep.equal([])
-    }))
+    it(`does not undo the commits of its successor: ${delivery}`, () =>
+      scenario(2, 2, async (stage) => {
+        const { weir } = stage
+        await produce(weir, 't', numbered('v', 5))
+        const member = weir.consumer({
+          ...MEMBER,
+          delivery,
+          sessionTimeoutMs: 6_000,
+          commitIntervalMs: 600_000,
+          onCommitError: () => {}
+        })
+        await member[Symbol.asyncIterator]().next()
+        await expire(stage)
+        expect(await drain(member)).to.deep.equal([])
+        await member.close()
+        expect(await drain(weir.consumer(MEMBER))).to.deep.equal([])
+      }))
   }
 
-  it('does not fail an at-most-once poll whose commit is rejected', () => scenario(4, 2, async (stage) => {
-    const { cluster, weir, world } = stage
-    await produce(weir, 't', ['a'])
-    const member = weir.consumer({
-      ...MEMBER, delivery: 'at-most-once', sessionTimeoutMs: 6_000, onCommitError: () => {},
-      onRevoked: () => world.sleep(200) })
-    expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
-    const other = await cluster.connect()
-    await world.sleep(1_000)
-    const heal = cluster.split(['x1'], cluster.brokers.map(({ name }) => name))
-    await produce(other, 't', ['b'])
-    const [records] = await Promise.all([member.poll(40_000), world.sleep(25_000).then(heal)])
-    expect(valuesOf(records)).to.deep.equal(['b'])
-  }))
+  it('does not fail an at-most-once poll whose commit is rejected', () =>
+    scenario(4, 2, async (stage) => {
+      const { cluster, weir, world } = stage
+      await produce(weir, 't', ['a'])
+      const member = weir.consumer({
+        ...MEMBER,
+        delivery: 'at-most-once',
+        sessionTimeoutMs: 6_000,
+        onCommitError: () => {},
+        onRevoked: () => world.sleep(200)
+      })
+      expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
+      const other = await cluster.connect()
+      await world.sleep(1_000)
+      const heal = cluster.split(
+        ['x1'],
+        cluster.brokers.map(({ name }) => name)
+      )
+      await produce(other, 't', ['b'])
+      const [records] = await Promise.all([member.poll(40_000), world.sleep(25_000).then(heal)])
+      expect(valuesOf(records)).to.deep.equal(['b'])
+    }))
 
-  it('carries on when the commit in its onRevoked is rejected', () => scenario(72, 2, async (stage) => {
-    const { cluster, weir, world } = stage
-    await produce(weir, 't', ['a'])
-    const member: GroupConsumer = weir.consumer({
-      ...MEMBER, autoCommit: false, sessionTimeoutMs: 25_000, onRevoked: () => member.commit() })
-    expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
-    const heal = cluster.split(['x1'], cluster.brokers.map(({ name }) => name))
-    await world.sleep(30_000)
-    heal()
-    await world.sleep(10_000)
-    expect(await drain(member)).to.deep.equal(['a'])
-  }))
+  it('carries on when the commit in its onRevoked is rejected', () =>
+    scenario(72, 2, async (stage) => {
+      const { cluster, weir, world } = stage
+      await produce(weir, 't', ['a'])
+      const member: GroupConsumer = weir.consumer({
+        ...MEMBER,
+        autoCommit: false,
+        sessionTimeoutMs: 25_000,
+        onRevoked: () => member.commit()
+      })
+      expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
+      const heal = cluster.split(
+        ['x1'],
+        cluster.brokers.map(({ name }) => name)
+      )
+      await world.sleep(30_000)
+      heal()
+      await world.sleep(10_000)
+      expect(await drain(member)).to.deep.equal(['a'])
+    }))
 })

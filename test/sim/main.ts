@@ -30,7 +30,13 @@ function treeOf({ mutant, simulator }: Case): string {
 async function one(what: Case, tree: string): Promise<boolean> {
   const { simulator, seed, ms, steps } = what
   const { failure, hash, summary, trace } = await runSeed({
-    simulator, tree, seed, length: ms, only: steps, traced: true })
+    simulator,
+    tree,
+    seed,
+    length: ms,
+    only: steps,
+    traced: true
+  })
   mkdirSync(DIR, { recursive: true })
   const file = `${DIR}/${simulator === 'swarm' ? 'swarm' : 'seed'}-${seed}.txt`
   writeFileSync(file, trace)
@@ -47,14 +53,26 @@ async function one(what: Case, tree: string): Promise<boolean> {
 const given = process.env['STEPS'] ?? ''
 const what: Case = {
   simulator: process.env['SWARM'] === '1' ? 'swarm' : 'cluster',
-  seed: numberOf('SEED') ?? 1, ms: numberOf('MS'), mutant: numberOf('MUTANT'),
-  steps: given === '' ? undefined : parseSteps(given) }
+  seed: numberOf('SEED') ?? 1,
+  ms: numberOf('MS'),
+  mutant: numberOf('MUTANT'),
+  steps: given === '' ? undefined : parseSteps(given)
+}
 const runs = numberOf('RUNS')
 const tree = treeOf(what)
-const good = process.argv[2] === 'shrink' ? await shrinkCase(what, tree)
-  : runs === undefined ? await one(what, tree)
-    : await runSeedBatch({
-      simulator: what.simulator, tree, from: what.seed, runs, length: what.ms, keepGoing: process.env['KEEP'] === '1',
-      json: process.env['FORMAT'] === 'json',
-      commands: (seed) => ['sim', 'sim-shrink'].map((target) => `make ${target} ${caseText({ ...what, seed })}`) })
+const good =
+  process.argv[2] === 'shrink'
+    ? await shrinkCase(what, tree)
+    : runs === undefined
+      ? await one(what, tree)
+      : await runSeedBatch({
+          simulator: what.simulator,
+          tree,
+          from: what.seed,
+          runs,
+          length: what.ms,
+          keepGoing: process.env['KEEP'] === '1',
+          json: process.env['FORMAT'] === 'json',
+          commands: (seed) => ['sim', 'sim-shrink'].map((target) => `make ${target} ${caseText({ ...what, seed })}`)
+        })
 process.exitCode = good ? 0 : 1

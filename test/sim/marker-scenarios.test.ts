@@ -14,25 +14,30 @@ async function committedIn(weir: Weir, topic: string): Promise<number> {
 }
 
 describe('scenarios of markers', () => {
-  it('a coordinator with old metadata does not take a new topic for deleted', () => scenario(31, 2,
-    async ({ cluster, weir, world }) => {
-      const producer = weir.producer({ transactionalId: ID })
-      await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'x' }))
-      const coordinator = coordinatorPartition(cluster.image!, TRANSACTIONS_TOPIC, ID)!.leader
-      // Later metadata waits until it has made all these logs.
-      const { disk } = cluster.node(`b${coordinator}`)
-      disk.syncMs = 300
-      await weir.admin.createTopic({ name: 'large', assignment: Array.from({ length: 400 }, () => [coordinator]) })
-      await weir.admin.createTopic({ name: 'new', assignment: [[1, 2, 3].filter((id) => id !== coordinator)] })
-      await producer.transaction((transaction) => transaction.send({ topic: 'new', value: 'x' }))
-      await world.sleep(8_000)
-      const { state } = await weir.admin.describeTransaction(ID)
-      disk.syncMs = 1
-      expect([state, await committedIn(weir, 'new')]).to.deep.equal(['PrepareCommit', 1])
-    }, 10_000))
+  it('a coordinator with old metadata does not take a new topic for deleted', () =>
+    scenario(
+      31,
+      2,
+      async ({ cluster, weir, world }) => {
+        const producer = weir.producer({ transactionalId: ID })
+        await producer.transaction((transaction) => transaction.send({ topic: 't', value: 'x' }))
+        const coordinator = coordinatorPartition(cluster.image!, TRANSACTIONS_TOPIC, ID)!.leader
+        // Later metadata waits until it has made all these logs.
+        const { disk } = cluster.node(`b${coordinator}`)
+        disk.syncMs = 300
+        await weir.admin.createTopic({ name: 'large', assignment: Array.from({ length: 400 }, () => [coordinator]) })
+        await weir.admin.createTopic({ name: 'new', assignment: [[1, 2, 3].filter((id) => id !== coordinator)] })
+        await producer.transaction((transaction) => transaction.send({ topic: 'new', value: 'x' }))
+        await world.sleep(8_000)
+        const { state } = await weir.admin.describeTransaction(ID)
+        disk.syncMs = 1
+        expect([state, await committedIn(weir, 'new')]).to.deep.equal(['PrepareCommit', 1])
+      },
+      10_000
+    ))
 
-  it('a transaction ends at once although one of its topics is deleted', () => scenario(32, 2,
-    async ({ weir, world }) => {
+  it('a transaction ends at once although one of its topics is deleted', () =>
+    scenario(32, 2, async ({ weir, world }) => {
       await weir.admin.createTopic({ name: 'gone' })
       await weir.producer({ transactionalId: ID }).transaction(async (transaction) => {
         await Promise.all(['t', 'gone'].map((topic) => transaction.send({ topic, value: 'x' })))

@@ -21,18 +21,26 @@ async function loseLeader({ cluster, weir, world }: Scenario): Promise<() => voi
   const broker = cluster.node(`b${(await weir.admin.describeTopic('single')).partitions[0]!.leader}`)
   broker.kill()
   await world.sleep(3_000)
-  return () => { broker.start() }
+  return () => {
+    broker.start()
+  }
 }
 
 /** Drops all traffic of the scenario's client, which is how a blocked event loop looks to the brokers. */
 function silence({ cluster }: Scenario): () => void {
-  return cluster.split(['x1'], cluster.brokers.map(({ name }) => name))
+  return cluster.split(
+    ['x1'],
+    cluster.brokers.map(({ name }) => name)
+  )
 }
 
 describe('an SDK consumer under faults', () => {
-  for (const [kind, group] of [['member', { group: 'g' }], ['consumer without a group', {}]] as const) {
-    it(`reads the other partitions while one has no leader, and that one later: ${kind}`, () => scenario(61, 2,
-      async (stage) => {
+  for (const [kind, group] of [
+    ['member', { group: 'g' }],
+    ['consumer without a group', {}]
+  ] as const) {
+    it(`reads the other partitions while one has no leader, and that one later: ${kind}`, () =>
+      scenario(61, 2, async (stage) => {
         const restart = await loseLeader(stage)
         const consumer = stage.weir.consumer({ ...group, topics: ['single'], from: 'start' })
         expect((await drain(consumer)).sort()).to.deep.equal(['p1', 'p2'])
@@ -42,8 +50,8 @@ describe('an SDK consumer under faults', () => {
       }))
   }
 
-  it('hands over a partition that has no leader, and is not finished before it is read', () => scenario(62, 2,
-    async (stage) => {
+  it('hands over a partition that has no leader, and is not finished before it is read', () =>
+    scenario(62, 2, async (stage) => {
       const restart = await loseLeader(stage)
       const join = () => stage.weir.consumer({ group: 'g', topics: ['single'], until: 'end' })
       const first = join()
@@ -57,58 +65,85 @@ describe('an SDK consumer under faults', () => {
       expect(members.map(({ assignment }) => assignment.length)).to.deep.equal([1, 1, 1])
     }))
 
-  it('leaves its group after a fatal error', () => scenario(63, 2, async ({ weir }) => {
-    await produce(weir, 't', ['a'])
-    const failed = weir.consumer({ ...MEMBER, onAssigned: () => { throw new Error('no database') } })
-    const failure = await failureOf(failed.poll(10_000))
-    expect(await drain(weir.consumer(MEMBER))).to.deep.equal(['a'])
-    expect(await failureOf(failed.poll(0))).to.equal(failure)
-    await failed.close()
-  }))
-
-  for (const [kind, instance] of [['dynamic', {}], ['static', { instanceId: 'i' }]] as const) {
-    it(`keeps its partitions while it is silent for 50 s: ${kind} member`, () => scenario(64, 2, async (stage) => {
-      await produce(stage.weir, 't', ['a'])
-      const member = stage.weir.consumer({ ...MEMBER, ...instance, onCommitError: () => {} })
-      expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
-      const heal = silence(stage)
-      await stage.world.sleep(50_000)
-      heal()
-      await stage.world.sleep(8_000)
-      expect(await drain(member)).to.deep.equal([])
+  it('leaves its group after a fatal error', () =>
+    scenario(63, 2, async ({ weir }) => {
+      await produce(weir, 't', ['a'])
+      const failed = weir.consumer({
+        ...MEMBER,
+        onAssigned: () => {
+          throw new Error('no database')
+        }
+      })
+      const failure = await failureOf(failed.poll(10_000))
+      expect(await drain(weir.consumer(MEMBER))).to.deep.equal(['a'])
+      expect(await failureOf(failed.poll(0))).to.equal(failure)
+      await failed.close()
     }))
+
+  for (const [kind, instance] of [
+    ['dynamic', {}],
+    ['static', { instanceId: 'i' }]
+  ] as const) {
+    it(`keeps its partitions while it is silent for 50 s: ${kind} member`, () =>
+      scenario(64, 2, async (stage) => {
+        await produce(stage.weir, 't', ['a'])
+        const member = stage.weir.consumer({ ...MEMBER, ...instance, onCommitError: () => {} })
+        expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
+        const heal = silence(stage)
+        await stage.world.sleep(50_000)
+        heal()
+        await stage.world.sleep(8_000)
+        expect(await drain(member)).to.deep.equal([])
+      }))
   }
 
-  it('loses its partitions when it is silent for sessionTimeoutMs', () => scenario(65, 2, async (stage) => {
-    await produce(stage.weir, 't', ['a'])
-    const member = stage.weir.consumer({ ...MEMBER, sessionTimeoutMs: 6_000, autoCommit: false })
-    expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
-    const weir = await stage.cluster.connect()
-    const other = weir.consumer(MEMBER)
-    expect(await other.poll(8_000)).to.deep.equal([])
-    silence(stage)
-    expect(await other.poll(4_500)).to.deep.equal([])
-    expect(valuesOf(await other.poll(3_000))).to.deep.equal(['a'])
-    expect((await weir.admin.describeGroup('g')).rebalances.at(-1)).to.include({ cause: 'timed out' })
-  }))
+  it('loses its partitions when it is silent for sessionTimeoutMs', () =>
+    scenario(65, 2, async (stage) => {
+      await produce(stage.weir, 't', ['a'])
+      const member = stage.weir.consumer({ ...MEMBER, sessionTimeoutMs: 6_000, autoCommit: false })
+      expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
+      const weir = await stage.cluster.connect()
+      const other = weir.consumer(MEMBER)
+      expect(await other.poll(8_000)).to.deep.equal([])
+      silence(stage)
+      expect(await other.poll(4_500)).to.deep.equal([])
+      expect(valuesOf(await other.poll(3_000))).to.deep.equal(['a'])
+      expect((await weir.admin.describeGroup('g')).rebalances.at(-1)).to.include({ cause: 'timed out' })
+    }))
 
-  it('cannot join with a session timeout that is out of range', () => scenario(68, 2,
-    async ({ cluster, weir, world }) => {
+  it('cannot join with a session timeout that is out of range', () =>
+    scenario(68, 2, async ({ cluster, weir, world }) => {
       expect(() => weir.consumer({ ...MEMBER, sessionTimeoutMs: 5_999 })).to.throw('sessionTimeoutMs')
       const responses: JoinResponse[] = []
       for (const sessionTimeoutMs of [5_999, 1_800_001]) {
         const stream = cluster.clientPorts('raw').network.dial(cluster.brokers[0]!.address).open(methods.groups.join)
-        stream.handle({ message: (response) => { responses.push(response) }, end: () => {}, close: () => {} })
-        stream.send({ join: {
-          ...MEMBER, topicRegex: '', memberId: '', partitions: [], instanceId: '', rack: '', rebalanceTimeoutMs: 0,
-          clientId: '', sessionTimeoutMs } })
+        stream.handle({
+          message: (response) => {
+            responses.push(response)
+          },
+          end: () => {},
+          close: () => {}
+        })
+        stream.send({
+          join: {
+            ...MEMBER,
+            topicRegex: '',
+            memberId: '',
+            partitions: [],
+            instanceId: '',
+            rack: '',
+            rebalanceTimeoutMs: 0,
+            clientId: '',
+            sessionTimeoutMs
+          }
+        })
       }
       await world.sleep(1_000)
       expect(responses.map(({ status }) => status?.name)).to.deep.equal(Array(2).fill('INVALID_SESSION_TIMEOUT'))
     }))
 
-  it('is replaced by a new process with its instanceId once its connection is closed', () => scenario(66, 2,
-    async (stage) => {
+  it('is replaced by a new process with its instanceId once its connection is closed', () =>
+    scenario(66, 2, async (stage) => {
       await produce(stage.weir, 't', ['a'])
       const options = { ...MEMBER, instanceId: 'i', autoCommit: false }
       expect(valuesOf(await stage.weir.consumer(options).poll(10_000))).to.deep.equal(['a'])
@@ -135,16 +170,22 @@ describe('an SDK consumer under faults', () => {
     expect(warnings[0]).to.match(/^failed to commit the offsets of group g: /)
   })
 
-  it('reports an automatic commit that fails, and commits later', () => scenario(67, 2, async (stage) => {
-    await produce(stage.weir, 't', ['a'])
-    const errors: WeirError[] = []
-    const member = stage.weir.consumer({ ...MEMBER, onCommitError: (error) => { errors.push(error) } })
-    expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
-    const heal = silence(stage)
-    await member.poll(8_000)
-    expect(errors.map(({ retriable }) => retriable)).to.deep.equal([true])
-    heal()
-    await member.poll(15_000)
-    expect((await stage.weir.admin.describeGroup('g')).partitions[0]).to.include({ offset: 1 })
-  }))
+  it('reports an automatic commit that fails, and commits later', () =>
+    scenario(67, 2, async (stage) => {
+      await produce(stage.weir, 't', ['a'])
+      const errors: WeirError[] = []
+      const member = stage.weir.consumer({
+        ...MEMBER,
+        onCommitError: (error) => {
+          errors.push(error)
+        }
+      })
+      expect(valuesOf(await member.poll(10_000))).to.deep.equal(['a'])
+      const heal = silence(stage)
+      await member.poll(8_000)
+      expect(errors.map(({ retriable }) => retriable)).to.deep.equal([true])
+      heal()
+      await member.poll(15_000)
+      expect((await stage.weir.admin.describeGroup('g')).partitions[0]).to.include({ offset: 1 })
+    }))
 })

@@ -14,13 +14,25 @@ const PERIOD_MS = 4_000
 
 /** Runs until the workload stops. */
 export async function readMutually(
-  needs: WorkloadNeeds, history: TransactionHistory, name: string, weir: Weir): Promise<void> {
-  const { cluster: { world }, isStopping, note, plan: { script } } = needs
+  needs: WorkloadNeeds,
+  history: TransactionHistory,
+  name: string,
+  weir: Weir
+): Promise<void> {
+  const {
+    cluster: { world },
+    isStopping,
+    note,
+    plan: { script }
+  } = needs
   const producer = weir.producer({
-    transactionalId: name, transactionTimeoutMs: TRANSACTION_MS, deliveryTimeoutMs: SEND_TIMEOUT_MS })
+    transactionalId: name,
+    transactionTimeoutMs: TRANSACTION_MS,
+    deliveryTimeoutMs: SEND_TIMEOUT_MS
+  })
   const consumer = weir.consumer({ topics: [MUTUAL_TOPIC], from: 'start', isolation: 'read_committed' })
   for (let round = 0; ; round++) {
-    await world.sleep(PERIOD_MS - world.nowMs % PERIOD_MS)
+    await world.sleep(PERIOD_MS - (world.nowMs % PERIOD_MS))
     if (isStopping()) break
     const step = `${name} ${round}`
     const random = script.randomFor(step)
@@ -29,8 +41,9 @@ export async function readMutually(
     try {
       await producer.transaction(async (transaction) => {
         observed.writes.push(`${observed.name}.0`, `${observed.name}.1`)
-        await Promise.all(observed.writes.map((value, partition) => (
-          transaction.send({ topic: MUTUAL_TOPIC, partition, value }))))
+        await Promise.all(
+          observed.writes.map((value, partition) => transaction.send({ topic: MUTUAL_TOPIC, partition, value }))
+        )
         await world.sleep(random.below(200))
         observed.reads.push(...(await consumer.poll(50)).map(({ value }) => textOf(value)))
         if (random.below(4) === 0) throw new TypeError('given up')

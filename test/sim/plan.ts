@@ -5,16 +5,37 @@ import { power, unit } from './links.ts'
 import type { Script } from './script.ts'
 
 export const FAULTS = [
-  'kill', 'killController', 'killAll', 'powerLoss', 'powerLossAll', 'stop', 'isolate', 'oneWayCut', 'cutPair',
-  'splitControllers', 'cutLeaderFromController', 'slowLink', 'reset', 'diskStall', 'clockJump', 'crashAtSend',
-  'moveLeaders', 'transferLeadership', 'failedSync', 'fullDisk', 'crashAtDisk', 'lostMetadata', 'leaderChurn',
-  'processPause', 'emptyController'
+  'kill',
+  'killController',
+  'killAll',
+  'powerLoss',
+  'powerLossAll',
+  'stop',
+  'isolate',
+  'oneWayCut',
+  'cutPair',
+  'splitControllers',
+  'cutLeaderFromController',
+  'slowLink',
+  'reset',
+  'diskStall',
+  'clockJump',
+  'crashAtSend',
+  'moveLeaders',
+  'transferLeadership',
+  'failedSync',
+  'fullDisk',
+  'crashAtDisk',
+  'lostMetadata',
+  'leaderChurn',
+  'processPause',
+  'emptyController'
 ] as const
 /** Faults against which nothing is guaranteed. Few seeds have them; the loss must be reported then. */
 export const BEYOND_GUARANTEES = ['lostWrites'] as const
 /** The last three are drawn separately: half of the seeds never reassign a partition. */
 export type FaultName =
-  typeof FAULTS[number] | typeof BEYOND_GUARANTEES[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
+  (typeof FAULTS)[number] | (typeof BEYOND_GUARANTEES)[number] | 'movePartitions' | 'bitRot' | 'cutBrokerFromBrokers'
 /** One in this many seeds has faults of `BEYOND_GUARANTEES`. */
 const BEYOND_ONE_IN = 5
 
@@ -57,17 +78,22 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   const topics = Array.from({ length: 1 + random.below(2) }, (_, index): TopicPlan => {
     const segmentBytes = Math.round(logUniform(4_096, 200_000))
     return {
-      name: `t${index}`, partitions: 1 + random.below(2),
+      name: `t${index}`,
+      partitions: 1 + random.below(2),
       configs: {
         'min.insync.replicas': String(among(1, 2, 2)),
         // The second topic allows unclean elections, and so may lose records.
         'unclean.leader.election.enable': String(index > 0),
-        'segment.bytes': String(segmentBytes), 'max.message.bytes': String(Math.min(segmentBytes, 100_000)),
-        'index.interval.bytes': String(among(0, 200, 4096)) } }
+        'segment.bytes': String(segmentBytes),
+        'max.message.bytes': String(Math.min(segmentBytes, 100_000)),
+        'index.interval.bytes': String(among(0, 200, 4096))
+      }
+    }
   })
   const heartbeatMs = among(60, 200, 400)
   const weights: (readonly [FaultName, number])[] = [
-    ...FAULTS.filter(() => random.below(2) === 0), ...random.below(BEYOND_ONE_IN) === 0 ? BEYOND_GUARANTEES : []
+    ...FAULTS.filter(() => random.below(2) === 0),
+    ...(random.below(BEYOND_ONE_IN) === 0 ? BEYOND_GUARANTEES : [])
   ].map((name) => [name, logUniform(0.2, 4)])
   const moves = script.randomFor('moves')
   if (moves.below(2) === 0) weights.push(['movePartitions', 0.5 + 4 * unit(moves)])
@@ -79,7 +105,10 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
   const groups = script.randomFor('groups')
   const compaction = script.randomFor('compaction')
   return {
-    seed, script, warmupMs: 500, faultsMs: Math.max(totalMs * 0.65, totalMs - OVERHEAD_MS),
+    seed,
+    script,
+    warmupMs: 500,
+    faultsMs: Math.max(totalMs * 0.65, totalMs - OVERHEAD_MS),
     brokerConfig: {
       'log.checkpoint.interval.ms': String(among(200, 1_000, 5_000)),
       'replica.lag.time.max.ms': String(among(500, 1_000, 3_000, 10_000)),
@@ -89,22 +118,31 @@ export function drawPlan(seed: number, script: Script, totalMs: number): Plan {
       'replica.fetch.window.bytes': String(among(64 * 1024, 4 * 1024 * 1024)),
       'broker.heartbeat.interval.ms': String(among(100, 200, 300)),
       'drain.timeout.ms': String(among(0, 500, 5_000)),
-      ...rots ? { 'log.scrub.interval.ms': '6000', 'log.scrub.bytes.per.second': String(2 ** 28) } : {},
+      ...(rots ? { 'log.scrub.interval.ms': '6000', 'log.scrub.bytes.per.second': String(2 ** 28) } : {}),
       'log.cleaner.backoff.ms': String([100, 500, 2_000][compaction.below(3)]),
-      'offsets.topic.num.partitions': '2', 'transaction.state.log.num.partitions': '2',
+      'offsets.topic.num.partitions': '2',
+      'transaction.state.log.num.partitions': '2',
       'group.initial.rebalance.delay.ms': String(300 * groups.below(2)),
-      'group.min.session.timeout.ms': '1000', 'group.consumer.session.timeout.ms': '2000',
+      'group.min.session.timeout.ms': '1000',
+      'group.consumer.session.timeout.ms': '2000',
       'group.consumer.heartbeat.interval.ms': '400',
-      'group.connection.loss.grace.ms': script.randomFor('connection loss').below(2) === 0 ? '-1' : '200' },
+      'group.connection.loss.grace.ms': script.randomFor('connection loss').below(2) === 0 ? '-1' : '200'
+    },
     controllerConfig: {
-      'raft.heartbeat.interval.ms': String(heartbeatMs), 'raft.election.timeout.ms': String(heartbeatMs * 2.5),
+      'raft.heartbeat.interval.ms': String(heartbeatMs),
+      'raft.election.timeout.ms': String(heartbeatMs * 2.5),
       'raft.snapshot.entries': String(among(5, 30, 20_000)),
       'leader.rebalance.delay.ms': String(among(0, 300, 2_000, 60_000)),
-      'broker.fence.on.connection.loss': String(among(true, true, false)) },
-    isCompacting: compaction.below(2) === 0, hasTransactions: script.randomFor('transactions').below(2) === 0,
+      'broker.fence.on.connection.loss': String(among(true, true, false))
+    },
+    isCompacting: compaction.below(2) === 0,
+    hasTransactions: script.randomFor('transactions').below(2) === 0,
     group: {
-      members: groups.below(2) * (1 + groups.below(3)), protocol: groups.below(2) === 0 ? 'classic' : 'consumer' },
-    topics, weights: weights.length > 0 ? weights : [['kill', 1]],
+      members: groups.below(2) * (1 + groups.below(3)),
+      protocol: groups.below(2) === 0 ? 'classic' : 'consumer'
+    },
+    topics,
+    weights: weights.length > 0 ? weights : [['kill', 1]],
     faultEveryMs: logUniform(300, 4_000),
     recordsPerSecond: logUniform(2, 20),
     highWaterBytes: among(2_000, 64 * 1024, 1024 * 1024),
@@ -126,7 +164,7 @@ export interface Fault {
 export function drawFaults({ faultsMs, faultEveryMs, script, weights }: Plan): readonly Fault[] {
   const faults: Fault[] = []
   const sum = weights.reduce((total, [, weight]) => total + weight, 0)
-  for (let atMs = 0; ;) {
+  for (let atMs = 0; ; ) {
     const name = `fault ${faults.length}`
     const random = script.randomFor(name)
     atMs += faultEveryMs * (0.1 + 1.8 * unit(random))

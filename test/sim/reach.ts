@@ -20,21 +20,30 @@ export function reach(network: CallNetwork, searcher: Searcher, done: (found: Se
 
 /** Without an answer the next SYN comes after `retryMs`, then after twice that, and so on. */
 function sendSyn(
-  network: CallNetwork, searcher: Searcher, done: (found: Service | string) => void,
-  { deadlineMs, retryMs }: { readonly deadlineMs: number; readonly retryMs: number }): void {
+  network: CallNetwork,
+  searcher: Searcher,
+  done: (found: Service | string) => void,
+  { deadlineMs, retryMs }: { readonly deadlineMs: number; readonly retryMs: number }
+): void {
   const { address, host, lifetime } = searcher
   const { world, links } = network
   const to = network.hostOf(address)
   const roundTripMs = links.latency(host, to) + links.latency(to, host)
-  world.after(roundTripMs, lifetime, 'connect', () => {
-    if (!searcher.isWaiting()) return
-    if (world.nowMs > deadlineMs) return done(`${address} did not answer`)
-    if (network.isOff(to) || links.isCut(host, to) || links.isCut(to, host)) {
-      world.after(retryMs, lifetime, 'syn', () => {
-        sendSyn(network, searcher, done, { deadlineMs, retryMs: Math.min(2 * retryMs, 4_000) })
-      })
-      return
-    }
-    done(network.service(address) ?? `nobody listens on ${address}`)
-  }, address)
+  world.after(
+    roundTripMs,
+    lifetime,
+    'connect',
+    () => {
+      if (!searcher.isWaiting()) return
+      if (world.nowMs > deadlineMs) return done(`${address} did not answer`)
+      if (network.isOff(to) || links.isCut(host, to) || links.isCut(to, host)) {
+        world.after(retryMs, lifetime, 'syn', () => {
+          sendSyn(network, searcher, done, { deadlineMs, retryMs: Math.min(2 * retryMs, 4_000) })
+        })
+        return
+      }
+      done(network.service(address) ?? `nobody listens on ${address}`)
+    },
+    address
+  )
 }

@@ -21,7 +21,10 @@ export interface SeedTask {
   readonly traced?: boolean
 }
 
-export interface Failure { readonly checker: string; readonly message: string }
+export interface Failure {
+  readonly checker: string
+  readonly message: string
+}
 
 /** Result of a seed. It can be sent between processes. */
 export interface Outcome {
@@ -47,30 +50,45 @@ export function runSeed(task: SeedTask): Promise<Outcome> {
 }
 
 async function load<T>({ tree }: SeedTask, file: string): Promise<T> {
-  return await import(pathToFileURL(resolve(tree, 'dist/test', file)).href) as T
+  return (await import(pathToFileURL(resolve(tree, 'dist/test', file)).href)) as T
 }
 
 async function runCluster(task: SeedTask): Promise<Outcome> {
-  const run = task.simulator === 'swarm'
-    ? (await load<{ readonly simulateSwarm: typeof simulateSwarm }>(task, 'sim/swarm/simulate-swarm.js')).simulateSwarm
-    : (await load<{ readonly simulate: typeof simulate }>(task, 'sim/simulate.js')).simulate
+  const run =
+    task.simulator === 'swarm'
+      ? (await load<{ readonly simulateSwarm: typeof simulateSwarm }>(task, 'sim/swarm/simulate-swarm.js'))
+          .simulateSwarm
+      : (await load<{ readonly simulate: typeof simulate }>(task, 'sim/simulate.js')).simulate
   const report = await run(task.seed, {
     ...(task.length === undefined ? {} : { totalMs: task.length }),
     ...(task.only === undefined ? {} : { only: task.only }),
-    keepTrace: task.traced === true ? 100_000 : 1 })
+    keepTrace: task.traced === true ? 100_000 : 1
+  })
   const { acknowledged, faults, hash, diagram, coverage, steps, violation, virtualMs } = report
   const stack = violation?.cause instanceof Error ? `\n${violation.cause.stack ?? ''}` : ''
   return {
-    hash, virtualMs, acknowledged, faults, coverage, featureUse: report.featureUse, summary: summaryOf(report),
+    hash,
+    virtualMs,
+    acknowledged,
+    faults,
+    coverage,
+    featureUse: report.featureUse,
+    summary: summaryOf(report),
     trace: task.traced === true ? diagram : '',
-    ...(violation === undefined ? { failure: undefined, steps: [] }
-      : { failure: { checker: violation.checker, message: `${violation.message}${stack}` }, steps }) }
+    ...(violation === undefined
+      ? { failure: undefined, steps: [] }
+      : { failure: { checker: violation.checker, message: `${violation.message}${stack}` }, steps })
+  }
 }
 
 function summaryOf({ acknowledged, errors, events, faults, reads, sent, virtualMs }: Report): string {
-  const rejections = Object.entries(errors).map(([name, count]) => `, ${name}×${count}`).join('')
-  return `${(virtualMs / 1000).toFixed(1)} virtual s, ${events} events, ${faults} faults, `
-    + `${acknowledged} of ${sent} acknowledged, ${reads} reads${rejections}`
+  const rejections = Object.entries(errors)
+    .map(([name, count]) => `, ${name}×${count}`)
+    .join('')
+  return (
+    `${(virtualMs / 1000).toFixed(1)} virtual s, ${events} events, ${faults} faults, ` +
+    `${acknowledged} of ${sent} acknowledged, ${reads} reads${rejections}`
+  )
 }
 
 async function runRaft(task: SeedTask): Promise<Outcome> {
@@ -78,8 +96,16 @@ async function runRaft(task: SeedTask): Promise<Outcome> {
   const { failure, coverage, trace } = await module.runRaftSeed(task.seed, task.length)
   const counts = Object.fromEntries(coverage)
   return {
-    hash: JSON.stringify(counts), virtualMs: 0, acknowledged: 0, faults: 0, coverage: counts, steps: [],
+    hash: JSON.stringify(counts),
+    virtualMs: 0,
+    acknowledged: 0,
+    faults: 0,
+    coverage: counts,
+    steps: [],
     trace: [...trace, failure?.stack ?? ''].join('\n'),
-    summary: Object.entries(counts).map(([state, times]) => `${state} ${times}`).join(', '),
-    failure: failure === undefined ? undefined : { checker: 'raft', message: failure.message } }
+    summary: Object.entries(counts)
+      .map(([state, times]) => `${state} ${times}`)
+      .join(', '),
+    failure: failure === undefined ? undefined : { checker: 'raft', message: failure.message }
+  }
 }

@@ -15,7 +15,11 @@ export interface Scenario {
 
 /** Starts a cluster with a topic `t` of one partition, and runs `act` on it under all checkers. */
 export async function scenario(
-  seed: number, minIsr: number, act: (scenario: Scenario) => Promise<void>, lagMaxMs = 500): Promise<void> {
+  seed: number,
+  minIsr: number,
+  act: (scenario: Scenario) => Promise<void>,
+  lagMaxMs = 500
+): Promise<void> {
   const world = new World(seed)
   await world.run(async () => {
     const cluster = new SimCluster(world, { brokerConfig: { 'replica.lag.time.max.ms': String(lagMaxMs) } })

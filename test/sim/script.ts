@@ -19,7 +19,9 @@ export class Script {
   }
 
   /** Random numbers that depend only on the seed and the name of the step. */
-  randomFor(step: string): Random { return this.#random.fork(step) }
+  randomFor(step: string): Random {
+    return this.#random.fork(step)
+  }
 
   /** Whether the step is to be run. Its name has two words. */
   take(step: string): boolean {
@@ -41,7 +43,7 @@ export function stepsText(steps: readonly string[]): string {
   const kinds = new Map<string, string[]>()
   for (const step of steps) {
     const [kind, which] = step.split(' ') as [string, string]
-    kinds.set(kind, [...kinds.get(kind) ?? [], which])
+    kinds.set(kind, [...(kinds.get(kind) ?? []), which])
   }
   return [...kinds].map(([kind, all]) => [kind, ...all].join(' ')).join(', ')
 }

@@ -26,7 +26,10 @@ export interface SeedBatchOptions extends Pick<SeedTask, 'simulator' | 'tree' | 
   readonly commands: (seed: number) => readonly string[]
 }
 
-interface Failed extends Failure { readonly seed: number; readonly commands: readonly string[] }
+interface Failed extends Failure {
+  readonly seed: number
+  readonly commands: readonly string[]
+}
 
 /** Returns whether all seeds passed and every rare state was reached. */
 export async function runSeedBatch(options: SeedBatchOptions): Promise<boolean> {
@@ -35,8 +38,13 @@ export async function runSeedBatch(options: SeedBatchOptions): Promise<boolean> 
   const tally = new Tally(options)
   try {
     const cost = await runBatch(pool, {
-      what: `${simulator} seeds`, total: runs + Math.ceil(runs / AGAIN_ONE_IN), next: () => tally.next(),
-      took: (task, answer) => { tally.take(task, answer) } })
+      what: `${simulator} seeds`,
+      total: runs + Math.ceil(runs / AGAIN_ONE_IN),
+      next: () => tally.next(),
+      took: (task, answer) => {
+        tally.take(task, answer)
+      }
+    })
     console.log(json ? JSON.stringify(tally.report(cost)) : tally.text(cost))
   } finally {
     pool.close()
@@ -62,7 +70,9 @@ class Tally {
     this.#next = options.from
   }
 
-  get isGood(): boolean { return this.#failed.length === 0 && this.#neverReached.length === 0 }
+  get isGood(): boolean {
+    return this.#failed.length === 0 && this.#neverReached.length === 0
+  }
 
   get #neverReached(): readonly string[] {
     if (!this.#features.isEmpty) return this.#passed < ENOUGH_SWARM_RUNS ? [] : this.#features.emptyCells
@@ -108,20 +118,30 @@ class Tally {
   report({ perCoreMinute, seconds }: Cost) {
     const runs = this.#passed + this.#failed.length
     return {
-      runs, passed: this.#passed, failed: this.#failed, ranTwice: this.#same,
-      seconds, seedsPerCoreMinute: perCoreMinute,
-      virtualSecondsPerSeed: this.#virtualMs / 1000 / Math.max(1, runs), coverage: Object.fromEntries(this.#coverage),
-      neverReached: this.#neverReached, ...this.#features.isEmpty ? {} : { features: this.#features } }
+      runs,
+      passed: this.#passed,
+      failed: this.#failed,
+      ranTwice: this.#same,
+      seconds,
+      seedsPerCoreMinute: perCoreMinute,
+      virtualSecondsPerSeed: this.#virtualMs / 1000 / Math.max(1, runs),
+      coverage: Object.fromEntries(this.#coverage),
+      neverReached: this.#neverReached,
+      ...(this.#features.isEmpty ? {} : { features: this.#features })
+    }
   }
 
   text(cost: Cost): string {
     const { failed, passed, ranTwice, seconds, seedsPerCoreMinute, virtualSecondsPerSeed } = this.report(cost)
-    const rows = [...this.#coverage].sort(([, one], [, other]) => other - one)
+    const rows = [...this.#coverage]
+      .sort(([, one], [, other]) => other - one)
       .map(([state, times]) => `${String(times).padStart(9)}  ${state}${times === 0 ? '  ← NEVER' : ''}`)
     return [
-      ...rows, ...this.#features.isEmpty ? [] : [String(this.#features)],
+      ...rows,
+      ...(this.#features.isEmpty ? [] : [String(this.#features)]),
       `${passed} passed, ${failed.length} failed; ${ranTwice} run twice with the same trace`,
-      `${seconds.toFixed(1)} s, ${seedsPerCoreMinute.toFixed(0)} seeds a minute of one core`
-        + (virtualSecondsPerSeed > 0 ? `, ${virtualSecondsPerSeed.toFixed(1)} virtual s each` : '')].join('\n')
+      `${seconds.toFixed(1)} s, ${seedsPerCoreMinute.toFixed(0)} seeds a minute of one core` +
+        (virtualSecondsPerSeed > 0 ? `, ${virtualSecondsPerSeed.toFixed(1)} virtual s each` : '')
+    ].join('\n')
   }
 }

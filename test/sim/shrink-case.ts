@@ -36,7 +36,9 @@ class Shrinker {
     this.#endMs = performance.now() + LIMIT_MS[given.simulator]
   }
 
-  close(): void { this.#pool.close() }
+  close(): void {
+    this.#pool.close()
+  }
 
   async run(): Promise<boolean> {
     const answer = await this.#try(this.#given)
@@ -53,18 +55,24 @@ class Shrinker {
     console.log(`${first.failure.message.split('\n', 1)[0]}\nafter ${first.steps.length} steps`)
     const short = await this.#shorten(first)
     const steps = await shrink(short.steps, {
-      width: this.#pool.size, isTimeUp: () => performance.now() > this.#endMs,
+      width: this.#pool.size,
+      isTimeUp: () => performance.now() > this.#endMs,
       fails: async (only) => (await this.#failsAlike({ ...this.#given, ms: short.ms, steps: only }))?.steps,
-      onBetter: (better) => { process.stderr.write(`${this.#runs} runs: ${better.length} steps\n`) } })
-    console.log(`${steps.length} steps are left after ${this.#runs} runs. This shows them:\n`
-      + `make sim ${caseText({ ...this.#given, ms: short.ms, steps })}`)
+      onBetter: (better) => {
+        process.stderr.write(`${this.#runs} runs: ${better.length} steps\n`)
+      }
+    })
+    console.log(
+      `${steps.length} steps are left after ${this.#runs} runs. This shows them:\n` +
+        `make sim ${caseText({ ...this.#given, ms: short.ms, steps })}`
+    )
     return true
   }
 
   /** Tries shorter fault phases: runs take less time then, and have fewer steps to begin with. */
   async #shorten(first: Outcome): Promise<{ readonly ms: number | undefined; readonly steps: readonly string[] }> {
     let best = { ms: this.#given.ms, steps: first.steps }
-    for (let wholeMs = first.virtualMs; ;) {
+    for (let wholeMs = first.virtualMs; ; ) {
       const lengths = [0.25, 0.5, 0.75].map((part) => Math.round(part * wholeMs))
       const outcomes = await Promise.all(lengths.map((ms) => this.#failsAlike({ ...this.#given, ms })))
       const at = outcomes.findIndex((outcome) => outcome !== undefined && outcome.steps.length < best.steps.length)
@@ -88,6 +96,9 @@ class Shrinker {
 
 /** Identifies a broken rule: the checker and its message without names and numbers. */
 export function invariantOf({ checker, message }: Failure): string {
-  const words = message.split('\n', 1)[0]!.split(/[\s:,()]+/).filter((word) => /^[a-zA-Z.-]{3,}$/.test(word))
+  const words = message
+    .split('\n', 1)[0]!
+    .split(/[\s:,()]+/)
+    .filter((word) => /^[a-zA-Z.-]{3,}$/.test(word))
   return [checker, ...words.slice(0, WORDS)].join(' ')
 }

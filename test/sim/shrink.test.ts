@@ -17,7 +17,7 @@ describe('scripts', () => {
     const all = drawFaults(drawPlan(3, new Script(3), 60_000))
     const short = drawFaults(drawPlan(3, new Script(3, ['fault 1']), 30_000))
     expect(short.length).to.be.within(2, all.length - 1)
-    const known = ({ atMs, kind, name }: typeof all[number]) => `${name} ${kind} at ${atMs}`
+    const known = ({ atMs, kind, name }: (typeof all)[number]) => `${name} ${kind} at ${atMs}`
     expect(short.map(known)).to.deep.equal(all.slice(0, short.length).map(known))
   })
 
@@ -26,8 +26,9 @@ describe('scripts', () => {
     expect(stepsText(steps)).to.equal('client pa tail, pa 0 20, fault 3')
     expect(parseSteps(stepsText(steps))).to.deep.equal(steps)
     expect(parseSteps(stepsText([]))).to.deep.equal([])
-    expect(caseText({ simulator: 'cluster', seed: 7, ms: undefined, mutant: 14, steps: ['pa 0'] }))
-      .to.equal("SEED=7 MUTANT=14 STEPS='pa 0'")
+    expect(caseText({ simulator: 'cluster', seed: 7, ms: undefined, mutant: 14, steps: ['pa 0'] })).to.equal(
+      "SEED=7 MUTANT=14 STEPS='pa 0'"
+    )
   })
 
   it('a run limited to the steps that it took is the same run', async () => {
@@ -56,10 +57,13 @@ describe('shrinking', () => {
       for (const width of [1, 2, 5]) {
         let runs = 0
         const found = await shrink(steps, {
-          width, isTimeUp: () => false, fails: (some) => {
+          width,
+          isTimeUp: () => false,
+          fails: (some) => {
             runs++
             return failing(needed)(some)
-          } })
+          }
+        })
         expect(found).to.deep.equal(needed)
         expect(runs).to.be.below(200)
       }
@@ -70,10 +74,13 @@ describe('shrinking', () => {
     const steps = numbered('pa', 64)
     let runs = 0
     const found = await shrink(steps, {
-      width: 1, isTimeUp: () => runs >= 3, fails: (some) => {
+      width: 1,
+      isTimeUp: () => runs >= 3,
+      fails: (some) => {
         runs++
         return failing(['pa 5'])(some)
-      } })
+      }
+    })
     expect(runs).to.equal(3)
     expect(found).to.include('pa 5').and.to.have.length.below(steps.length)
   })
@@ -81,7 +88,8 @@ describe('shrinking', () => {
   it('identifies a broken rule, whatever the names and numbers in the message', () => {
     const of = (message: string) => invariantOf({ checker: 'replication', message })
     expect(of('b2 t0-0: the high watermark fell from 12 to 7\n    at Watch')).to.equal(
-      of('b1 t1-0: the high watermark fell from 3 to 0'))
+      of('b1 t1-0: the high watermark fell from 3 to 0')
+    )
     expect(of('b2 t0-0: the high watermark fell from 12 to 7')).to.not.equal(of('b1 and b2 both lead t0-0 in epoch 3'))
   })
 })
@@ -90,11 +98,21 @@ describe('diagram', () => {
   it('shows which nodes lead and which are down, and the violation last', () => {
     const line = (atMs: number, node: string, kind: string, detail = '') => ({ atMs, node, kind, detail })
     const rows = diagram([
-      line(1, 'c1', 'info', 'this controller may vote'), line(2, 'c1', 'info', 'raft: role=leader term=1'),
-      line(3, 'b1', 'KILL'), line(4, 'world', 'VIOLATION', 'replication: no'), line(4, 'c1', 'info', 'snapshot')
-    ]).trimEnd().split('\n').map((row) => row.slice(11).replaceAll(/\s+/g, ' ').trim())
+      line(1, 'c1', 'info', 'this controller may vote'),
+      line(2, 'c1', 'info', 'raft: role=leader term=1'),
+      line(3, 'b1', 'KILL'),
+      line(4, 'world', 'VIOLATION', 'replication: no'),
+      line(4, 'c1', 'info', 'snapshot')
+    ])
+      .trimEnd()
+      .split('\n')
+      .map((row) => row.slice(11).replaceAll(/\s+/g, ' ').trim())
     expect(rows.slice(1)).to.deep.equal([
-      '| : c1 this controller may vote', 'L : c1 raft: role=leader term=1', 'L X b1 KILL', '* . c1 snapshot',
-      'L . world VIOLATION replication: no'])
+      '| : c1 this controller may vote',
+      'L : c1 raft: role=leader term=1',
+      'L X b1 KILL',
+      '* . c1 snapshot',
+      'L . world VIOLATION replication: no'
+    ])
   })
 })

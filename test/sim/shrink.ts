@@ -19,7 +19,7 @@ const DOUBT = 0.1
 /** Returns the shortest failing run found when no step can be removed or time is up. */
 export async function shrink(steps: readonly string[], shrinking: Shrinking): Promise<readonly string[]> {
   let best = await fewClients(steps, shrinking)
-  for (let before = Infinity; best.length < before && !shrinking.isTimeUp();) {
+  for (let before = Infinity; best.length < before && !shrinking.isTimeUp(); ) {
     // A step that was needed before may not be needed without the others, so this is repeated.
     before = best.length
     best = await reduce(best, shrinking)
@@ -30,11 +30,14 @@ export async function shrink(steps: readonly string[], shrinking: Shrinking): Pr
 /** The shortest failing run with all faults and at most one client; all steps if there is none. */
 async function fewClients(steps: readonly string[], { fails, onBetter }: Shrinking): Promise<readonly string[]> {
   const clients = steps.filter((step) => step.startsWith('client ')).map((step) => step.split(' ')[1]!)
-  const results = await Promise.all([undefined, ...clients].map((client) => {
-    const others = new Set(clients.filter((one) => one !== client))
-    return fails(steps.filter((step) => step.split(' ').every((word) => !others.has(word))))
-  }))
-  const best = results.flatMap((taken) => (taken === undefined ? [] : [taken]))
+  const results = await Promise.all(
+    [undefined, ...clients].map((client) => {
+      const others = new Set(clients.filter((one) => one !== client))
+      return fails(steps.filter((step) => step.split(' ').every((word) => !others.has(word))))
+    })
+  )
+  const best = results
+    .flatMap((taken) => (taken === undefined ? [] : [taken]))
     .reduce((one, other) => (other.length < one.length ? other : one), steps)
   if (best !== steps) onBetter?.(best)
   return best
@@ -48,10 +51,12 @@ async function reduce(steps: readonly string[], shrinking: Shrinking): Promise<r
   while (!shrinking.isTimeUp()) {
     const groups = promising(best, needed, shrinking.width)
     if (groups.length === 0) return best
-    const results = await Promise.all(groups.map((group) => {
-      const left = new Set(group)
-      return shrinking.fails(best.filter((step) => !left.has(step)))
-    }))
+    const results = await Promise.all(
+      groups.map((group) => {
+        const left = new Set(group)
+        return shrinking.fails(best.filter((step) => !left.has(step)))
+      })
+    )
     for (const [index, taken] of results.entries()) {
       const group = groups[index]!
       const noneNeeded = group.reduce((product, step) => product * (1 - needed.get(step)!), 1)
@@ -61,7 +66,8 @@ async function reduce(steps: readonly string[], shrinking: Shrinking): Promise<r
         needed.set(step, taken === undefined ? violations : guess * DOUBT)
       }
     }
-    const shortest = results.filter((taken) => taken !== undefined)
+    const shortest = results
+      .filter((taken) => taken !== undefined)
       .reduce((one, other) => (other.length < one.length ? other : one), best)
     if (shortest === best) continue
     best = shortest
@@ -72,7 +78,8 @@ async function reduce(steps: readonly string[], shrinking: Shrinking): Promise<r
 
 /** Up to `width` disjoint groups of steps, each with the largest expected number of steps removed. */
 function promising(steps: readonly string[], needed: ReadonlyMap<string, number>, width: number): readonly string[][] {
-  const order = steps.filter((step) => needed.get(step)! < 1)
+  const order = steps
+    .filter((step) => needed.get(step)! < 1)
     .sort((one, other) => needed.get(one)! - needed.get(other)!)
   const groups: string[][] = []
   while (groups.length < width && order.length > 0) {

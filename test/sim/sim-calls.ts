@@ -2,9 +2,7 @@
 
 import { WeirError, weirError } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
-import {
-  DiskError, NetworkError, type Caller, type ForwardedCaller, type StreamHandlers
-} from '../../src/ports.ts'
+import { DiskError, NetworkError, type Caller, type ForwardedCaller, type StreamHandlers } from '../../src/ports.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
 import type { Connection, ConnectionEnd, Exchange } from './connection.ts'
 import type { AnyMethod, AnyStream, CallNetwork, CallingPeer, Service, PendingExchange } from './call-network.ts'
@@ -14,14 +12,16 @@ const OPEN_TIMEOUT_MS = 10_000
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024
 
 /** Checksum of a message for the trace hash. */
-function digest(bytes: Uint8Array): number { return crc32c(bytes) ^ bytes.length }
+function digest(bytes: Uint8Array): number {
+  return crc32c(bytes) ^ bytes.length
+}
 
 /**
  * Name of a server's message in the trace. There is one string for each path, because the trace looks up its checksum.
  */
 function answerOf(path: string): string {
   let name = ANSWERS.get(path)
-  if (name === undefined) ANSWERS.set(path, name = `${path}<`)
+  if (name === undefined) ANSWERS.set(path, (name = `${path}<`))
   return name
 }
 
@@ -56,7 +56,10 @@ class SimCaller implements Caller {
     if (this.#controller === undefined) {
       this.#controller = new AbortController()
       if (this.#gone) this.#controller.abort()
-      else this.#expires(() => { this.gone() })
+      else
+        this.#expires(() => {
+          this.gone()
+        })
     }
     return this.#controller.signal
   }
@@ -69,8 +72,18 @@ class SimCaller implements Caller {
 
 // ---- unary ------------------------------------------------------------------------------------------------
 
-export function startCall(peer: CallingPeer, method: AnyMethod, request: unknown, { timeoutMs, forwarded }: {
-  readonly timeoutMs: number; readonly forwarded: ForwardedCaller | undefined }): Promise<unknown> {
+export function startCall(
+  peer: CallingPeer,
+  method: AnyMethod,
+  request: unknown,
+  {
+    timeoutMs,
+    forwarded
+  }: {
+    readonly timeoutMs: number
+    readonly forwarded: ForwardedCaller | undefined
+  }
+): Promise<unknown> {
   if (!(timeoutMs > 0)) throw new Error(`timeoutMs=${timeoutMs}: expected more than 0`)
   const { network, lifetime } = peer
   const bytes = method.encodeRequest(request)
@@ -85,27 +98,47 @@ export function startCall(peer: CallingPeer, method: AnyMethod, request: unknown
       outcome()
     }
     const exchange: PendingExchange = {
-      connectionLost: (error) => { settle(() => { reject(error) }) },
+      connectionLost: (error) => {
+        settle(() => {
+          reject(error)
+        })
+      },
       begin: (over, service) => {
         connection = over
         over.client.exchanges.add(exchange)
-        over.send(over.client, method.path, '', () => {
-          incoming = new IncomingCall(network, over, service, method)
-          incoming.run(bytes, { peer: peer.host, dialled: peer.address, timeoutMs, forwarded }, (error, response) => {
-            if (!over.client.exchanges.has(exchange)) return
-            settle(() => {
-              if (error !== undefined) reject(error)
-              else resolve(method.decodeResponse(response!))
+        over.send(
+          over.client,
+          method.path,
+          '',
+          () => {
+            incoming = new IncomingCall(network, over, service, method)
+            incoming.run(bytes, { peer: peer.host, dialled: peer.address, timeoutMs, forwarded }, (error, response) => {
+              if (!over.client.exchanges.has(exchange)) return
+              settle(() => {
+                if (error !== undefined) reject(error)
+                else resolve(method.decodeResponse(response!))
+              })
             })
-          })
-        }, digest(bytes))
+          },
+          digest(bytes)
+        )
       }
     }
-    const timer = network.world.after(timeoutMs, lifetime, 'deadline', () => {
-      const over = connection
-      settle(() => { reject(new NetworkError('TIMEOUT', `${method.path}: no answer in ${timeoutMs} ms`)) })
-      over?.send(over.client, 'cancel', method.path, () => { incoming?.cancelled() })
-    }, method.path)
+    const timer = network.world.after(
+      timeoutMs,
+      lifetime,
+      'deadline',
+      () => {
+        const over = connection
+        settle(() => {
+          reject(new NetworkError('TIMEOUT', `${method.path}: no answer in ${timeoutMs} ms`))
+        })
+        over?.send(over.client, 'cancel', method.path, () => {
+          incoming?.cancelled()
+        })
+      },
+      method.path
+    )
     peer.submit(exchange)
   })
 }
@@ -125,7 +158,9 @@ class IncomingCall implements Exchange {
     this.#method = method
   }
 
-  connectionLost(): void { this.cancelled() }
+  connectionLost(): void {
+    this.cancelled()
+  }
 
   cancelled(): void {
     if (this.#over) return
@@ -133,31 +168,57 @@ class IncomingCall implements Exchange {
     this.#caller?.gone()
   }
 
-  run(bytes: Uint8Array, from: Pick<Caller, 'peer' | 'dialled' | 'timeoutMs' | 'forwarded'>,
-    settle: (error: Error | undefined, response?: Uint8Array) => void): void {
+  run(
+    bytes: Uint8Array,
+    from: Pick<Caller, 'peer' | 'dialled' | 'timeoutMs' | 'forwarded'>,
+    settle: (error: Error | undefined, response?: Uint8Array) => void
+  ): void {
     const { server } = this.#connection
     const { path } = this.#method
     const handler = this.#service.handlers.get(path)
     const answer = (error: Error | undefined, response?: Uint8Array) => {
       if (this.#over) return
       this.#end()
-      this.#connection.send(server, answerOf(path), error?.name ?? '', () => { settle(error, response) },
-        response === undefined ? 0 : digest(response))
+      this.#connection.send(
+        server,
+        answerOf(path),
+        error?.name ?? '',
+        () => {
+          settle(error, response)
+        },
+        response === undefined ? 0 : digest(response)
+      )
     }
     this.#service.running++
     server.exchanges.add(this)
     if (!this.#service.accepting) return answer(new NetworkError('UNAVAILABLE', `${from.dialled} is shutting down`))
     if (handler?.kind !== 'unary') return answer(weirError('UNSUPPORTED_VERSION', `${path} is not served`))
     const caller = new SimCaller(from.peer, from.dialled, from.timeoutMs, (abort) => {
-      this.#network.world.after(from.timeoutMs, server.lifetime, 'expired', () => { if (!this.#over) abort() }, path)
+      this.#network.world.after(
+        from.timeoutMs,
+        server.lifetime,
+        'expired',
+        () => {
+          if (!this.#over) abort()
+        },
+        path
+      )
     })
     caller.forwarded = from.forwarded
     this.#caller = caller
     const run = handler.run as unknown as (request: unknown, caller: Caller) => Promise<unknown>
-    run(this.#method.decodeRequest(bytes), caller).then(
-      (response) => { if (server.lifetime.alive) answer(undefined, this.#method.encodeResponse(response)) },
-      (error: unknown) => { if (server.lifetime.alive) answer(surprised(this.#network, path, error)) })
-      .catch((error: unknown) => { this.#network.world.fail('encode', `${path}: ${String(error)}`, error) })
+    run(this.#method.decodeRequest(bytes), caller)
+      .then(
+        (response) => {
+          if (server.lifetime.alive) answer(undefined, this.#method.encodeResponse(response))
+        },
+        (error: unknown) => {
+          if (server.lifetime.alive) answer(surprised(this.#network, path, error))
+        }
+      )
+      .catch((error: unknown) => {
+        this.#network.world.fail('encode', `${path}: ${String(error)}`, error)
+      })
   }
 
   #end(): void {
@@ -174,7 +235,9 @@ export function startStream(peer: CallingPeer, method: AnyMethod): AnyStream {
   const client = new StreamEnd(network, method, false)
   client.lifetime = lifetime
   const exchange: PendingExchange = {
-    connectionLost: (error) => { client.closed(error) },
+    connectionLost: (error) => {
+      client.closed(error)
+    },
     begin: (connection, service) => {
       const server = new StreamEnd(network, method, true)
       client.join(connection, connection.client, server)
@@ -184,31 +247,46 @@ export function startStream(peer: CallingPeer, method: AnyMethod): AnyStream {
       client.flush()
     }
   }
-  client.onOver = () => { peer.withdraw(exchange) }
+  client.onOver = () => {
+    peer.withdraw(exchange)
+  }
   const alarm = network.world.after(OPEN_TIMEOUT_MS, lifetime, 'open-timeout', () => {
     client.abandon(new NetworkError('UNAVAILABLE', `${peer.address} did not answer within ${OPEN_TIMEOUT_MS} ms`))
   })
-  client.onAnswered = () => { alarm.cancelled = true }
+  client.onAnswered = () => {
+    alarm.cancelled = true
+  }
   peer.submit(exchange)
   return client
 }
 
 function accept(
-  network: CallNetwork, connection: Connection, service: Service, server: StreamEnd, client: StreamEnd): void {
+  network: CallNetwork,
+  connection: Connection,
+  service: Service,
+  server: StreamEnd,
+  client: StreamEnd
+): void {
   const { path } = server.method
   const handler = service.handlers.get(path)
   server.join(connection, connection.server, client)
   service.running++
-  server.onOver = () => { service.running-- }
+  server.onOver = () => {
+    service.running--
+  }
   if (!service.accepting || handler?.kind !== 'stream') {
     server.refuse(weirError('UNSUPPORTED_VERSION', `${path} is not served`))
     return
   }
-  connection.send(connection.server, 'answer', path, () => { client.onAnswered?.() })
+  connection.send(connection.server, 'answer', path, () => {
+    client.onAnswered?.()
+  })
   const caller = new SimCaller(connection.client.host, service.address, Infinity, () => {})
   server.caller = caller
   const run = handler.run
-  server.guarded(() => { run(server, caller) })
+  server.guarded(() => {
+    run(server, caller)
+  })
   if (!server.handled && !server.over) network.world.fail('handler', `${path}: no handlers in the turn it came`)
 }
 
@@ -243,7 +321,9 @@ export class StreamEnd implements AnyStream, Exchange {
     this.#isServer = isServer
   }
 
-  get handled(): boolean { return this.#handlers !== undefined }
+  get handled(): boolean {
+    return this.#handlers !== undefined
+  }
 
   join(connection: Connection, end: ConnectionEnd, other: StreamEnd): void {
     this.#connection = connection
@@ -253,7 +333,9 @@ export class StreamEnd implements AnyStream, Exchange {
     end.exchanges.add(this)
   }
 
-  flush(): void { for (const item of this.#early.splice(0)) this.#transmit(item) }
+  flush(): void {
+    for (const item of this.#early.splice(0)) this.#transmit(item)
+  }
 
   // ---- MessageStream --------------------------------------------------------------------------------------
 
@@ -290,7 +372,9 @@ export class StreamEnd implements AnyStream, Exchange {
     this.#handlers = handlers
   }
 
-  pause(): void { this.#paused = true }
+  pause(): void {
+    this.#paused = true
+  }
 
   resume(): void {
     if (!this.#paused) return
@@ -300,15 +384,22 @@ export class StreamEnd implements AnyStream, Exchange {
 
   // ---- the other side -------------------------------------------------------------------------------------
 
-  connectionLost(error: NetworkError): void { this.closed(error) }
+  connectionLost(error: NetworkError): void {
+    this.closed(error)
+  }
 
   /** Ends the stream here and notifies the peer. */
   abandon(error: NetworkError): void {
     if (this.over) return
     const other = this.#other
     this.#connection?.send(this.#end!, 'cancel', this.method.path, () => {
-      other?.closed(this.#isServer ? error.code === 'CANCELLED' ? error : new NetworkError('UNAVAILABLE', error.message)
-        : new NetworkError('UNAVAILABLE', `${this.method.path}: the peer cancelled the stream`))
+      other?.closed(
+        this.#isServer
+          ? error.code === 'CANCELLED'
+            ? error
+            : new NetworkError('UNAVAILABLE', error.message)
+          : new NetworkError('UNAVAILABLE', `${this.method.path}: the peer cancelled the stream`)
+      )
     })
     this.closed(error)
   }
@@ -318,8 +409,9 @@ export class StreamEnd implements AnyStream, Exchange {
     if (this.over) return
     const other = this.#other
     this.#connection?.send(this.#end!, 'refuse', this.method.path, () => {
-      other?.closed(new NetworkError('UNAVAILABLE',
-        `${this.method.path} was refused: ${error.name}: ${error.message}`, error))
+      other?.closed(
+        new NetworkError('UNAVAILABLE', `${this.method.path} was refused: ${error.name}: ${error.message}`, error)
+      )
     })
     this.closed(new NetworkError('CANCELLED', `${this.method.path} failed here: ${error.message}`, error))
   }
@@ -333,10 +425,18 @@ export class StreamEnd implements AnyStream, Exchange {
     this.#end?.exchanges.delete(this)
     this.onAnswered?.()
     this.onOver?.()
-    this.#network.world.after(0, this.lifetime, 'closed', () => {
-      if (error !== undefined) this.caller?.gone()
-      this.guarded(() => { this.#handlers?.close(error) })
-    }, this.method.path)
+    this.#network.world.after(
+      0,
+      this.lifetime,
+      'closed',
+      () => {
+        if (error !== undefined) this.caller?.gone()
+        this.guarded(() => {
+          this.#handlers?.close(error)
+        })
+      },
+      this.method.path
+    )
   }
 
   guarded(run: () => void): void {
@@ -357,14 +457,20 @@ export class StreamEnd implements AnyStream, Exchange {
       return
     }
     const other = this.#other!
-    const [detail, sum] = item === 'end' ? ['end', 0] as const : ['', digest(item)] as const
+    const [detail, sum] = item === 'end' ? (['end', 0] as const) : (['', digest(item)] as const)
     const { path } = this.method
-    this.#connection.send(this.#end!, this.#isServer ? answerOf(path) : path, detail, () => {
-      if (other.over) return
-      if (item !== 'end' && this.#network.loses?.(other.lifetime.node, path) === true) return this.#taken(item.length)
-      other.#inbox.push(item)
-      other.#pump()
-    }, sum)
+    this.#connection.send(
+      this.#end!,
+      this.#isServer ? answerOf(path) : path,
+      detail,
+      () => {
+        if (other.over) return
+        if (item !== 'end' && this.#network.loses?.(other.lifetime.node, path) === true) return this.#taken(item.length)
+        other.#inbox.push(item)
+        other.#pump()
+      },
+      sum
+    )
   }
 
   /** Handles one item that has arrived, and the next one in a later turn. */
@@ -385,21 +491,37 @@ export class StreamEnd implements AnyStream, Exchange {
       this.#network.world.fail('decode', `${this.method.path}: ${String(error)}`, error)
       return
     }
-    this.guarded(() => { this.#handlers!.message(message) })
+    this.guarded(() => {
+      this.#handlers!.message(message)
+    })
     if (this.#handlers.borrows === true) item.fill(0xff)
     if (this.#inbox.length > 0) this.#pumpSoon()
   }
 
   #pumpSoon(): void {
-    this.#network.world.after(0, this.lifetime, 'pump', () => { this.#pump() }, this.method.path)
+    this.#network.world.after(
+      0,
+      this.lifetime,
+      'pump',
+      () => {
+        this.#pump()
+      },
+      this.method.path
+    )
   }
 
   #taken(bytes: number): void {
     this.#bufferedBytes -= bytes
     if (!this.#full || this.#bufferedBytes >= this.#network.highWaterBytes / 2) return
     this.#full = false
-    this.#network.world.after(0.1, this.lifetime, 'drain', () => {
-      if (!this.over) this.guarded(() => this.#handlers?.drain?.())
-    }, this.method.path)
+    this.#network.world.after(
+      0.1,
+      this.lifetime,
+      'drain',
+      () => {
+        if (!this.over) this.guarded(() => this.#handlers?.drain?.())
+      },
+      this.method.path
+    )
   }
 }

@@ -6,8 +6,15 @@ import type { SimFile } from './sim-file.ts'
 export type Entry = SimFile | SimDirectory
 
 /** A change of one or more entries. A rename between two directories is pending in both. */
-interface Change { readonly edits: readonly Edit[]; done: boolean }
-interface Edit { readonly directory: SimDirectory; readonly name: string; readonly entry: Entry | undefined }
+interface Change {
+  readonly edits: readonly Edit[]
+  done: boolean
+}
+interface Edit {
+  readonly directory: SimDirectory
+  readonly name: string
+  readonly entry: Entry | undefined
+}
 
 export class SimDirectory {
   readonly live = new Map<string, Entry>()
@@ -16,9 +23,13 @@ export class SimDirectory {
   #names: readonly string[] | undefined
 
   /** The names in `live`, sorted. */
-  get names(): readonly string[] { return this.#names ??= [...this.live.keys()].sort() }
+  get names(): readonly string[] {
+    return (this.#names ??= [...this.live.keys()].sort())
+  }
 
-  isDurable(name: string): boolean { return this.#durable.get(name) === this.live.get(name) }
+  isDurable(name: string): boolean {
+    return this.#durable.get(name) === this.live.get(name)
+  }
 
   static change(edits: readonly Edit[]): void {
     const change: Change = { edits, done: false }
@@ -30,10 +41,14 @@ export class SimDirectory {
     }
   }
 
-  set(name: string, entry: Entry | undefined): void { SimDirectory.change([{ directory: this, name, entry }]) }
+  set(name: string, entry: Entry | undefined): void {
+    SimDirectory.change([{ directory: this, name, entry }])
+  }
 
   /** Returns the changes that `endSync` makes durable: all that are pending now. */
-  beginSync(): readonly Change[] { return [...this.#pending] }
+  beginSync(): readonly Change[] {
+    return [...this.#pending]
+  }
 
   endSync(covered: readonly Change[]): void {
     for (const change of covered) commit(change)

@@ -8,12 +8,35 @@ import { SimFile } from './sim-file.ts'
 import type { ProcessLifetime } from './process-lifetime.ts'
 import type { World } from './world.ts'
 
-export type DiskOperation = 'open' | 'list' | 'exists' | 'identityOf' | 'makeDir' | 'rename' | 'remove' | 'syncDir'
-  | 'space' | 'lock' | 'read' | 'write' | 'sync' | 'truncate' | 'close'
+export type DiskOperation =
+  | 'open'
+  | 'list'
+  | 'exists'
+  | 'identityOf'
+  | 'makeDir'
+  | 'rename'
+  | 'remove'
+  | 'syncDir'
+  | 'space'
+  | 'lock'
+  | 'read'
+  | 'write'
+  | 'sync'
+  | 'truncate'
+  | 'close'
 
-interface PendingOperation { readonly lifetime: ProcessLifetime; readonly op: DiskOperation; finish(): void }
+interface PendingOperation {
+  readonly lifetime: ProcessLifetime
+  readonly op: DiskOperation
+  finish(): void
+}
 
-interface Fault { readonly op: DiskOperation; readonly path: RegExp; readonly code: string; readonly once: boolean }
+interface Fault {
+  readonly op: DiskOperation
+  readonly path: RegExp
+  readonly code: string
+  readonly once: boolean
+}
 
 const DISK_BYTES = 2 ** 40
 
@@ -76,22 +99,34 @@ export class SimDisk {
       list: (dir) => this.#later(lifetime, 'list', dir, () => [...this.#directory(dir, 'list').names]),
       exists: (path) => this.#later(lifetime, 'exists', path, () => this.#find(path) !== undefined),
       identityOf: (path) => this.#later(lifetime, 'identityOf', path, () => this.#identityOf(path)),
-      makeDir: (dir) => this.#later(lifetime, 'makeDir', dir, () => { this.#makeDirs(dir) }),
-      rename: (from, to) => this.#later(lifetime, 'rename', from, () => { this.#rename(from, to) }),
-      remove: (path) => this.#later(lifetime, 'remove', path, () => {
-        if (this.#find(path) === undefined) return
-        const { parent, name } = this.#locate(path)
-        this.#freeBytes += bytesOf(parent.live.get(name))
-        parent.set(name, undefined)
-      }),
+      makeDir: (dir) =>
+        this.#later(lifetime, 'makeDir', dir, () => {
+          this.#makeDirs(dir)
+        }),
+      rename: (from, to) =>
+        this.#later(lifetime, 'rename', from, () => {
+          this.#rename(from, to)
+        }),
+      remove: (path) =>
+        this.#later(lifetime, 'remove', path, () => {
+          if (this.#find(path) === undefined) return
+          const { parent, name } = this.#locate(path)
+          this.#freeBytes += bytesOf(parent.live.get(name))
+          parent.set(name, undefined)
+        }),
       syncDir: (dir) => {
         let covered: ReturnType<SimDirectory['beginSync']> = []
         const directory = this.#find(dir)
         if (directory instanceof SimDirectory) covered = directory.beginSync()
-        return this.#later(lifetime, 'syncDir', dir, () => { this.#directory(dir, 'sync').endSync(covered) })
+        return this.#later(lifetime, 'syncDir', dir, () => {
+          this.#directory(dir, 'sync').endSync(covered)
+        })
       },
-      space: (dir) => this.#later(lifetime, 'space', dir, () => ({
-        totalBytes: DISK_BYTES, usableBytes: Math.min(DISK_BYTES, this.#freeBytes) })),
+      space: (dir) =>
+        this.#later(lifetime, 'space', dir, () => ({
+          totalBytes: DISK_BYTES,
+          usableBytes: Math.min(DISK_BYTES, this.#freeBytes)
+        })),
       openFilesMax: () => this.openFilesMax,
       lock: (path) => this.#later(lifetime, 'lock', path, () => this.#lock(lifetime, path))
     }
@@ -133,7 +168,9 @@ export class SimDisk {
   }
 
   /** No operation that takes time ends within the next `ms`. */
-  stall(ms: number): void { this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + ms) }
+  stall(ms: number): void {
+    this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + ms)
+  }
 
   heal(): void {
     this.#faults = []
@@ -175,10 +212,11 @@ export class SimDisk {
     }
     return {
       size: () => file.size,
-      read: (into, position) => this.#later(lifetime, 'read', path, () => {
-        if (closed) throw failure('EBADF', path, 'read: the handle is closed')
-        return file.readRotten(into, position)
-      }),
+      read: (into, position) =>
+        this.#later(lifetime, 'read', path, () => {
+          if (closed) throw failure('EBADF', path, 'read: the handle is closed')
+          return file.readRotten(into, position)
+        }),
       readNow: (into, position) => {
         enter('read')
         return file.readRotten(into, position)
@@ -193,17 +231,29 @@ export class SimDisk {
           this.#world.fail('disk', `${lifetime.node} syncs ${path} again after it failed: that proves nothing`)
         }
         const covered = file.beginSync()
-        return this.#later(lifetime, 'sync', path, () => { file.endSync(covered) }, () => {
-          file.failSync(covered)
-          isUnsure = true
-        })
+        return this.#later(
+          lifetime,
+          'sync',
+          path,
+          () => {
+            file.endSync(covered)
+          },
+          () => {
+            file.failSync(covered)
+            isUnsure = true
+          }
+        )
       },
-      truncate: (size) => this.#later(lifetime, 'truncate', path, () => {
-        if (closed) throw failure('EBADF', path, 'truncate: the handle is closed')
-        this.#freeBytes += file.size - size
-        file.truncate(size)
-      }),
-      close: () => this.#later(lifetime, 'close', path, () => { closed = true })
+      truncate: (size) =>
+        this.#later(lifetime, 'truncate', path, () => {
+          if (closed) throw failure('EBADF', path, 'truncate: the handle is closed')
+          this.#freeBytes += file.size - size
+          file.truncate(size)
+        }),
+      close: () =>
+        this.#later(lifetime, 'close', path, () => {
+          closed = true
+        })
     }
   }
 
@@ -224,11 +274,20 @@ export class SimDisk {
 
   /** Runs `effect` after the operation's time has passed. */
   #later<T>(
-    lifetime: ProcessLifetime, op: DiskOperation, path: string, effect: () => T, failed?: () => void): Promise<T> {
-    if (!lifetime.alive) return new Promise(() => { /* nobody is there */ })
+    lifetime: ProcessLifetime,
+    op: DiskOperation,
+    path: string,
+    effect: () => T,
+    failed?: () => void
+  ): Promise<T> {
+    if (!lifetime.alive)
+      return new Promise(() => {
+        /* nobody is there */
+      })
     return new Promise((resolve, reject) => {
       const operation: PendingOperation = {
-        lifetime, op,
+        lifetime,
+        op,
         finish: () => {
           try {
             this.#mayFail(op, path)
@@ -242,9 +301,15 @@ export class SimDisk {
       }
       this.#pending.add(operation)
       this.onBegin?.(op, path)
-      this.#world.after(this.#time(op), lifetime, op, () => {
-        if (this.#pending.delete(operation)) operation.finish()
-      }, path)
+      this.#world.after(
+        this.#time(op),
+        lifetime,
+        op,
+        () => {
+          if (this.#pending.delete(operation)) operation.finish()
+        },
+        path
+      )
     })
   }
 
@@ -286,7 +351,8 @@ export class SimDisk {
     this.#freeBytes += bytesOf(replaced)
     SimDirectory.change([
       { directory: source.parent, name: source.name, entry: undefined },
-      { directory: target.parent, name: target.name, entry }])
+      { directory: target.parent, name: target.name, entry }
+    ])
   }
 
   #mayFail(op: DiskOperation, path: string): void {

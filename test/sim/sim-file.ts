@@ -32,8 +32,12 @@ export class SimFile {
   /** Rises whenever existing bytes may have changed. Writing over zeros up to the end counts as appending. */
   changes = 0
 
-  get size(): number { return this.#size }
-  get isDurable(): boolean { return this.#stages.length === 0 }
+  get size(): number {
+    return this.#size
+  }
+  get isDurable(): boolean {
+    return this.#stages.length === 0
+  }
 
   /** Number of bytes that would survive a power loss for certain. */
   get durableSize(): number {
@@ -56,7 +60,9 @@ export class SimFile {
     return length
   }
 
-  copy(): Uint8Array { return this.#bytes.slice(0, this.#size) }
+  copy(): Uint8Array {
+    return this.#bytes.slice(0, this.#size)
+  }
 
   write(bytes: Uint8Array, position: number): void {
     if (bytes.length === 0) return
@@ -110,7 +116,9 @@ export class SimFile {
     this.#stages = this.#stages.filter((one) => !one.lost || one.before.size > 0)
   }
 
-  failSync(covered: readonly Stage[]): void { for (const stage of covered) stage.lost = true }
+  failSync(covered: readonly Stage[]): void {
+    for (const stage of covered) stage.lost = true
+  }
 
   /** As `read`, with the bits that have flipped. */
   readRotten(into: Uint8Array, position: number): number {
@@ -138,8 +146,12 @@ export class SimFile {
     // The truncation either reached the disk or did not. If not, nothing of the stage is visible.
     const all = cutTo !== undefined && random.below(2) === 0
     const fate = stage.lost || all ? 0 : random.below(4)
-    const kept: number = fate === 0 ? sizeBefore : fate < 3 ? sizeAfter
-      : Math.min(sizeBefore, sizeAfter) + random.below(Math.abs(sizeAfter - sizeBefore) + 1)
+    const kept: number =
+      fate === 0
+        ? sizeBefore
+        : fate < 3
+          ? sizeAfter
+          : Math.min(sizeBefore, sizeAfter) + random.below(Math.abs(sizeAfter - sizeBefore) + 1)
     for (const [sector, old] of before) {
       const at = sector * SECTOR_BYTES
       if (!stage.lost && !all && random.below(3) !== 0) continue

@@ -17,12 +17,16 @@ describe('simulated stores', () => {
       lifetime = new ProcessLifetime('n')
       return Promise.resolve()
     }
-    return world.run(() => test({
-      open: (path) => stores.port(lifetime)(path), newPath: () => `/kv-${paths++}`, kill,
-      losePower: () => {
-        stores.losePower()
-        return kill()
-      }
-    }))
+    return world.run(() =>
+      test({
+        open: (path) => stores.port(lifetime)(path),
+        newPath: () => `/kv-${paths++}`,
+        kill,
+        losePower: () => {
+          stores.losePower()
+          return kill()
+        }
+      })
+    )
   })
 })

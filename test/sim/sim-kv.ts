@@ -7,13 +7,23 @@ import type { ProcessLifetime } from './process-lifetime.ts'
 import { copyOf } from './slab.ts'
 import type { World } from './world.ts'
 
-interface Undo { readonly key: string; readonly old: Uint8Array | undefined }
+interface Undo {
+  readonly key: string
+  readonly old: Uint8Array | undefined
+}
 
 /** A put, or without a value a deletion. The store owns the value. */
-interface Edit { readonly key: string; readonly value: Uint8Array | undefined }
+interface Edit {
+  readonly key: string
+  readonly value: Uint8Array | undefined
+}
 
 /** An open store. */
-interface Handle { readonly lifetime: ProcessLifetime; readonly path: string; readonly content: Content }
+interface Handle {
+  readonly lifetime: ProcessLifetime
+  readonly path: string
+  readonly content: Content
+}
 
 /** The content of one path. Keys are latin1 strings, which compare as their bytes do. */
 class Content {
@@ -81,25 +91,34 @@ export class SimStores {
   }
 
   port(lifetime: ProcessLifetime): OpenKeyValueStore {
-    return (path) => this.#later(lifetime, 'open', 0.5, () => {
-      const content = this.#contents.get(path) ?? new Content()
-      this.#contents.set(path, content)
-      if (content.handle?.lifetime.alive === true) throw failure('EBUSY', path, 'open the store: it is open already')
-      if (this.#isFull) throw failure('ENOSPC', path, 'open the store')
-      content.handle = { lifetime, path, content }
-      return this.#store(content.handle)
-    })
+    return (path) =>
+      this.#later(lifetime, 'open', 0.5, () => {
+        const content = this.#contents.get(path) ?? new Content()
+        this.#contents.set(path, content)
+        if (content.handle?.lifetime.alive === true) throw failure('EBUSY', path, 'open the store: it is open already')
+        if (this.#isFull) throw failure('ENOSPC', path, 'open the store')
+        content.handle = { lifetime, path, content }
+        return this.#store(content.handle)
+      })
   }
 
   /** Deletes all stores. No process may be using them. */
-  wipe(): void { this.#contents.clear() }
+  wipe(): void {
+    this.#contents.clear()
+  }
 
-  losePower(): void { for (const content of this.#contents.values()) content.losePower(this.#random) }
+  losePower(): void {
+    for (const content of this.#contents.values()) content.losePower(this.#random)
+  }
 
-  stall(ms: number): void { this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + ms) }
+  stall(ms: number): void {
+    this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + ms)
+  }
 
   /** Until `heal`, writes and openings reject with ENOSPC. Whether a write takes effect is random. */
-  fill(): void { this.#isFull = true }
+  fill(): void {
+    this.#isFull = true
+  }
 
   /** The next write rejects with `code`. Whether it takes effect is random. */
   failNextWrite(code: string): void {
@@ -115,7 +134,9 @@ export class SimStores {
   }
 
   /** The value of a key as processes read it, for checkers. */
-  peek(path: string, key: Uint8Array): Uint8Array | undefined { return this.#contents.get(path)?.values.get(text(key)) }
+  peek(path: string, key: Uint8Array): Uint8Array | undefined {
+    return this.#contents.get(path)?.values.get(text(key))
+  }
 
   /** The value that a key would have for certain after a power loss now. */
   peekDurable(path: string, key: Uint8Array): Uint8Array | undefined {
@@ -131,21 +152,27 @@ export class SimStores {
   #store(handle: Handle): KeyValueStore {
     const { lifetime, content } = handle
     return {
-      get: (key) => this.#later(lifetime, 'get', 0.02, () => {
-        enter(handle, 'read')
-        return content.values.get(text(key))?.slice()
-      }),
+      get: (key) =>
+        this.#later(lifetime, 'get', 0.02, () => {
+          enter(handle, 'read')
+          return content.values.get(text(key))?.slice()
+        }),
       write: (batch, durability) => this.#write(handle, batch, durability),
-      range: (from, to, limit) => this.#later(lifetime, 'range', 0.1, () => {
-        enter(handle, 'read')
-        const [low, high] = [text(from), text(to)]
-        const keys = content.keys().filter((key) => key >= low && key < high).slice(0, limit)
-        return keys.map((key) => ({ key: Buffer.from(key, 'latin1'), value: content.values.get(key)!.slice() }))
-      }),
+      range: (from, to, limit) =>
+        this.#later(lifetime, 'range', 0.1, () => {
+          enter(handle, 'read')
+          const [low, high] = [text(from), text(to)]
+          const keys = content
+            .keys()
+            .filter((key) => key >= low && key < high)
+            .slice(0, limit)
+          return keys.map((key) => ({ key: Buffer.from(key, 'latin1'), value: content.values.get(key)!.slice() }))
+        }),
       lostFile: () => Promise.resolve(undefined),
-      close: () => this.#later(lifetime, 'close', 0.1, () => {
-        if (content.handle === handle) content.handle = undefined
-      })
+      close: () =>
+        this.#later(lifetime, 'close', 0.1, () => {
+          if (content.handle === handle) content.handle = undefined
+        })
     }
   }
 
@@ -161,7 +188,9 @@ export class SimStores {
       throw failure(code, path, 'write: a planted fault')
     })
     if (durability === 'sync') {
-      await this.#later(lifetime, 'sync', this.syncMs, () => { content.endSync(undo) })
+      await this.#later(lifetime, 'sync', this.syncMs, () => {
+        content.endSync(undo)
+      })
     }
   }
 

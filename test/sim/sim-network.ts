@@ -33,26 +33,42 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     this.world = world
     this.links = new Links(world)
     this.random = world.random.fork('network')
-    this.links.onCut.add((from, to) => { for (const one of [...this.#connections]) one.linkCut(from, to) })
-    this.links.onHealed.add((from, to) => { for (const one of [...this.#connections]) one.linkHealed(from, to) })
+    this.links.onCut.add((from, to) => {
+      for (const one of [...this.#connections]) one.linkCut(from, to)
+    })
+    this.links.onHealed.add((from, to) => {
+      for (const one of [...this.#connections]) one.linkHealed(from, to)
+    })
   }
 
   /** The port of one process. `place` says which host an address belongs to. */
   port(host: string, lifetime: ProcessLifetime): Network {
     return {
       listen: async (address, handlers) => ({
-        ...await this.listen(host, lifetime, { address, handlers }), setServing: () => { /* nobody asks here */ } }),
+        ...(await this.listen(host, lifetime, { address, handlers })),
+        setServing: () => {
+          /* nobody asks here */
+        }
+      }),
       dial: (address) => new SimPeer(this, host, lifetime, address)
     }
   }
 
   /** Assigns an address to a host, for as long as nobody listens on it. */
-  place(address: string, host: string): void { this.#hostOf.set(address, host) }
+  place(address: string, host: string): void {
+    this.#hostOf.set(address, host)
+  }
 
-  hostOf(address: string): string { return this.#hostOf.get(address) ?? address }
-  service(address: string): Service | undefined { return this.#services.get(address) }
+  hostOf(address: string): string {
+    return this.#hostOf.get(address) ?? address
+  }
+  service(address: string): Service | undefined {
+    return this.#services.get(address)
+  }
   /** Whether the host has no power, so that it answers nothing. */
-  isOff(host: string): boolean { return this.#off.has(host) }
+  isOff(host: string): boolean {
+    return this.#off.has(host)
+  }
 
   connect(client: ConnectionEnd, service: Service): Connection {
     const connection = new Connection(this, client, new ConnectionEnd(service.host, service.lifetime))
@@ -67,21 +83,27 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     for (const service of this.#services.values()) service.connections.delete(connection)
   }
 
-  sending(host: string, path: string, kind: string): void { this.onSend?.(host, path, kind) }
+  sending(host: string, path: string, kind: string): void {
+    this.onSend?.(host, path, kind)
+  }
 
   // ---- faults ---------------------------------------------------------------------------------------------
 
   /** The process was killed. */
   kill(lifetime: ProcessLifetime): void {
     this.#unlisten(lifetime)
-    this.#each(lifetime, (connection, end) => { connection.killed(end) })
+    this.#each(lifetime, (connection, end) => {
+      connection.killed(end)
+    })
   }
 
   /** The host lost power. */
   powerOff(host: string, lifetime: ProcessLifetime): void {
     this.#off.add(host)
     this.#unlisten(lifetime)
-    this.#each(lifetime, (connection, end) => { connection.vanished(end) })
+    this.#each(lifetime, (connection, end) => {
+      connection.vanished(end)
+    })
   }
 
   powerOn(host: string): void {
@@ -115,16 +137,28 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
   }
 
   /** Rejects with NetworkError. */
-  listen(host: string, lifetime: ProcessLifetime, on: {
-    readonly address: string; readonly handlers?: readonly Handler[]; readonly accept?: Service['accept']
-  }): Promise<{ readonly address: string; close(graceMs?: number): Promise<void> }> {
+  listen(
+    host: string,
+    lifetime: ProcessLifetime,
+    on: {
+      readonly address: string
+      readonly handlers?: readonly Handler[]
+      readonly accept?: Service['accept']
+    }
+  ): Promise<{ readonly address: string; close(graceMs?: number): Promise<void> }> {
     const { accept, address, handlers = [] } = on
     if (this.#services.has(address)) return Promise.reject(new NetworkError('EADDRINUSE', `${address} is in use`))
     this.#hostOf.set(address, host)
     const service: Service = {
-      host, address, lifetime, accepting: true, running: 0, connections: new Set(),
+      host,
+      address,
+      lifetime,
+      accepting: true,
+      running: 0,
+      connections: new Set(),
       handlers: new Map(handlers.map((handler) => [(handler.method as AnyMethod).path, handler])),
-      ...accept && { accept } }
+      ...(accept && { accept })
+    }
     this.#services.set(address, service)
     return Promise.resolve({ address, close: (graceMs = 0) => this.#close(service, graceMs) })
   }
@@ -134,7 +168,9 @@ export class SimNetwork implements CallNetwork, ConnectionNetwork {
     if (this.#services.get(service.address) === service) this.#services.delete(service.address)
     const endMs = this.world.nowMs + graceMs
     while (service.running > 0 && this.world.nowMs < endMs) {
-      await new Promise<void>((resolve) => { this.world.after(2, service.lifetime, 'closing', resolve) })
+      await new Promise<void>((resolve) => {
+        this.world.after(2, service.lifetime, 'closing', resolve)
+      })
     }
     for (const connection of [...service.connections]) connection.close(connection.server, 'the listener was closed')
   }

@@ -17,8 +17,14 @@ import { SimStores } from './sim-kv.ts'
 import { ProcessLifetime } from './process-lifetime.ts'
 import { type World } from './world.ts'
 
-export interface BrokerInside { readonly replicas: ReplicaManager; readonly metadata: MetadataLoader }
-export interface ControllerInside { readonly controller: ActiveController; readonly driver: RaftDriver }
+export interface BrokerInside {
+  readonly replicas: ReplicaManager
+  readonly metadata: MetadataLoader
+}
+export interface ControllerInside {
+  readonly controller: ActiveController
+  readonly driver: RaftDriver
+}
 
 export type Program =
   | { readonly kind: 'broker'; readonly config: BrokerConfig }
@@ -70,11 +76,19 @@ export class SimNode {
     network.place(this.kafkaAddress, name)
   }
 
-  get lifetime(): ProcessLifetime | undefined { return this.#lifetime }
+  get lifetime(): ProcessLifetime | undefined {
+    return this.#lifetime
+  }
   /** There is a process, whether it serves or not. */
-  get isUp(): boolean { return this.#lifetime !== undefined }
-  get isStopping(): boolean { return this.#stopping }
-  get startCount(): number { return this.#startCount }
+  get isUp(): boolean {
+    return this.#lifetime !== undefined
+  }
+  get isStopping(): boolean {
+    return this.#stopping
+  }
+  get startCount(): number {
+    return this.#startCount
+  }
 
   get isServing(): boolean {
     const server = this.#server
@@ -99,8 +113,13 @@ export class SimNode {
     this.#world.note(this.name, 'START', `process ${this.#startCount}`)
     this.#world.after(0, lifetime, 'start', () => {
       this.#launch(lifetime).then(
-        (server) => { if (lifetime.alive) this.#server = server },
-        (error: unknown) => { if (lifetime.alive) this.#failed('start', `could not start: ${describe(error)}`) })
+        (server) => {
+          if (lifetime.alive) this.#server = server
+        },
+        (error: unknown) => {
+          if (lifetime.alive) this.#failed('start', `could not start: ${describe(error)}`)
+        }
+      )
     })
   }
 
@@ -150,7 +169,10 @@ export class SimNode {
           this.#stopping = false
           this.kill()
         },
-        (error: unknown) => { if (lifetime.alive) this.#failed('stop', `could not stop: ${describe(error)}`) })
+        (error: unknown) => {
+          if (lifetime.alive) this.#failed('stop', `could not stop: ${describe(error)}`)
+        }
+      )
     })
   }
 
@@ -191,10 +213,15 @@ export class SimNode {
       ...timePorts(world, lifetime, this.clock),
       // Another name would change the random numbers, and so the run of every seed.
       random: world.random.fork(`${this.name} life ${this.#startCount}`),
-      disk: this.disk.port(lifetime), openKeyValueStore: this.stores.port(lifetime),
-      network: this.#network.port(this.name, lifetime), tcp: tcpPort(this.#network, this.name, lifetime),
-      logger: this.#logger(lifetime), metrics: noMetrics,
-      onInternalError: (error) => { if (lifetime.alive) this.#failed('died', `internal error: ${describe(error)}`) },
+      disk: this.disk.port(lifetime),
+      openKeyValueStore: this.stores.port(lifetime),
+      network: this.#network.port(this.name, lifetime),
+      tcp: tcpPort(this.#network, this.name, lifetime),
+      logger: this.#logger(lifetime),
+      metrics: noMetrics,
+      onInternalError: (error) => {
+        if (lifetime.alive) this.#failed('died', `internal error: ${describe(error)}`)
+      },
       die: (reason, cause) => {
         if (lifetime.alive) this.#failed('died', `${reason}${cause === undefined ? '' : `: ${describe(cause)}`}`)
       }
@@ -203,13 +230,19 @@ export class SimNode {
     if (program.kind === 'broker') {
       return startBroker(program.config, ports, {
         recompress: simRecompression(world, lifetime),
-        observe: (inside) => { if (lifetime.alive) this.broker = inside } })
+        observe: (inside) => {
+          if (lifetime.alive) this.broker = inside
+        }
+      })
     }
     return startController(program.config, ports, {
-      observe: (inside) => { if (lifetime.alive) this.controller = inside } })
+      observe: (inside) => {
+        if (lifetime.alive) this.controller = inside
+      }
+    })
   }
 }
 
 function describe(error: unknown): string {
-  return error instanceof Error ? error.stack ?? error.message : String(error)
+  return error instanceof Error ? (error.stack ?? error.message) : String(error)
 }

@@ -31,12 +31,17 @@ export class SimPeer implements Peer, CallingPeer {
     this.address = address
   }
 
-  get network(): CallNetwork { return this.#network }
-  get host(): string { return this.#host }
-  get lifetime(): ProcessLifetime { return this.#lifetime }
+  get network(): CallNetwork {
+    return this.#network
+  }
+  get host(): string {
+    return this.#host
+  }
+  get lifetime(): ProcessLifetime {
+    return this.#lifetime
+  }
 
-  call<Req, Res>(
-    method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res> {
+  call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res> {
     return startCall(this, method, request, { timeoutMs, forwarded }) as Promise<Res>
   }
 
@@ -70,7 +75,9 @@ export class SimPeer implements Peer, CallingPeer {
     if (!this.#connecting) this.#connect()
   }
 
-  withdraw(exchange: PendingExchange): void { this.#waiting.delete(exchange) }
+  withdraw(exchange: PendingExchange): void {
+    this.#waiting.delete(exchange)
+  }
 
   #connect(): void {
     this.#connecting = true
@@ -85,7 +92,9 @@ export class SimPeer implements Peer, CallingPeer {
   #connected(service: Service): void {
     const end = new ConnectionEnd(this.#host, this.#lifetime)
     const connection = this.#network.connect(end, service)
-    end.onClosed = () => { if (this.#connection === connection) this.#connection = undefined }
+    end.onClosed = () => {
+      if (this.#connection === connection) this.#connection = undefined
+    }
     this.#connection = connection
     this.#service = service
     this.#connecting = false

@@ -24,9 +24,13 @@ export class SimClock {
   }
 
   /** True time in which this clock advances by `localMs`, ms. */
-  trueMs(localMs: number): number { return localMs / this.#rate }
+  trueMs(localMs: number): number {
+    return localMs / this.#rate
+  }
 
-  jumpWall(ms: number): void { this.#wallOffsetMs += ms }
+  jumpWall(ms: number): void {
+    this.#wallOffsetMs += ms
+  }
 
   /** The monotonic clock never shows less than `floor`, the due time of the last timer that fired. */
   port(floor: { ms: number }): Clock {
@@ -36,17 +40,24 @@ export class SimClock {
     }
   }
 
-  get localMs(): number { return this.#offsetMs + this.#world.nowMs * this.#rate }
+  get localMs(): number {
+    return this.#offsetMs + this.#world.nowMs * this.#rate
+  }
 }
 
 class SimTimer implements Timer {
   readonly id: number
   event: SimEvent | undefined
-  constructor(id: number) { this.id = id }
+  constructor(id: number) {
+    this.id = id
+  }
 }
 
 export function timePorts(
-  world: World, lifetime: ProcessLifetime, machine: SimClock): { readonly clock: Clock; readonly timers: Timers } {
+  world: World,
+  lifetime: ProcessLifetime,
+  machine: SimClock
+): { readonly clock: Clock; readonly timers: Timers } {
   const floor = { ms: 0 }
   let lastId = 0
   const timers: Timers = {
@@ -61,8 +72,12 @@ export function timePorts(
       })
       return timer
     },
-    cancel: (timer) => { if (timer instanceof SimTimer && timer.event !== undefined) timer.event.cancelled = true },
-    soon: (run) => { if (lifetime.alive) world.after(0, lifetime, 'soon', run) }
+    cancel: (timer) => {
+      if (timer instanceof SimTimer && timer.event !== undefined) timer.event.cancelled = true
+    },
+    soon: (run) => {
+      if (lifetime.alive) world.after(0, lifetime, 'soon', run)
+    }
   }
   return { clock: machine.port(floor), timers }
 }
@@ -71,16 +86,28 @@ export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: (
 
 /** Writes log lines to the trace, except for debug. */
 export function traceLogger(
-  world: World, lifetime: ProcessLifetime, listen?: (level: string, text: string) => void): Logger {
-  const line = (level: string) => (text: string, fields: LogFields = {}) => {
-    if (!lifetime.alive) return
-    const shown = Object.entries(fields).filter(([name]) => name !== 'broker' && name !== 'controller')
-      .map(([name, value]) => `${name}=${String(value)}`).join(' ')
-    world.note(lifetime.node, level, shown === '' ? text : `${text}: ${shown}`)
-    world.coverage.countLogLine(text)
-    listen?.(level, text)
-  }
+  world: World,
+  lifetime: ProcessLifetime,
+  listen?: (level: string, text: string) => void
+): Logger {
+  const line =
+    (level: string) =>
+    (text: string, fields: LogFields = {}) => {
+      if (!lifetime.alive) return
+      const shown = Object.entries(fields)
+        .filter(([name]) => name !== 'broker' && name !== 'controller')
+        .map(([name, value]) => `${name}=${String(value)}`)
+        .join(' ')
+      world.note(lifetime.node, level, shown === '' ? text : `${text}: ${shown}`)
+      world.coverage.countLogLine(text)
+      listen?.(level, text)
+    }
   const logger: Logger = {
-    debug: () => {}, info: line('info'), warn: line('warn'), error: line('error'), with: () => logger }
+    debug: () => {},
+    info: line('info'),
+    warn: line('warn'),
+    error: line('error'),
+    with: () => logger
+  }
   return logger
 }

@@ -10,10 +10,11 @@ import type { World } from './world.ts'
 /** Each batch takes between 0.2 and 200 ms. */
 export function simRecompression(world: World, lifetime: ProcessLifetime): RecompressBatch {
   let random: Random | undefined
-  return (batch, codec, level) => new Promise((resolve) => {
-    random ??= world.random.fork(`compression ${lifetime.node}`)
-    world.after(0.2 * power(1_000, unit(random)), lifetime, 'compress', () => {
-      resolve(recompressHere(batch, codec, level))
+  return (batch, codec, level) =>
+    new Promise((resolve) => {
+      random ??= world.random.fork(`compression ${lifetime.node}`)
+      world.after(0.2 * power(1_000, unit(random)), lifetime, 'compress', () => {
+        resolve(recompressHere(batch, codec, level))
+      })
     })
-  })
 }

@@ -2,7 +2,11 @@
 
 import { ANONYMOUS, userPrincipal, type Principal } from '../../src/base/principal.ts'
 import {
-  NetworkError, type Connection as Socket, type ConnectionHandlers, type Tcp, type TcpListener
+  NetworkError,
+  type Connection as Socket,
+  type ConnectionHandlers,
+  type Tcp,
+  type TcpListener
 } from '../../src/ports.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
 import { type Connection, ConnectionEnd } from './connection.ts'
@@ -19,8 +23,11 @@ export function tcpPort(network: SimNetwork, host: string, lifetime: ProcessLife
 
 /** Connects to a listener. Rejects with NetworkError. */
 export function dialTcp(
-  network: SimNetwork, from: { readonly host: string; readonly lifetime: ProcessLifetime }, address: string,
-  handlers: ConnectionHandlers): Promise<Socket> {
+  network: SimNetwork,
+  from: { readonly host: string; readonly lifetime: ProcessLifetime },
+  address: string,
+  handlers: ConnectionHandlers
+): Promise<Socket> {
   const { host, lifetime } = from
   return new Promise((resolve, reject) => {
     reach(network, { host, lifetime, address, isWaiting: () => true }, (found) => {
@@ -32,7 +39,9 @@ export function dialTcp(
       const client = new SimSocket(network, connection, connection.client)
       const server = new SimSocket(network, connection, connection.server)
       client.join(server, handlers)
-      connection.send(connection.client, 'accept', address, () => { server.join(client, accept(server)) })
+      connection.send(connection.client, 'accept', address, () => {
+        server.join(client, accept(server))
+      })
       resolve(client)
     })
   })
@@ -65,18 +74,30 @@ class SimSocket implements Socket {
 
   join(other: SimSocket, handlers: ConnectionHandlers): void {
     this.#handlers = handlers
-    this.#deliver = (bytes) => { other.#receive(bytes) }
-    this.#end.onClosed = () => { handlers.close() }
+    this.#deliver = (bytes) => {
+      other.#receive(bytes)
+    }
+    this.#end.onClosed = () => {
+      handlers.close()
+    }
   }
 
   write(parts: readonly Uint8Array[], whenSent?: () => void): boolean {
     const bytes = Buffer.concat(parts)
     this.#underWay += bytes.length
     this.#isBlocked = this.#underWay > this.#network.highWaterBytes
-    this.#connection.send(this.#end, 'tcp', '', () => {
-      this.#soon('sent', () => { this.#sent(bytes.length, whenSent) })
-      this.#deliver!(bytes)
-    }, crc32c(bytes))
+    this.#connection.send(
+      this.#end,
+      'tcp',
+      '',
+      () => {
+        this.#soon('sent', () => {
+          this.#sent(bytes.length, whenSent)
+        })
+        this.#deliver!(bytes)
+      },
+      crc32c(bytes)
+    )
     return !this.#isBlocked
   }
 
@@ -93,7 +114,9 @@ class SimSocket implements Socket {
     else this.#handlers!.data(bytes)
   }
 
-  pause(): void { this.#isPaused = true }
+  pause(): void {
+    this.#isPaused = true
+  }
 
   resume(): void {
     if (!this.#isPaused) return
@@ -103,10 +126,18 @@ class SimSocket implements Socket {
     })
   }
 
-  end(): void { this.destroy() }
+  end(): void {
+    this.destroy()
+  }
 
   /** What was written before still arrives. */
-  destroy(): void { this.#soon('close', () => { this.#connection.close(this.#end, 'it was closed here') }) }
+  destroy(): void {
+    this.#soon('close', () => {
+      this.#connection.close(this.#end, 'it was closed here')
+    })
+  }
 
-  #soon(kind: string, run: () => void): void { this.#network.world.after(0, this.#end.lifetime, kind, run) }
+  #soon(kind: string, run: () => void): void {
+    this.#network.world.after(0, this.#end.lifetime, kind, run)
+  }
 }

@@ -32,7 +32,11 @@ describe('simulated world', () => {
     await world.run(async () => {
       const note = (text: string) => () => {
         seen.push(text)
-        void Promise.resolve().then(() => Promise.resolve()).then(() => { seen.push(`${text}'`) })
+        void Promise.resolve()
+          .then(() => Promise.resolve())
+          .then(() => {
+            seen.push(`${text}'`)
+          })
       }
       world.after(5, undefined, 'late', note('late'))
       world.after(1, undefined, 'a', note('a'))
@@ -48,8 +52,12 @@ describe('simulated world', () => {
     const lifetime = new ProcessLifetime('n')
     let fired = false
     await world.run(async () => {
-      world.after(2, lifetime, 'timer', () => { fired = true })
-      world.after(1, undefined, 'kill', () => { lifetime.alive = false })
+      world.after(2, lifetime, 'timer', () => {
+        fired = true
+      })
+      world.after(1, undefined, 'kill', () => {
+        lifetime.alive = false
+      })
       await world.sleep(5)
     })
     expect(fired).to.equal(false)
@@ -59,7 +67,9 @@ describe('simulated world', () => {
     const world = new World(1)
     const lifetime = new ProcessLifetime('n')
     const seen: string[] = []
-    const note = (text: string) => () => { seen.push(`${text} ${world.nowMs}`) }
+    const note = (text: string) => () => {
+      seen.push(`${text} ${world.nowMs}`)
+    }
     await world.run(async () => {
       lifetime.pausedUntilMs = 7
       world.after(3, lifetime, 'timer', note('second'))
@@ -77,28 +87,43 @@ describe('simulated world', () => {
   it("reports any use of the host's clock, random numbers or timers, and any unhandled rejection", async () => {
     expect(await violationOf((world) => world.sleep(1))).to.equal('none')
     for (const stray of [
-      () => Date.now(), () => Math.random(), () => performance.now(), () => setTimeout(() => {}, 0),
-      () => { throw new Error('thrown by a timer') }
+      () => Date.now(),
+      () => Math.random(),
+      () => performance.now(),
+      () => setTimeout(() => {}, 0),
+      () => {
+        throw new Error('thrown by a timer')
+      }
     ]) {
-      expect(await violationOf((world) => {
-        world.after(1, undefined, 'stray', stray)
-        return world.sleep(5)
-      })).to.equal('uncaught')
+      expect(
+        await violationOf((world) => {
+          world.after(1, undefined, 'stray', stray)
+          return world.sleep(5)
+        })
+      ).to.equal('uncaught')
     }
-    expect(await violationOf((world) => {
-      world.after(1, undefined, 'stray', () => { void Promise.reject(new Error('nobody hears')) })
-      return world.sleep(5)
-    })).to.equal('unhandledRejection')
+    expect(
+      await violationOf((world) => {
+        world.after(1, undefined, 'stray', () => {
+          void Promise.reject(new Error('nobody hears'))
+        })
+        return world.sleep(5)
+      })
+    ).to.equal('unhandledRejection')
     expect(Date.now()).to.be.above(0)
   })
 
   it('reports a run without further events, and one whose time does not pass', async () => {
     expect(await violationOf(() => new Promise(() => {}))).to.equal('world')
-    expect(await violationOf((world) => {
-      const again = () => { world.after(0, undefined, 'again', again) }
-      again()
-      return world.sleep(1)
-    })).to.equal('world')
+    expect(
+      await violationOf((world) => {
+        const again = () => {
+          world.after(0, undefined, 'again', again)
+        }
+        again()
+        return world.sleep(1)
+      })
+    ).to.equal('world')
   })
 })
 
@@ -201,11 +226,17 @@ describe('simulated disk', () => {
 describe('simulated network', () => {
   const method = methods.replica.fetchStream
   const message = (id: number) => ({
-    open: null, subscribe: [], acks: [{ subscription: id, ackOffset: 1, logStartOffset: 0 }], unsubscribe: [] })
+    open: null,
+    subscribe: [],
+    acks: [{ subscription: id, ackOffset: 1, logStartOffset: 0 }],
+    unsubscribe: []
+  })
 
   /** Host `n` streams 20 numbers to `m`. Resolves with those that arrived, and how the stream ended. */
-  async function numbers(seed: number, act: (world: World, network: SimNetwork, kill: () => void) => Promise<void>):
-    Promise<{ readonly got: readonly number[]; readonly ended: string; readonly isServed: boolean }> {
+  async function numbers(
+    seed: number,
+    act: (world: World, network: SimNetwork, kill: () => void) => Promise<void>
+  ): Promise<{ readonly got: readonly number[]; readonly ended: string; readonly isServed: boolean }> {
     const world = new World(seed)
     const network = new SimNetwork(world)
     const got: number[] = []
@@ -213,16 +244,31 @@ describe('simulated network', () => {
     let isServed = true
     await world.run(async () => {
       network.place('m:1', 'm')
-      await network.port('m', new ProcessLifetime('m')).listen('m:1', [stream(method, (incoming) => {
-        incoming.handle({
-          message: ({ acks }) => { got.push(acks[0]!.subscription) }, close: () => { isServed = false } })
-      })])
+      await network.port('m', new ProcessLifetime('m')).listen('m:1', [
+        stream(method, (incoming) => {
+          incoming.handle({
+            message: ({ acks }) => {
+              got.push(acks[0]!.subscription)
+            },
+            close: () => {
+              isServed = false
+            }
+          })
+        })
+      ])
       const lifetime = new ProcessLifetime('n')
       const port: Network = network.port('n', lifetime)
       const opened = port.dial('m:1').open(method)
-      opened.handle({ message: () => {}, close: (error: NetworkError | undefined) => { ended = error?.code ?? 'end' } })
+      opened.handle({
+        message: () => {},
+        close: (error: NetworkError | undefined) => {
+          ended = error?.code ?? 'end'
+        }
+      })
       for (let id = 1; id <= 20; id++) {
-        world.after(id, lifetime, 'send', () => { opened.send(message(id)) })
+        world.after(id, lifetime, 'send', () => {
+          opened.send(message(id))
+        })
       }
       await act(world, network, () => {
         lifetime.alive = false

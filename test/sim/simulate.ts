@@ -61,7 +61,11 @@ export async function simulate(seed: number, options: SimulateOptions = {}): Pro
   const world = new World(seed, { keepTrace: options.keepTrace ?? 2_000 })
   world.trace.onEvent = options.onEvent
   // Only shown when few steps run: in a whole seed they would hide the faults.
-  const note = options.only && ((client: string, what: string) => { world.note(client, what) })
+  const note =
+    options.only &&
+    ((client: string, what: string) => {
+      world.note(client, what)
+    })
   const drawn = drawPlan(seed, new Script(seed, options.only, note), options.totalMs ?? 60_000)
   const plan = options.plan?.(drawn) ?? drawn
   const cluster = new SimCluster(world, plan)
@@ -77,10 +81,20 @@ export async function simulate(seed: number, options: SimulateOptions = {}): Pro
   }
   const { history } = workload
   return {
-    seed, hash: world.trace.hash, events: world.events, virtualMs: world.nowMs, faults: nemesis.faults,
-    acknowledged: history.acknowledged, sent: history.sent.size, reads: history.reads,
-    errors: Object.fromEntries(history.errors), coverage: world.coverage.counts, violation,
-    steps: plan.script.taken, diagram: world.trace.diagram() }
+    seed,
+    hash: world.trace.hash,
+    events: world.events,
+    virtualMs: world.nowMs,
+    faults: nemesis.faults,
+    acknowledged: history.acknowledged,
+    sent: history.sent.size,
+    reads: history.reads,
+    errors: Object.fromEntries(history.errors),
+    coverage: world.coverage.counts,
+    violation,
+    steps: plan.script.taken,
+    diagram: world.trace.diagram()
+  }
 }
 
 async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, workload: Workload): Promise<void> {
@@ -97,27 +111,52 @@ async function runPhases(cluster: SimCluster, plan: Plan, nemesis: Nemesis, work
   const healedMs = world.nowMs
   await expectSoon(cluster, 'every node serves after the healing', () => cluster.isWhole, WHOLE_WITHIN_MS)
   await resumeAll(cluster)
-  await expectSoon(cluster, 'every replica is in sync', () => outOfSync(cluster) === undefined, WHOLE_WITHIN_MS,
-    () => outOfSync(cluster))
+  await expectSoon(
+    cluster,
+    'every replica is in sync',
+    () => outOfSync(cluster) === undefined,
+    WHOLE_WITHIN_MS,
+    () => outOfSync(cluster)
+  )
   const groupTrouble = () => workload.group.troubleSince(healedMs)
   await expectSoon(
-    cluster, 'the consumer group works', () => groupTrouble() === undefined, GROUP_WORKS_WITHIN_MS, groupTrouble)
+    cluster,
+    'the consumer group works',
+    () => groupTrouble() === undefined,
+    GROUP_WORKS_WITHIN_MS,
+    groupTrouble
+  )
   await stopWorkload(cluster, plan, workload)
-  await expectSoon(cluster, 'all nodes have the same metadata', () => checkers.behind === undefined,
-    SAME_METADATA_WITHIN_MS, () => checkers.behind)
+  await expectSoon(
+    cluster,
+    'all nodes have the same metadata',
+    () => checkers.behind === undefined,
+    SAME_METADATA_WITHIN_MS,
+    () => checkers.behind
+  )
   if (world.nowMs > healedMs + LATE_COMMANDS_MS) checkers.forbidElections()
   await readBack(cluster, plan, workload)
   const rot = () => unrepaired(cluster.brokers[0]!)
   await expectSoon(cluster, 'all bit rot is repaired', () => rot() === undefined, REPAIRED_WITHIN_MS, rot)
-  await expectSoon(cluster, 'all replicas are equal', () => difference(cluster, plan) === undefined, AT_REST_WITHIN_MS,
-    () => difference(cluster, plan))
+  await expectSoon(
+    cluster,
+    'all replicas are equal',
+    () => difference(cluster, plan) === undefined,
+    AT_REST_WITHIN_MS,
+    () => difference(cluster, plan)
+  )
   workload.compacted.checkReplicas()
   await workload.transactions.checkFinal(await cluster.connect({ name: 'last' }))
   checkers.checkAtEnd()
 }
 
-export async function expectSoon(cluster: SimCluster, what: string, holds: () => boolean, limitMs: number,
-  why: () => string | undefined = () => undefined): Promise<void> {
+export async function expectSoon(
+  cluster: SimCluster,
+  what: string,
+  holds: () => boolean,
+  limitMs: number,
+  why: () => string | undefined = () => undefined
+): Promise<void> {
   if (await cluster.world.until(holds, limitMs)) return
   cluster.world.fail('liveness', `not within ${limitMs} ms: ${what}: ${why() ?? ''} (${cluster.detail})`)
   await cluster.world.sleep(0)
@@ -135,16 +174,19 @@ async function stopWorkload(cluster: SimCluster, plan: Plan, workload: Workload)
   const { history } = workload
   const weir = await cluster.connect({ name: 'probe' })
   const producer = weir.producer({ deliveryTimeoutMs: ANSWERED_WITHIN_MS })
-  const places = plan.topics.flatMap(({ name: topic, partitions }) => (
-    Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))))
-  await Promise.all(places.map(async (place, number) => {
-    const sent = history.send({ ...place, producer: 'probe', number, acks: 'all' })
-    try {
-      history.delivered(sent, await producer.send({ ...place, value: sent.value }))
-    } catch (error) {
-      cluster.world.fail('liveness', `${place.topic}-${place.partition} takes no record: ${String(error)}`, error)
-    }
-  }))
+  const places = plan.topics.flatMap(({ name: topic, partitions }) =>
+    Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))
+  )
+  await Promise.all(
+    places.map(async (place, number) => {
+      const sent = history.send({ ...place, producer: 'probe', number, acks: 'all' })
+      try {
+        history.delivered(sent, await producer.send({ ...place, value: sent.value }))
+      } catch (error) {
+        cluster.world.fail('liveness', `${place.topic}-${place.partition} takes no record: ${String(error)}`, error)
+      }
+    })
+  )
   await weir.close()
   await workload.stop()
   const { waiting } = workload.history
@@ -180,8 +222,9 @@ export function outOfSync(cluster: SimCluster): string | undefined {
   for (const topic of image.topics.values()) {
     for (const [index, { isr, replicas, leader }] of topic.partitions.entries()) {
       if (leader !== -1 && isr.length === replicas.length) continue
-      return `${topic.name}-${index}: leader ${leader}, ISR ${isr.join()}; `
-        + describeReplicas(cluster, topic.id, index)
+      return (
+        `${topic.name}-${index}: leader ${leader}, ISR ${isr.join()}; ` + describeReplicas(cluster, topic.id, index)
+      )
     }
   }
   return undefined
@@ -189,15 +232,20 @@ export function outOfSync(cluster: SimCluster): string | undefined {
 
 /** The state of a partition on each broker. */
 function describeReplicas(cluster: SimCluster, topicId: string, index: number): string {
-  return cluster.brokers.map(({ name, broker }) => {
-    const partition = broker?.replicas.partition(topicId, index)
-    if (partition === undefined) return `${name} has none`
-    const { role, leader, leaderEpoch, log } = partition
-    const known = [...leader?.followers.values() ?? []].map(
-      (one) => `${one.id}@${one.ackOffset} of broker epoch ${one.brokerEpoch}`)
-    return `${name} ${role} in epoch ${leaderEpoch}, ${log.highWatermark} ≤ ${log.flushedOffset} ≤ ${log.logEndOffset}`
-      + `${log.offline ? ' offline' : ''}, proposes ${leader?.proposedIsr?.join() ?? 'nothing'} [${known.join(', ')}]`
-  }).join('; ')
+  return cluster.brokers
+    .map(({ name, broker }) => {
+      const partition = broker?.replicas.partition(topicId, index)
+      if (partition === undefined) return `${name} has none`
+      const { role, leader, leaderEpoch, log } = partition
+      const known = [...(leader?.followers.values() ?? [])].map(
+        (one) => `${one.id}@${one.ackOffset} of broker epoch ${one.brokerEpoch}`
+      )
+      return (
+        `${name} ${role} in epoch ${leaderEpoch}, ${log.highWatermark} ≤ ${log.flushedOffset} ≤ ${log.logEndOffset}` +
+        `${log.offline ? ' offline' : ''}, proposes ${leader?.proposedIsr?.join() ?? 'nothing'} [${known.join(', ')}]`
+      )
+    })
+    .join('; ')
 }
 
 /** How the logs of a partition's replicas differ on disk; undefined when they are equal. */
@@ -206,12 +254,15 @@ function difference(cluster: SimCluster, plan: Plan): string | undefined {
     for (let index = 0; index < partitions; index++) {
       const topicId = cluster.image?.topicIdByName.get(name) ?? ''
       const { replicas = [] } = cluster.image?.topics.get(topicId)?.partitions[index] ?? {}
-      const logs = cluster.brokers.filter(({ id }) => replicas.includes(id)).map((broker) => {
-        const batches: Uint8Array[] = []
-        new LogScanner(broker.disk, `${broker.dir}/${name}-${index}`, false)
-          .advance(Infinity, ({ bytes }) => { batches.push(bytes) })
-        return batches
-      })
+      const logs = cluster.brokers
+        .filter(({ id }) => replicas.includes(id))
+        .map((broker) => {
+          const batches: Uint8Array[] = []
+          new LogScanner(broker.disk, `${broker.dir}/${name}-${index}`, false).advance(Infinity, ({ bytes }) => {
+            batches.push(bytes)
+          })
+          return batches
+        })
       const other = logs.findIndex((log) => Buffer.compare(Buffer.concat(log), Buffer.concat(logs[0]!)) !== 0)
       if (other < 0) continue
       return `${name}-${index} on ${replicas.join()}: ${logs.map((log) => log.length).join()} batches`

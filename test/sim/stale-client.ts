@@ -23,7 +23,10 @@ const FORM_BATCHES = 1
 /** Number of epochs before the current one that are tried: off-by-one errors show there. */
 const RECENT_EPOCHS = 4
 
-export interface Place { readonly topic: string; readonly partition: number }
+export interface Place {
+  readonly topic: string
+  readonly partition: number
+}
 
 /** The leader of a partition, with one of its former epochs. */
 interface OldEpoch extends Place {
@@ -64,30 +67,54 @@ export class StaleClient {
   #oldEpochOf({ topic, partition: index }: Place, random: Random): OldEpoch | undefined {
     const { image, brokers } = this.#cluster
     const topicId = image?.topicIdByName.get(topic)
-    const leaderId = topicId === undefined ? -1 : partitionOf(image!, topicId, index)?.leader ?? -1
+    const leaderId = topicId === undefined ? -1 : (partitionOf(image!, topicId, index)?.leader ?? -1)
     const leader = brokers.find(({ id }) => id === leaderId)
     const partition = leader?.broker?.replicas.partition(topicId!, index)
     if (leader === undefined || partition === undefined || partition.leaderEpoch < 1) return undefined
     const { leaderEpoch, log } = partition
     return {
-      topic, partition: index, topicId: topicId!, leaderId, address: leader.address,
+      topic,
+      partition: index,
+      topicId: topicId!,
+      leaderId,
+      address: leader.address,
       leaderEpoch: leaderEpoch - 1 - random.below(Math.min(leaderEpoch, RECENT_EPOCHS)),
-      logEndOffset: log.logEndOffset, lastEpoch: log.lastLeaderEpoch }
+      logEndOffset: log.logEndOffset,
+      lastEpoch: log.lastLeaderEpoch
+    }
   }
 
   async #fetch(old: OldEpoch): Promise<void> {
     const { topic, partition, leaderEpoch } = old
-    const { partitions } = await this.#ask(old.address, (peer) => peer.call(methods.data.fetch, {
-      maxWaitMs: 0, minBytes: 0, maxBytes: 1_000, form: FORM_BATCHES,
-      partitions: [{ topic, partition, leaderEpoch, offset: old.logEndOffset, maxBytes: 1_000 }] }, TIMEOUT_MS))
+    const { partitions } = await this.#ask(old.address, (peer) =>
+      peer.call(
+        methods.data.fetch,
+        {
+          maxWaitMs: 0,
+          minBytes: 0,
+          maxBytes: 1_000,
+          form: FORM_BATCHES,
+          partitions: [{ topic, partition, leaderEpoch, offset: old.logEndOffset, maxBytes: 1_000 }]
+        },
+        TIMEOUT_MS
+      )
+    )
     if (partitions[0]?.status?.code === 0) this.#failAccepted(old, 'served a fetch')
   }
 
   async #produce(old: OldEpoch): Promise<void> {
     const { topic, partition, leaderEpoch } = old
-    const { partitions } = await this.#ask(old.address, (peer) => peer.call(methods.data.produce, {
-      acks: 1, timeoutMs: TIMEOUT_MS, partitions: [{ topic, partition, leaderEpoch, batch: this.#batch('late') }]
-    }, TIMEOUT_MS))
+    const { partitions } = await this.#ask(old.address, (peer) =>
+      peer.call(
+        methods.data.produce,
+        {
+          acks: 1,
+          timeoutMs: TIMEOUT_MS,
+          partitions: [{ topic, partition, leaderEpoch, batch: this.#batch('late') }]
+        },
+        TIMEOUT_MS
+      )
+    )
     if (partitions[0]?.status?.code === 0) this.#failAccepted(old, 'took a batch')
   }
 
@@ -96,29 +123,54 @@ export class StaleClient {
     const others = this.#cluster.brokers.filter(({ id }) => id !== old.leaderId)
     const { id: replicaId } = others[random.below(others.length)]!
     const { logEndOffset, lastEpoch } = old
-    return this.#ask(old.address, (peer) => new Promise((resolve) => {
-      const stream = peer.open(methods.replica.fetchStream)
-      stream.handle({
-        message: ({ partitions }) => {
-          if (partitions.some(({ status }) => status?.code === 0)) this.#failAccepted(old, `let ${replicaId} follow`)
-          stream.end()
-        },
-        close: () => { resolve() } })
-      stream.send({
-        open: {
-          replicaId, leaderId: old.leaderId, brokerEpoch: this.#cluster.image?.brokers.get(replicaId)?.epoch ?? 0 },
-        subscribe: [{
-          subscription: 1, topicId: old.topicId, partition: old.partition, leaderEpoch: old.leaderEpoch,
-          fetchOffset: logEndOffset, lastFetchedEpoch: lastEpoch, ackOffset: logEndOffset, logStartOffset: 0 }],
-        acks: [], unsubscribe: [] })
-      void this.#cluster.world.sleep(TIMEOUT_MS).then(() => { stream.end() })
-    }))
+    return this.#ask(
+      old.address,
+      (peer) =>
+        new Promise((resolve) => {
+          const stream = peer.open(methods.replica.fetchStream)
+          stream.handle({
+            message: ({ partitions }) => {
+              if (partitions.some(({ status }) => status?.code === 0))
+                this.#failAccepted(old, `let ${replicaId} follow`)
+              stream.end()
+            },
+            close: () => {
+              resolve()
+            }
+          })
+          stream.send({
+            open: {
+              replicaId,
+              leaderId: old.leaderId,
+              brokerEpoch: this.#cluster.image?.brokers.get(replicaId)?.epoch ?? 0
+            },
+            subscribe: [
+              {
+                subscription: 1,
+                topicId: old.topicId,
+                partition: old.partition,
+                leaderEpoch: old.leaderEpoch,
+                fetchOffset: logEndOffset,
+                lastFetchedEpoch: lastEpoch,
+                ackOffset: logEndOffset,
+                logStartOffset: 0
+              }
+            ],
+            acks: [],
+            unsubscribe: []
+          })
+          void this.#cluster.world.sleep(TIMEOUT_MS).then(() => {
+            stream.end()
+          })
+        })
+    )
   }
 
   /** Sends one idempotent batch several times, each time to the current leader. */
   async #repeat(place: Place, random: Random): Promise<void> {
-    const { producerId, producerEpoch } = await this.#ask(this.#anyBroker(random), (peer) => (
-      peer.call(methods.transactions.initProducerId, { transactionalId: '', timeoutMs: 0 }, TIMEOUT_MS)))
+    const { producerId, producerEpoch } = await this.#ask(this.#anyBroker(random), (peer) =>
+      peer.call(methods.transactions.initProducerId, { transactionalId: '', timeoutMs: 0 }, TIMEOUT_MS)
+    )
     const sent = this.#history.send({ ...place, producer: STALE_CLIENT, number: ++this.#batches, acks: 'all' })
     const batch = this.#batch(sent.value, { producerId, producerEpoch, baseSequence: 0 })
     for (let left = 2 + random.below(3); left > 0; left--) {
@@ -144,10 +196,19 @@ export class StaleClient {
     const topicId = image?.topicIdByName.get(topic) ?? ''
     const leader = brokers.find(({ id }) => id === partitionOf(image!, topicId, partition)?.leader)
     try {
-      const { partitions: [result] } = await this.#ask(leader?.address ?? this.#anyBroker(random), (peer) => (
-        peer.call(methods.data.produce, {
-          acks: ACKS_ALL, timeoutMs: TIMEOUT_MS, partitions: [{ topic, partition, leaderEpoch: -1, batch }]
-        }, 2 * TIMEOUT_MS)))
+      const {
+        partitions: [result]
+      } = await this.#ask(leader?.address ?? this.#anyBroker(random), (peer) =>
+        peer.call(
+          methods.data.produce,
+          {
+            acks: ACKS_ALL,
+            timeoutMs: TIMEOUT_MS,
+            partitions: [{ topic, partition, leaderEpoch: -1, batch }]
+          },
+          2 * TIMEOUT_MS
+        )
+      )
       return result?.status?.code === 0 ? result.baseOffset : undefined
     } catch (error) {
       if (error instanceof NetworkError || error instanceof WeirError) return undefined
@@ -175,7 +236,9 @@ export class StaleClient {
   }
 
   #failAccepted({ topic, partition, leaderId, leaderEpoch }: OldEpoch, what: string): void {
-    this.#cluster.world.fail('stale-client',
-      `b${leaderId} ${what} of ${topic}-${partition} in epoch ${leaderEpoch}, which is over`)
+    this.#cluster.world.fail(
+      'stale-client',
+      `b${leaderId} ${what} of ${topic}-${partition} in epoch ${leaderEpoch}, which is over`
+    )
   }
 }

@@ -41,11 +41,17 @@ export class TimeBasedRandom implements Random {
     return (mixed(this.#a) ^ this.#b) >>> 0
   }
 
-  below(bound: number): number { return Math.floor(this.uint32() / 2 ** 32 * bound) }
+  below(bound: number): number {
+    return Math.floor((this.uint32() / 2 ** 32) * bound)
+  }
 
-  id(): string { return Array.from({ length: 4 }, () => this.uint32().toString(16).padStart(8, '0')).join('') }
+  id(): string {
+    return Array.from({ length: 4 }, () => this.uint32().toString(16).padStart(8, '0')).join('')
+  }
 
-  fork(name: string): TimeBasedRandom { return new TimeBasedRandom(this.#base.fork(name), this.#time) }
+  fork(name: string): TimeBasedRandom {
+    return new TimeBasedRandom(this.#base.fork(name), this.#time)
+  }
 }
 
 /** The finalizer of MurmurHash3: each bit of the result depends on every bit of `word`. */

@@ -39,7 +39,9 @@ export class Trace {
   }
 
   /** The last lines as a diagram. */
-  diagram(): string { return diagram(this.#lines.slice(-this.#keep)) }
+  diagram(): string {
+    return diagram(this.#lines.slice(-this.#keep))
+  }
 
   #sumOf(text: string): number {
     let sum = this.#sums.get(text)

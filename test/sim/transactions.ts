@@ -36,13 +36,18 @@ export class TransactionsUnderTest {
   }
 
   #fail(promise: string, what: string): void {
-    const isLossy = [...this.#needs.groundTruth()?.lossy ?? []].some((log) => LOGS.test(log))
+    const isLossy = [...(this.#needs.groundTruth()?.lossy ?? [])].some((log) => LOGS.test(log))
     if (!isLossy) this.#needs.cluster.world.fail('transactions', `${promise}: ${what}`)
   }
 
   /** Writes one number after the other to each partition. A number whose send failed may be there or not. */
   async feed(weir: Weir): Promise<void> {
-    const { cluster: { world }, isStopping, note, plan: { script } } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      note,
+      plan: { script }
+    } = this.#needs
     await this.#create(weir)
     const producer = weir.producer({ deliveryTimeoutMs: SEND_TIMEOUT_MS })
     for (let number = 0; !isStopping(); number++) {
@@ -57,13 +62,20 @@ export class TransactionsUnderTest {
   }
 
   async #create(weir: Weir): Promise<void> {
-    const { cluster: { world }, isStopping, note } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      note
+    } = this.#needs
     while (!isStopping() && !this.#isReady) {
       try {
         for (const name of [SOURCE, COPY, MUTUAL_TOPIC]) {
           await weir.admin.createTopic({
-            name, partitions: PARTITIONS, configs: { 'min.insync.replicas': '2', 'segment.bytes': '4000',
-              'max.message.bytes': '2000' }, ifNotExists: true })
+            name,
+            partitions: PARTITIONS,
+            configs: { 'min.insync.replicas': '2', 'segment.bytes': '4000', 'max.message.bytes': '2000' },
+            ifNotExists: true
+          })
         }
         this.#isReady = true
       } catch (error) {
@@ -84,12 +96,19 @@ export class TransactionsUnderTest {
 
   async sendLate(): Promise<void> {
     await this.#whenReady()
-    await new ZombieProducer(this.#needs, this.#history, (rule, what) => { this.#fail(rule, what) }).run()
+    await new ZombieProducer(this.#needs, this.#history, (rule, what) => {
+      this.#fail(rule, what)
+    }).run()
   }
 
   /** Copies until the workload stops. Now and then it is replaced by another worker with its transactional id. */
   async work(name: string, connect: (host: string) => Promise<Weir>): Promise<void> {
-    const { cluster: { world }, isStopping, note, plan: { script } } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      note,
+      plan: { script }
+    } = this.#needs
     await this.#whenReady()
     for (let life = 0; !isStopping(); life++) {
       const random = script.randomFor(`${name} life ${life}`)
@@ -97,12 +116,22 @@ export class TransactionsUnderTest {
       const transactionalId = random.below(4) === 0 ? 'shared' : name
       const weir = await connect(`${name}.${life}`)
       const producer = weir.producer({
-        transactionalId, transactionTimeoutMs: TRANSACTION_MS, deliveryTimeoutMs: SEND_TIMEOUT_MS })
+        transactionalId,
+        transactionTimeoutMs: TRANSACTION_MS,
+        deliveryTimeoutMs: SEND_TIMEOUT_MS
+      })
       const consumer = weir.consumer({ group: GROUP, topics: [SOURCE], autoCommit: false, from: 'start' })
       try {
         for (let round = 0; !isStopping() && random.below(40) > 0; round++) {
           const step = `${name} ${life}.${round}`
-          await this.#copy(producer, consumer, (what) => { script.tell(step, what) }, script.randomFor(step))
+          await this.#copy(
+            producer,
+            consumer,
+            (what) => {
+              script.tell(step, what)
+            },
+            script.randomFor(step)
+          )
         }
       } catch (error) {
         note(error)
@@ -114,9 +143,16 @@ export class TransactionsUnderTest {
     }
   }
 
-  async #copy(producer: TransactionalProducer, consumer: GroupConsumer, tell: (what: string) => void,
-    random?: Random): Promise<void> {
-    const { cluster: { world }, note } = this.#needs
+  async #copy(
+    producer: TransactionalProducer,
+    consumer: GroupConsumer,
+    tell: (what: string) => void,
+    random?: Random
+  ): Promise<void> {
+    const {
+      cluster: { world },
+      note
+    } = this.#needs
     const records = await consumer.poll(200)
     if (records.length === 0) return
     const isAborted = random?.below(5) === 0
@@ -145,11 +181,17 @@ export class TransactionsUnderTest {
 
   /** Reads the copy from the start again and again: nothing of an aborted transaction, and no number twice. */
   async read(weir: Weir): Promise<void> {
-    const { cluster: { world }, isStopping, note } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      note
+    } = this.#needs
     while (!isStopping()) {
       await world.sleep(3_000)
       if (!this.#isReady) continue
-      await this.#readAll(weir, COPY).then((copy) => { this.#checkNothingTwice(copy) }, note)
+      await this.#readAll(weir, COPY).then((copy) => {
+        this.#checkNothingTwice(copy)
+      }, note)
     }
     await weir.close()
   }
@@ -180,7 +222,10 @@ export class TransactionsUnderTest {
   /** Once the cluster is at rest: copies what is left, and compares. */
   async checkFinal(weir: Weir): Promise<void> {
     if (!this.#isReady) return
-    const { cluster: { world }, plan: { script } } = this.#needs
+    const {
+      cluster: { world },
+      plan: { script }
+    } = this.#needs
     const producer = weir.producer({ transactionalId: 'last', transactionTimeoutMs: TRANSACTION_MS })
     const consumer = weir.consumer({ group: GROUP, topics: [SOURCE], autoCommit: false, from: 'start' })
     const wanted = await this.#readAll(weir, SOURCE)
@@ -191,11 +236,15 @@ export class TransactionsUnderTest {
       const wrong = wanted.findIndex((values, partition) => values.join() !== copy[partition]!.join())
       if (wrong < 0) break
       if (world.nowMs > deadlineMs) {
-        this.#fail('exactly once',
-          `${COPY}-${wrong} has [${copy[wrong]!.join(', ')}], not [${wanted[wrong]!.join(', ')}]`)
+        this.#fail(
+          'exactly once',
+          `${COPY}-${wrong} has [${copy[wrong]!.join(', ')}], not [${wanted[wrong]!.join(', ')}]`
+        )
         break
       }
-      await this.#copy(producer, consumer, (what) => { script.tell('last', what) })
+      await this.#copy(producer, consumer, (what) => {
+        script.tell('last', what)
+      })
     }
     await this.#checkTimeLimit(weir)
     await this.#checkHistory(weir)
@@ -203,14 +252,21 @@ export class TransactionsUnderTest {
   }
 
   async #checkTimeLimit(weir: Weir): Promise<void> {
-    const { cluster: { world }, note } = this.#needs
+    const {
+      cluster: { world },
+      note
+    } = this.#needs
     const transactionalId = 'sleeper'
-    await weir.producer({ transactionalId, transactionTimeoutMs: ABANDONED_MS }).transaction(async (transaction) => {
-      await transaction.send({ topic: MUTUAL_TOPIC, partition: 0, value: ABORTED })
-      await world.sleep(ABANDONED_MS + ENDED_WITHIN_MS)
-      const { state } = await weir.admin.describeTransaction(transactionalId)
-      if (state !== 'CompleteAbort') this.#fail('T8', `${ENDED_WITHIN_MS} ms after its time a transaction is ${state}`)
-    }).catch(note)
+    await weir
+      .producer({ transactionalId, transactionTimeoutMs: ABANDONED_MS })
+      .transaction(async (transaction) => {
+        await transaction.send({ topic: MUTUAL_TOPIC, partition: 0, value: ABORTED })
+        await world.sleep(ABANDONED_MS + ENDED_WITHIN_MS)
+        const { state } = await weir.admin.describeTransaction(transactionalId)
+        if (state !== 'CompleteAbort')
+          this.#fail('T8', `${ENDED_WITHIN_MS} ms after its time a transaction is ${state}`)
+      })
+      .catch(note)
   }
 
   async #checkHistory(weir: Weir): Promise<void> {

@@ -35,8 +35,14 @@ export class Workload {
     this.#plan = plan
     this.history = new History(cluster.world)
     const needs = {
-      cluster, plan, groundTruth: () => this.history.groundTruth, isStopping: () => this.#stopping,
-      note: (error: unknown) => { this.#note(error) } }
+      cluster,
+      plan,
+      groundTruth: () => this.history.groundTruth,
+      isStopping: () => this.#stopping,
+      note: (error: unknown) => {
+        this.#note(error)
+      }
+    }
     this.compacted = new CompactedTopic(needs)
     this.transactions = new TransactionsUnderTest(needs)
     this.group = new GroupUnderTest(cluster, plan, () => this.#stopping)
@@ -60,18 +66,28 @@ export class Workload {
     this.#run('admin', () => this.#makeTopics(), 2)
     this.#run(STALE_CLIENT, () => this.#sendStaleRequests(), 2)
     if (this.#plan.isCompacting) {
-      this.#run('keys', async () => { await this.compacted.write(await this.#connect('keys')) })
-      this.#run('slow', async () => { await this.compacted.read(await this.#connect('slow')) })
+      this.#run('keys', async () => {
+        await this.compacted.write(await this.#connect('keys'))
+      })
+      this.#run('slow', async () => {
+        await this.compacted.read(await this.#connect('slow'))
+      })
     }
     if (this.#plan.hasTransactions) {
       const { transactions } = this
-      this.#run('source', async () => { await transactions.feed(await this.#connect('source')) })
+      this.#run('source', async () => {
+        await transactions.feed(await this.#connect('source'))
+      })
       for (const name of ['wa', 'wb']) this.#run(name, () => transactions.work(name, (host) => this.#connect(host)))
       for (const name of ['ma', 'mb']) {
-        this.#run(name, async () => { await transactions.readMutually(name, await this.#connect(name)) })
+        this.#run(name, async () => {
+          await transactions.readMutually(name, await this.#connect(name))
+        })
       }
       this.#run(ZOMBIE, () => transactions.sendLate())
-      this.#run('committed', async () => { await transactions.read(await this.#connect('committed')) })
+      this.#run('committed', async () => {
+        await transactions.read(await this.#connect('committed'))
+      })
     }
     for (const member of this.group.members) this.#run(member.name, () => member.run())
   }
@@ -122,8 +138,9 @@ export class Workload {
   }
 
   get #places(): readonly Place[] {
-    return this.#plan.topics.flatMap(({ name: topic, partitions }) => (
-      Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))))
+    return this.#plan.topics.flatMap(({ name: topic, partitions }) =>
+      Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))
+    )
   }
 
   // ---- produce --------------------------------------------------------------------------------------------
@@ -151,8 +168,7 @@ export class Workload {
     await weir.close()
   }
 
-  #send(producer: Producer, of: Parameters<History['send']>[0], open: { count: number },
-    random: Random): void {
+  #send(producer: Producer, of: Parameters<History['send']>[0], open: { count: number }, random: Random): void {
     const sent = this.history.send(of)
     const { script } = this.#plan
     const step = `${of.producer} ${of.number}`
@@ -170,15 +186,18 @@ export class Workload {
         script.tell(step, `failed: ${String(error)}`)
         this.history.failed(sent, error)
         this.#note(error)
-      })
+      }
+    )
   }
 
   async #ended(closing: Promise<void>, name: string): Promise<void> {
     let done = false
-    const settled = () => { done = true }
+    const settled = () => {
+      done = true
+    }
     closing.then(settled, settled)
     const limitMs = DELIVERY_TIMEOUT_MS + 5_000
-    if (!await this.#cluster.world.until(() => done, limitMs)) {
+    if (!(await this.#cluster.world.until(() => done, limitMs))) {
       this.#cluster.world.fail('liveness', `${name} did not close within ${limitMs} ms`)
     }
   }
@@ -284,17 +303,21 @@ export class Workload {
 
   #configure(weir: Weir, random: Random): Promise<void> {
     const { topics } = this.#plan
-    const [key, value] = random.below(2) === 0 ? ['min.insync.replicas', 1 + random.below(2)]
-      : ['index.interval.bytes', 4_096 * random.below(2)]
+    const [key, value] =
+      random.below(2) === 0
+        ? ['min.insync.replicas', 1 + random.below(2)]
+        : ['index.interval.bytes', 4_096 * random.below(2)]
     return weir.admin.alterConfigs(
-      { scope: 'topic', name: topics[random.below(topics.length)]!.name }, { set: { [key]: String(value) } })
+      { scope: 'topic', name: topics[random.below(topics.length)]!.name },
+      { set: { [key]: String(value) } }
+    )
   }
 
   async #makeTopic(weir: Weir, topic: string, round: number, random: Random): Promise<void> {
     const { topicId } = await weir.admin.createTopic({ name: topic, partitions: 1 })
     const producer = weir.producer({ deliveryTimeoutMs: 3_000 })
     try {
-      if (!await this.#cluster.world.until(() => this.#isKnown(topic, topicId), 3_000)) return
+      if (!(await this.#cluster.world.until(() => this.#isKnown(topic, topicId), 3_000))) return
       const values = [0, 1, 2].map((number) => `${topic}r${round}n${number}`)
       await Promise.all(values.map((value) => producer.send({ topic, partition: 0, value })))
       await this.#pause(500, random)
@@ -314,12 +337,18 @@ export class Workload {
       await consumer.close()
       const isLossy = this.history.groundTruth?.lossy.has(`${topic}-0`) === true
       if (finished && !isLossy && found.join() !== left.join()) {
-        this.#cluster.world.fail('topics',
-          `${topic} of round ${round} holds [${found.join(', ')}], not [${left.join(', ')}]`)
+        this.#cluster.world.fail(
+          'topics',
+          `${topic} of round ${round} holds [${found.join(', ')}], not [${left.join(', ')}]`
+        )
       }
     } finally {
-      await producer.close().catch((error: unknown) => { this.#note(error) })
-      await weir.admin.deleteTopic(topic).catch((error: unknown) => { this.#note(error) })
+      await producer.close().catch((error: unknown) => {
+        this.#note(error)
+      })
+      await weir.admin.deleteTopic(topic).catch((error: unknown) => {
+        this.#note(error)
+      })
     }
   }
 }

@@ -50,8 +50,12 @@ export class World {
   #lastNode = ''
   #violation: Violation | undefined
   #finish: (() => void) | undefined
-  readonly #step = () => { this.#next() }
-  readonly #settle = () => { process.nextTick(this.#step) }
+  readonly #step = () => {
+    this.#next()
+  }
+  readonly #settle = () => {
+    process.nextTick(this.#step)
+  }
 
   constructor(seed: number, options: { readonly keepTrace?: number } = {}) {
     this.seed = seed
@@ -60,29 +64,50 @@ export class World {
   }
 
   /** True time since the beginning, ms. The clocks of all nodes derive from it. */
-  get nowMs(): number { return this.#nowMs }
-  get events(): number { return this.#events }
-  get violation(): Violation | undefined { return this.#violation }
+  get nowMs(): number {
+    return this.#nowMs
+  }
+  get events(): number {
+    return this.#events
+  }
+  get violation(): Violation | undefined {
+    return this.#violation
+  }
 
   /** Calls `run` after `delayMs` (>= 0), unless the process has ended by then or the event was cancelled. */
   after(
-    delayMs: number, lifetime: ProcessLifetime | undefined, kind: string, run: () => void, detail = '', sum = 0
+    delayMs: number,
+    lifetime: ProcessLifetime | undefined,
+    kind: string,
+    run: () => void,
+    detail = '',
+    sum = 0
   ): SimEvent {
     if (!(delayMs >= 0)) throw new Error(`${kind}: delay ${delayMs} ms is not >= 0`)
     const event: SimEvent = {
-      atMs: this.#nowMs + delayMs, sequence: ++this.#sequence, lifetime, kind, detail, sum, run, cancelled: false }
+      atMs: this.#nowMs + delayMs,
+      sequence: ++this.#sequence,
+      lifetime,
+      kind,
+      detail,
+      sum,
+      run,
+      cancelled: false
+    }
     this.#heap.push(event)
     return event
   }
 
   sleep(delayMs: number): Promise<void> {
-    return new Promise((resolve) => { this.after(delayMs, undefined, 'sleep', resolve) })
+    return new Promise((resolve) => {
+      this.after(delayMs, undefined, 'sleep', resolve)
+    })
   }
 
   /** Checks `holds` every `everyMs`. Resolves with false after `limitMs`. */
   async until(holds: () => boolean | Promise<boolean>, limitMs: number, everyMs = 20): Promise<boolean> {
     const endMs = this.#nowMs + limitMs
-    while (!await holds()) {
+    while (!(await holds())) {
       if (this.#nowMs >= endMs) return false
       await this.sleep(everyMs)
     }
@@ -110,9 +135,18 @@ export class World {
       await new Promise<void>((resolve) => {
         this.#finish = resolve
         this.after(0, undefined, 'main', () => {
-          main().then(
-            (value) => { outcome = { ok: true, value } },
-            (error: unknown) => { outcome = { ok: false, error } }).finally(() => { this.#end() })
+          main()
+            .then(
+              (value) => {
+                outcome = { ok: true, value }
+              },
+              (error: unknown) => {
+                outcome = { ok: false, error }
+              }
+            )
+            .finally(() => {
+              this.#end()
+            })
         })
         process.nextTick(this.#step)
       })
@@ -187,7 +221,7 @@ export class World {
     const before = caught.map((name) => process.listeners(name as 'uncaughtException'))
     const handlers = caught.map((name) => (error: unknown) => {
       this.#hostApiGuard.off()
-      this.fail(name, error instanceof Error ? error.stack ?? error.message : String(error), error)
+      this.fail(name, error instanceof Error ? (error.stack ?? error.message) : String(error), error)
       this.#end()
     })
     caught.forEach((name, index) => {

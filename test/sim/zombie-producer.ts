@@ -19,7 +19,10 @@ const CALL_MS = 2_000
 /** As many batches as a producer may have in flight. */
 const WINDOW = 5
 
-interface Producer { readonly producerId: number; readonly producerEpoch: number }
+interface Producer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
 
 export class ZombieProducer {
   readonly #needs: WorkloadNeeds
@@ -36,7 +39,11 @@ export class ZombieProducer {
 
   /** Runs until the workload stops. A round that fails leaves its transaction open. */
   async run(): Promise<void> {
-    const { cluster: { world }, isStopping, plan: { script } } = this.#needs
+    const {
+      cluster: { world },
+      isStopping,
+      plan: { script }
+    } = this.#needs
     for (let round = 0; !isStopping(); round++) {
       const step = `${ZOMBIE} ${round}`
       const random = script.randomFor(step)
@@ -55,12 +62,16 @@ export class ZombieProducer {
     const second = this.#history.begin(ZOMBIE)
     await this.#write(current, second, 0, 0)
     for (const [what, request] of [
-      ['an end', () => this.#end(former, commit)], ['a batch', () => this.#send(former, 0, WINDOW, 'late')],
-      ['a batch for another partition', () => this.#send(former, 1, 0, 'late')]] as const) {
+      ['an end', () => this.#end(former, commit)],
+      ['a batch', () => this.#send(former, 0, WINDOW, 'late')],
+      ['a batch for another partition', () => this.#send(former, 1, 0, 'late')]
+    ] as const) {
       const outcome = await outcomeOf<unknown>(request())
       if (!(outcome instanceof Error)) {
-        this.#fail(isReplaced ? 'T5' : 'T6',
-          `${what} of epoch ${former.producerEpoch} is accepted in epoch ${current.producerEpoch}`)
+        this.#fail(
+          isReplaced ? 'T5' : 'T6',
+          `${what} of epoch ${former.producerEpoch} is accepted in epoch ${current.producerEpoch}`
+        )
       } else if (outcome.name === 'PRODUCER_FENCED') {
         this.#needs.cluster.world.coverage.reached('a late end of a transaction is refused')
       }
@@ -97,18 +108,28 @@ export class ZombieProducer {
   }
 
   #end(producer: Producer, commit: boolean): Promise<Producer> {
-    return this.#call(
-      0, methods.transactions.endTransaction, { transaction: { transactionalId: ZOMBIE, ...producer }, commit })
+    return this.#call(0, methods.transactions.endTransaction, {
+      transaction: { transactionalId: ZOMBIE, ...producer },
+      commit
+    })
   }
 
   /** Resolves with the offset. */
   async #send(producer: Producer, partition: number, baseSequence: number, value: string): Promise<number> {
     const timestamp = WALL_EPOCH_MS + Math.floor(this.#needs.cluster.world.nowMs)
-    const batch = buildBatch([{ key: null, value: Buffer.from(value), headers: [], timestamp }],
-      { ...producer, baseSequence, transactional: true })
-    const { partitions: [result] } = await this.#call(partition, methods.data.produce, {
-      acks: -1, timeoutMs: CALL_MS, transaction: { transactionalId: ZOMBIE, ...producer },
-      partitions: [{ topic: MUTUAL_TOPIC, partition, leaderEpoch: -1, batch }] })
+    const batch = buildBatch([{ key: null, value: Buffer.from(value), headers: [], timestamp }], {
+      ...producer,
+      baseSequence,
+      transactional: true
+    })
+    const {
+      partitions: [result]
+    } = await this.#call(partition, methods.data.produce, {
+      acks: -1,
+      timeoutMs: CALL_MS,
+      transaction: { transactionalId: ZOMBIE, ...producer },
+      partitions: [{ topic: MUTUAL_TOPIC, partition, leaderEpoch: -1, batch }]
+    })
     const refused = faultOf(result!.status)
     if (refused !== undefined) throw new WeirError(refused)
     return result!.baseOffset

@@ -45,7 +45,9 @@ describe('small files', () => {
       await writeSmallFile(on, PATH, 'the old content, which is longer')
       on.failNext(op, /./, 'EIO')
       let error: unknown
-      await writeSmallFile(on, PATH, 'new').catch((caught: unknown) => { error = caught })
+      await writeSmallFile(on, PATH, 'new').catch((caught: unknown) => {
+        error = caught
+      })
       expect(error).to.be.instanceOf(DiskError).with.property('code', 'EIO')
       on.losePower()
       expect(await readSmallFile(on, PATH)).to.equal('the old content, which is longer')
@@ -75,8 +77,11 @@ describe('small files', () => {
 
 describe('offset checkpoints', () => {
   it('are written as Kafka writes them, and read back', () => {
-    const entries = [{ topic: 'a-b', partition: 0, offset: 12 },
-      { topic: 'a-b', partition: 3, offset: Number.MAX_SAFE_INTEGER }, { topic: 'c', partition: 0, offset: 0 }]
+    const entries = [
+      { topic: 'a-b', partition: 0, offset: 12 },
+      { topic: 'a-b', partition: 3, offset: Number.MAX_SAFE_INTEGER },
+      { topic: 'c', partition: 0, offset: 0 }
+    ]
     const text = encodeOffsets(entries)
     expect(text).to.equal('0\n3\na-b 0 12\na-b 3 9007199254740991\nc 0 0\n')
     expect(decodeOffsets(text)).to.deep.equal({ ok: true, value: entries })
@@ -85,18 +90,32 @@ describe('offset checkpoints', () => {
 
   it('take the smaller of two offsets', () => {
     for (const lines of ['t 0 5\nt 0 9', 't 0 9\nt 0 5']) {
-      expect(decodeOffsets(`0\n2\n${lines}\n`))
-        .to.deep.equal({ ok: true, value: [{ topic: 't', partition: 0, offset: 5 }] })
+      expect(decodeOffsets(`0\n2\n${lines}\n`)).to.deep.equal({
+        ok: true,
+        value: [{ topic: 't', partition: 0, offset: 5 }]
+      })
     }
   })
 
   it('name the line that is garbage', () => {
-    const GARBAGE = [['', 'line 1 is ""'], ['0', 'line 2'], ['2\n0\n', 'line 1 is "2"'], ['0\n-1\n', 'line 2'],
-      ['0\n1\n', 'line 2 announces 1 entries, 0 follow'], ['0\n1\nt 0 1\nt 1 1\n', '2 follow'],
-      ['0\n2\nt 0 1\nt 1\n', 'line 4 is "t 1"'], ['0\n1\nt 0 1 2\n', 'line 3'], ['0\n1\nt x 1\n', 'line 3'],
-      ['0\n1\nt 0 -1\n', 'line 3'], ['0\n1\nt 0 1e3\n', 'line 3'], ['0\n1\nt 0 01\n', 'line 3'],
-      ['0\n1\nt 0 9007199254740992\n', 'line 3'], ['0\n1\nt 2147483648 1\n', 'line 3'], ['0\n1\n 0 1\n', 'line 3'],
-      ['\u0000\u0001\ufffd', 'line 1']]
+    const GARBAGE = [
+      ['', 'line 1 is ""'],
+      ['0', 'line 2'],
+      ['2\n0\n', 'line 1 is "2"'],
+      ['0\n-1\n', 'line 2'],
+      ['0\n1\n', 'line 2 announces 1 entries, 0 follow'],
+      ['0\n1\nt 0 1\nt 1 1\n', '2 follow'],
+      ['0\n2\nt 0 1\nt 1\n', 'line 4 is "t 1"'],
+      ['0\n1\nt 0 1 2\n', 'line 3'],
+      ['0\n1\nt x 1\n', 'line 3'],
+      ['0\n1\nt 0 -1\n', 'line 3'],
+      ['0\n1\nt 0 1e3\n', 'line 3'],
+      ['0\n1\nt 0 01\n', 'line 3'],
+      ['0\n1\nt 0 9007199254740992\n', 'line 3'],
+      ['0\n1\nt 2147483648 1\n', 'line 3'],
+      ['0\n1\n 0 1\n', 'line 3'],
+      ['\u0000\u0001\ufffd', 'line 1']
+    ]
     for (const [text, words] of GARBAGE) {
       const decoded = decodeOffsets(text!)
       expect(decoded.ok, text).to.equal(false)
@@ -106,7 +125,9 @@ describe('offset checkpoints', () => {
 
   it('survive any cut without a wrong answer', () => {
     const text = encodeOffsets([
-      { topic: 'orders', partition: 0, offset: 123 }, { topic: 'x', partition: 1, offset: 45 }])
+      { topic: 'orders', partition: 0, offset: 123 },
+      { topic: 'x', partition: 1, offset: 45 }
+    ])
     for (let cut = 0; cut < text.length; cut++) {
       // Without its last line break the file is whole; a digit less in the last offset is a cut the count cannot show,
       // which is why the file is replaced and never changed in place.

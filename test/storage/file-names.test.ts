@@ -3,7 +3,12 @@
 import { expect } from 'chai'
 
 import {
-  suffixedDirName, isLeftover, offsetFileName, parseOffsetFileName, parsePartitionDir, partitionDirName
+  suffixedDirName,
+  isLeftover,
+  offsetFileName,
+  parseOffsetFileName,
+  parsePartitionDir,
+  partitionDirName
 } from '../../src/storage/file-names.ts'
 
 const ID = '0123456789abcdef0123456789abcdef'
@@ -21,9 +26,16 @@ describe('file-names', () => {
   })
 
   it('reads nothing out of other names', () => {
-    for (const name of ['42.log', '00000000000000000042.log.deleted', '00000000000000000042', 'partition.metadata',
-      '00000000000000000042.txt', '0000000000000000042a.log', '99999999999999999999.log',
-      'x00000000000000000042.log']) {
+    for (const name of [
+      '42.log',
+      '00000000000000000042.log.deleted',
+      '00000000000000000042',
+      'partition.metadata',
+      '00000000000000000042.txt',
+      '0000000000000000042a.log',
+      '99999999999999999999.log',
+      'x00000000000000000042.log'
+    ]) {
       expect(parseOffsetFileName(name), name).to.equal(undefined)
     }
   })
@@ -35,11 +47,17 @@ describe('file-names', () => {
 
   it('reads partition directories back, with dashes and dots in topics', () => {
     for (const topic of ['orders', 'orders-eu', 'a-1', '-', 'x.y-z_0', `t.${ID}-deleted`]) {
-      expect(parsePartitionDir(partitionDirName(topic, 12)), topic)
-        .to.deep.equal({ topic, partition: 12, suffix: undefined })
+      expect(parsePartitionDir(partitionDirName(topic, 12)), topic).to.deep.equal({
+        topic,
+        partition: 12,
+        suffix: undefined
+      })
       for (const suffix of ['delete', 'stray'] as const) {
-        expect(parsePartitionDir(suffixedDirName(topic, 3, ID, suffix)), topic)
-          .to.deep.equal({ topic, partition: 3, suffix })
+        expect(parsePartitionDir(suffixedDirName(topic, 3, ID, suffix)), topic).to.deep.equal({
+          topic,
+          partition: 3,
+          suffix
+        })
       }
     }
   })
@@ -51,8 +69,18 @@ describe('file-names', () => {
   })
 
   it('reads nothing out of other directories', () => {
-    for (const name of ['lost+found', 'orders', 'orders-', '-1', 'orders-01', 'orders-x', 'orders-2147483648',
-      'orders-1.deadbeef-delete', 'a b-1', 'orders--1.x']) {
+    for (const name of [
+      'lost+found',
+      'orders',
+      'orders-',
+      '-1',
+      'orders-01',
+      'orders-x',
+      'orders-2147483648',
+      'orders-1.deadbeef-delete',
+      'a b-1',
+      'orders--1.x'
+    ]) {
       expect(parsePartitionDir(name), name).to.equal(undefined)
     }
   })

@@ -34,13 +34,21 @@ export interface Bench {
 }
 
 export const silent: Logger = {
-  debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined, with: () => silent
+  debug: () => undefined,
+  info: () => undefined,
+  warn: () => undefined,
+  error: () => undefined,
+  with: () => silent
 }
 
-export function optionsIn(
-  dir: string, ports: Pick<RaftStoreOptions, 'disk' | 'openKeyValueStore'>): RaftStoreOptions {
+export function optionsIn(dir: string, ports: Pick<RaftStoreOptions, 'disk' | 'openKeyValueStore'>): RaftStoreOptions {
   return {
-    ...ports, dir, nodeId: 1, clusterId: 'c-1', votersHash: 'abc', logger: silent,
+    ...ports,
+    dir,
+    nodeId: 1,
+    clusterId: 'c-1',
+    votersHash: 'abc',
+    logger: silent,
     timers: systemTimers(),
     random: { id: () => '0123456789abcdef0123456789abcdef' }
   }
@@ -49,7 +57,9 @@ export function optionsIn(
 const FROM = new Uint8Array(0)
 const TO = new Uint8Array([0xff, 0xff])
 
-export function everything(kv: KeyValueStore): Promise<readonly KvEntry[]> { return kv.range(FROM, TO, 10_000) }
+export function everything(kv: KeyValueStore): Promise<readonly KvEntry[]> {
+  return kv.range(FROM, TO, 10_000)
+}
 
 export interface MemoryBench extends Bench {
   readonly disk: MemoryDisk
@@ -68,18 +78,30 @@ export function memoryBench(): MemoryBench {
     await kv.close()
   }
   return {
-    dir, disk, stores, tamper,
+    dir,
+    disk,
+    stores,
+    tamper,
     open: (other) => RaftStore.open({ ...optionsIn(dir, { disk, openKeyValueStore: stores.open }), ...other }),
     copyOfLevel: async () => {
       let copy: readonly KvEntry[] = []
-      await tamper(async (kv) => { copy = await everything(kv) })
+      await tamper(async (kv) => {
+        copy = await everything(kv)
+      })
       return async () => {
         stores.wipe(meta)
-        await tamper((kv) => kv.write(copy.map((one) => ({ kind: 'put', ...one })), 'sync'))
+        await tamper((kv) =>
+          kv.write(
+            copy.map((one) => ({ kind: 'put', ...one })),
+            'sync'
+          )
+        )
       }
     },
     readFile: (name) => disk.copyOf(`${dir}/${name}`),
-    writeFile: (name, bytes) => { disk.put(`${dir}/${name}`, bytes) },
+    writeFile: (name, bytes) => {
+      disk.put(`${dir}/${name}`, bytes)
+    },
     removeFile: (name) => disk.remove(`${dir}/${name}`),
     losePower: () => {
       disk.losePower()
@@ -113,14 +135,19 @@ export function levelBench(): Bench {
       })
     },
     readFile: (name) => new Uint8Array(readFileSync(join(dir, name))),
-    writeFile: (name, bytes) => { writeFileSync(join(dir, name), bytes) },
+    writeFile: (name, bytes) => {
+      writeFileSync(join(dir, name), bytes)
+    },
     removeFile: (name) => disk.remove(join(dir, name)),
-    dispose: () => { temporary.remove() }
+    dispose: () => {
+      temporary.remove()
+    }
   }
 }
 
 export const BENCHES: readonly (readonly [string, () => Bench])[] = [
-  ['in memory', memoryBench], ['on LevelDB and files', levelBench]
+  ['in memory', memoryBench],
+  ['on LevelDB and files', levelBench]
 ]
 
 // ---- changes ------------------------------------------------------------------------------------------------
@@ -142,7 +169,9 @@ export function change(part: Partial<Change>): Change {
   return { hardState: undefined, entries: [], snapshot: undefined, ...part }
 }
 
-export function hard(term: number, vote: number, commit: number): HardState { return { term, vote, commit } }
+export function hard(term: number, vote: number, commit: number): HardState {
+  return { term, vote, commit }
+}
 
 // ---- what came of it ----------------------------------------------------------------------------------------
 
@@ -157,8 +186,10 @@ export function contentOf({ loaded }: RaftStore): Content {
   const text = (data: Uint8Array): string => new TextDecoder().decode(data)
   return {
     hardState: loaded.hardState,
-    snapshot: loaded.snapshot === undefined
-      ? 'none' : `${loaded.snapshot.index}-${loaded.snapshot.term} ${text(loaded.snapshot.data)}`,
+    snapshot:
+      loaded.snapshot === undefined
+        ? 'none'
+        : `${loaded.snapshot.index}-${loaded.snapshot.term} ${text(loaded.snapshot.data)}`,
     entries: loaded.entries.map(({ index, term, data }) => `${index}-${term} ${text(data)}`)
   }
 }

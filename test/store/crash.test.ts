@@ -9,7 +9,17 @@ import { encodeRecord, joinRecords } from '../../src/metadata/codec.ts'
 import { decodeSnapshot } from '../../src/metadata/snapshot.ts'
 import { DiskError, type Disk, type DiskFile, type DiskLock, type KeyValueStore } from '../../src/ports.ts'
 import {
-  change, contentOf, entries, entry, hard, memoryBench, optionsIn, refusal, reopened, snapshot, type Content,
+  change,
+  contentOf,
+  entries,
+  entry,
+  hard,
+  memoryBench,
+  optionsIn,
+  refusal,
+  reopened,
+  snapshot,
+  type Content,
   type MemoryBench
 } from './bench.ts'
 
@@ -29,7 +39,10 @@ const STEPS: readonly ((store: RaftStore) => Promise<unknown>)[] = [
   (store) => store.save(change({ hardState: hard(7, 0, 22), snapshot: snapshot(22, 6), entries: entries(23, 24, 7) }))
 ]
 
-interface Crash { readonly at: number; readonly when: 'before' | 'after' }
+interface Crash {
+  readonly at: number
+  readonly when: 'before' | 'after'
+}
 
 /** Counts effects on the disk. From the chosen one on all of them fail. */
 class Effects {
@@ -39,7 +52,9 @@ class Effects {
   /** What a kill or a power loss must release or undo. */
   readonly locks: DiskLock[] = []
 
-  constructor(crash: Crash) { this.#crash = crash }
+  constructor(crash: Crash) {
+    this.#crash = crash
+  }
 
   #dies(when: Crash['when']): void {
     if (this.dead || (this.count === this.#crash.at && when === this.#crash.when)) {
@@ -69,8 +84,16 @@ class Effects {
 function mortalDisk(disk: Disk, effects: Effects): Disk {
   return {
     open: async (path, options) => mortalFile(await effects.later(() => disk.open(path, options)), effects),
-    openNow: (path) => mortalFile(effects.now(() => disk.openNow(path)), effects),
-    createNow: (path) => mortalFile(effects.now(() => disk.createNow(path)), effects),
+    openNow: (path) =>
+      mortalFile(
+        effects.now(() => disk.openNow(path)),
+        effects
+      ),
+    createNow: (path) =>
+      mortalFile(
+        effects.now(() => disk.createNow(path)),
+        effects
+      ),
     list: (dir) => effects.later(() => disk.list(dir)),
     exists: (path) => effects.later(() => disk.exists(path)),
     identityOf: (path) => disk.identityOf(path),
@@ -80,11 +103,12 @@ function mortalDisk(disk: Disk, effects: Effects): Disk {
     syncDir: (dir) => effects.later(() => disk.syncDir(dir)),
     space: (dir) => disk.space(dir),
     openFilesMax: () => disk.openFilesMax(),
-    lock: (path) => effects.later(async () => {
-      const lock = await disk.lock(path)
-      effects.locks.push(lock)
-      return lock
-    })
+    lock: (path) =>
+      effects.later(async () => {
+        const lock = await disk.lock(path)
+        effects.locks.push(lock)
+        return lock
+      })
   }
 }
 
@@ -93,7 +117,11 @@ function mortalFile(file: DiskFile, effects: Effects): DiskFile {
     size: () => file.size(),
     read: (into, position) => effects.later(() => file.read(into, position)),
     readNow: (into, position) => effects.now(() => file.readNow(into, position)),
-    writeNow: (pieces, position) => { effects.now(() => { file.writeNow(pieces, position) }) },
+    writeNow: (pieces, position) => {
+      effects.now(() => {
+        file.writeNow(pieces, position)
+      })
+    },
     sync: () => effects.later(() => file.sync()),
     truncate: (size) => effects.later(() => file.truncate(size)),
     close: () => file.close()
@@ -107,7 +135,11 @@ function mortalStore(kv: KeyValueStore, effects: Effects): KeyValueStore {
     lostFile: () => kv.lostFile(),
     // If the process dies before a sync the data are still written: the next start sees them, a power loss removes
     // them.
-    write: (batch, durability) => effects.later(() => kv.write(batch, durability), () => kv.write(batch, 'lazy')),
+    write: (batch, durability) =>
+      effects.later(
+        () => kv.write(batch, durability),
+        () => kv.write(batch, 'lazy')
+      ),
     close: () => kv.close()
   }
 }
@@ -188,9 +220,24 @@ describe('RaftStore and crashes', () => {
 
   it('accepts no write after one that failed', async () => {
     const failures: readonly (readonly [string, (bench: MemoryBench) => void])[] = [
-      ['LevelDB', (bench) => { bench.stores.failNextWrite(`${bench.dir}/meta`, 'EIO') }],
-      ['witness write', (bench) => { bench.disk.failNext('write', /witness$/, 'ENOSPC') }],
-      ['witness sync', (bench) => { bench.disk.failNext('sync', /witness$/, 'EIO') }]
+      [
+        'LevelDB',
+        (bench) => {
+          bench.stores.failNextWrite(`${bench.dir}/meta`, 'EIO')
+        }
+      ],
+      [
+        'witness write',
+        (bench) => {
+          bench.disk.failNext('write', /witness$/, 'ENOSPC')
+        }
+      ],
+      [
+        'witness sync',
+        (bench) => {
+          bench.disk.failNext('sync', /witness$/, 'EIO')
+        }
+      ]
     ]
     for (const [what, plant] of failures) {
       const bench = memoryBench()
@@ -198,7 +245,9 @@ describe('RaftStore and crashes', () => {
       await store.save(change({ hardState: hard(1, 1, 0) }))
       plant(bench)
       let error: unknown
-      await store.save(change({ hardState: hard(2, 1, 0) })).catch((rejected: unknown) => { error = rejected })
+      await store.save(change({ hardState: hard(2, 1, 0) })).catch((rejected: unknown) => {
+        error = rejected
+      })
       expect(error, what).to.be.instanceOf(DiskError)
       const later = await refusal(store.save(change({ hardState: hard(3, 1, 0) })))
       expect([later.name, later.cause], what).to.deep.equal(['KAFKA_STORAGE_ERROR', error])
@@ -215,7 +264,9 @@ describe('RaftStore and crashes', () => {
       openKeyValueStore: async (path) => {
         const kv = await bench.stores.open(path)
         return {
-          get: (key) => kv.get(key), range: (from, to, limit) => kv.range(from, to, limit), close: () => kv.close(),
+          get: (key) => kv.get(key),
+          range: (from, to, limit) => kv.range(from, to, limit),
+          close: () => kv.close(),
           lostFile: () => kv.lostFile(),
           write: (batch) => kv.write(batch, 'lazy')
         }
@@ -236,14 +287,25 @@ describe('a recovery of the quorum and crashes', () => {
     const bench = memoryBench()
     const { dir, disk, stores } = bench
     const old = await bench.open()
-    await old.save(change({
-      hardState: hard(1, 1, 0), voterState: { storeId: 1, canVote: true, initialVoters: [] },
-      entries: [{ index: 1, term: 1, data: joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c-1' })]) }] }))
+    await old.save(
+      change({
+        hardState: hard(1, 1, 0),
+        voterState: { storeId: 1, canVote: true, initialVoters: [] },
+        entries: [{ index: 1, term: 1, data: joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c-1' })]) }]
+      })
+    )
     await old.close()
     const effects = new Effects(crash)
-    await recoverQuorum(optionsIn(dir, {
-      disk: mortalDisk(disk, effects), openKeyValueStore: async (path) => mortalStore(await stores.open(path), effects)
-    }), 0, yes).catch((error: unknown) => { if (!effects.dead) throw error })
+    await recoverQuorum(
+      optionsIn(dir, {
+        disk: mortalDisk(disk, effects),
+        openKeyValueStore: async (path) => mortalStore(await stores.open(path), effects)
+      }),
+      0,
+      yes
+    ).catch((error: unknown) => {
+      if (!effects.dead) throw error
+    })
     for (const lock of effects.locks) await lock.release()
     if (losesPower) bench.losePower()
     let found = effects.dead ? 'recovered' : 'no crash'
@@ -267,12 +329,22 @@ describe('a recovery of the quorum and crashes', () => {
   it('goes 10 million above an earlier recovery, or to the seconds of the clock when those are more', async () => {
     const bench = memoryBench()
     const old = await bench.open()
-    await old.save(change({
-      hardState: hard(1, 1, 0), voterState: { storeId: 1, canVote: true, initialVoters: [] },
-      entries: [{ index: 1, term: 1, data: joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c-1' })]) }] }))
+    await old.save(
+      change({
+        hardState: hard(1, 1, 0),
+        voterState: { storeId: 1, canVote: true, initialVoters: [] },
+        entries: [{ index: 1, term: 1, data: joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c-1' })]) }]
+      })
+    )
     await old.close()
-    const epochAt = async (wallMs: number) => (await recoverQuorum(
-      optionsIn(bench.dir, { disk: bench.disk, openKeyValueStore: bench.stores.open }), wallMs, yes)).recoveryEpoch
+    const epochAt = async (wallMs: number) =>
+      (
+        await recoverQuorum(
+          optionsIn(bench.dir, { disk: bench.disk, openKeyValueStore: bench.stores.open }),
+          wallMs,
+          yes
+        )
+      ).recoveryEpoch
     expect([await epochAt(0), await epochAt(0)]).to.deep.equal([10_000_001, 20_000_001])
     expect(await epochAt(Date.UTC(2026, 0, 1))).to.equal(365 * 86_400)
   })

@@ -16,11 +16,15 @@ const PLACES = Number(process.env['PLACES'] ?? 5)
 /** Bytes by path within the data directory. */
 type Files = ReadonlyMap<string, Uint8Array>
 type Outcome = 'whole' | 'refused' | 'non-voting'
-interface Damage { readonly name: string; readonly files: Files }
+interface Damage {
+  readonly name: string
+  readonly files: Files
+}
 
 function filesIn(dir: string): Files {
   const names = readdirSync(dir, { recursive: true, withFileTypes: true })
-    .filter((found) => found.isFile()).map(({ parentPath, name }) => join(parentPath, name).slice(dir.length + 1))
+    .filter((found) => found.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name).slice(dir.length + 1))
   return new Map(names.sort().map((name) => [name, new Uint8Array(readFileSync(join(dir, name)))]))
 }
 
@@ -68,7 +72,7 @@ async function live(bench: Bench, checkpoint: () => void): Promise<void> {
 /** Positions spread over a file, with both ends. */
 function places(bytes: Uint8Array): readonly number[] {
   const last = bytes.length - 1
-  const all = Array.from({ length: PLACES }, (_, at) => Math.round(at * last / (PLACES - 1)))
+  const all = Array.from({ length: PLACES }, (_, at) => Math.round((at * last) / (PLACES - 1)))
   return [...new Set(all)].filter((at) => at >= 0)
 }
 
@@ -78,7 +82,7 @@ function* damagesOf(files: Files, name: string): Iterable<readonly [kind: string
   for (const at of places(bytes)) {
     yield ['cut', { name: `${name} cut at ${at}`, files: having(bytes.subarray(0, at)) }]
     const flipped = bytes.slice()
-    flipped[at]! ^= 1 << at % 8
+    flipped[at]! ^= 1 << (at % 8)
     yield ['bit flipped', { name: `${name} flipped at ${at}`, files: having(flipped) }]
   }
   const without = new Map(files)
@@ -86,7 +90,7 @@ function* damagesOf(files: Files, name: string): Iterable<readonly [kind: string
   yield ['missing', { name: `${name} missing`, files: without }]
 }
 
-describe('damage of any file of a controller\'s data directory', function () {
+describe("damage of any file of a controller's data directory", function () {
   this.timeout(1_000 * 60 * PLACES)
   const bench = levelBench()
   const states: Files[] = []
@@ -98,11 +102,15 @@ describe('damage of any file of a controller\'s data directory', function () {
     return content
   }
   before(async () => {
-    await live(bench, () => { states.push(filesIn(bench.dir)) })
+    await live(bench, () => {
+      states.push(filesIn(bench.dir))
+    })
     expected = await found()
     putBack(bench.dir, states.at(-1)!)
   })
-  after(() => { bench.dispose() })
+  after(() => {
+    bench.dispose()
+  })
 
   /** Fails when the start finds other content than there was. */
   async function startOn({ name, files }: Damage): Promise<Outcome> {
@@ -134,8 +142,10 @@ describe('damage of any file of a controller\'s data directory', function () {
         const outcome = await startOn(damage)
         counts.set(outcome, (counts.get(outcome) ?? 0) + 1)
       }
-      rows.push([name, ...kinds.map((kind) => (
-        [...outcomes.get(kind)!].map(([outcome, count]) => `${count} ${outcome}`).join(', ')))])
+      rows.push([
+        name,
+        ...kinds.map((kind) => [...outcomes.get(kind)!].map(([outcome, count]) => `${count} ${outcome}`).join(', '))
+      ])
     }
     console.log(table(['file', ...kinds], rows).replaceAll(/^/gm, '      '))
   })
@@ -148,8 +158,12 @@ describe('damage of any file of a controller\'s data directory', function () {
       const mixed = new Map([...last].filter(([name]) => !isLevel(name)))
       for (const [name, bytes] of older) if (isLevel(name)) mixed.set(name, bytes)
       outcomes.push(await startOn({ name: `LevelDB as of life ${age + 1}`, files: mixed }))
-      outcomes.push(await startOn({
-        name: `witness as of life ${age + 1}`, files: new Map(last).set('witness', older.get('witness')!) }))
+      outcomes.push(
+        await startOn({
+          name: `witness as of life ${age + 1}`,
+          files: new Map(last).set('witness', older.get('witness')!)
+        })
+      )
     }
     expect(outcomes).to.deep.equal(['refused', 'whole', 'refused', 'whole'])
   })

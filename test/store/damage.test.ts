@@ -4,7 +4,17 @@ import { expect } from 'chai'
 
 import type { KeyValueStore, KvOp } from '../../src/ports.ts'
 import {
-  BENCHES, change, contentOf, entries, everything, hard, memoryBench, refusal, reopened, snapshot, type Bench
+  BENCHES,
+  change,
+  contentOf,
+  entries,
+  everything,
+  hard,
+  memoryBench,
+  refusal,
+  reopened,
+  snapshot,
+  type Bench
 } from './bench.ts'
 
 /** Entries 4 to 9 behind snapshot 5, and snapshot 3 before that. */
@@ -21,7 +31,9 @@ async function expectRefused(bench: Bench, why: RegExp): Promise<void> {
   expect(error.name).to.equal('KAFKA_STORAGE_ERROR')
   expect(error.message).to.match(why)
   expect(error.message).to.contain(bench.dir)
-  expect(error.hint).to.match(/neither starts nor votes/).and.to.match(/votes again when it has caught up/)
+  expect(error.hint)
+    .to.match(/neither starts nor votes/)
+    .and.to.match(/votes again when it has caught up/)
   // Refused a second time, too: the first attempt left nothing open or locked, and repaired nothing.
   expect((await refusal(bench.open())).message).to.equal(error.message)
 }
@@ -35,7 +47,9 @@ for (const [place, make] of BENCHES) {
       bench = make()
       await filled(bench)
     })
-    afterEach(() => { bench.dispose() })
+    afterEach(() => {
+      bench.dispose()
+    })
 
     it('finds each missing key', async () => {
       const keys = 1 + 6
@@ -68,7 +82,9 @@ for (const [place, make] of BENCHES) {
       await bench.tamper(async (kv) => {
         const [, , one, other] = await everything(kv)
         await put(kv, [
-          { kind: 'put', key: one!.key, value: other!.value }, { kind: 'put', key: other!.key, value: one!.value }])
+          { kind: 'put', key: one!.key, value: other!.value },
+          { kind: 'put', key: other!.key, value: one!.value }
+        ])
       })
       await expectRefused(bench, /the key of entry 5 holds entry 6/)
     })
@@ -99,8 +115,10 @@ for (const [place, make] of BENCHES) {
       await store.save(change({ hardState: hard(5, 0, 7), entries: entries(10, 10, 5) }))
       await store.close()
       const last = await contentsOf(bench)
-      for (const [at, why] of [[5, /entry 9 follows one of term 3, but .* of term 2/],
-        [6, /entry 9 follows one of term 2, but .* of term 3/]] as const) {
+      for (const [at, why] of [
+        [5, /entry 9 follows one of term 3, but .* of term 2/],
+        [6, /entry 9 follows one of term 2, but .* of term 3/]
+      ] as const) {
         await bench.tamper((kv) => put(kv, [{ kind: 'put', ...first[at]! }]))
         await expectRefused(bench, why)
         await bench.tamper((kv) => put(kv, [{ kind: 'put', ...last[at]! }]))
@@ -119,7 +137,10 @@ for (const [place, make] of BENCHES) {
 
     it('finds an empty LevelDB', async () => {
       await bench.tamper(async (kv) => {
-        await put(kv, (await everything(kv)).map(({ key }) => ({ kind: 'delete', key })))
+        await put(
+          kv,
+          (await everything(kv)).map(({ key }) => ({ kind: 'delete', key }))
+        )
       })
       await expectRefused(bench, /lost writes .* write 0 /)
     })
@@ -239,7 +260,7 @@ describe('damage, every byte', () => {
     for (const { key, value } of await contentsOf(bench)) {
       for (let at = 0; at < value.length; at++) {
         const flipped = Uint8Array.from(value)
-        flipped[at]! ^= 1 << at % 8
+        flipped[at]! ^= 1 << (at % 8)
         await bench.tamper((kv) => put(kv, [{ kind: 'put', key, value: flipped }]))
         expect((await refusal(bench.open())).message, `byte ${at}`).to.match(/has CRC-32C/)
       }
@@ -255,6 +276,8 @@ describe('damage, every byte', () => {
 
 async function contentsOf(bench: Bench) {
   let found: Awaited<ReturnType<typeof everything>> = []
-  await bench.tamper(async (kv) => { found = await everything(kv) })
+  await bench.tamper(async (kv) => {
+    found = await everything(kv)
+  })
   return found
 }

@@ -14,14 +14,28 @@ for (const [place, make] of BENCHES) {
       await store.save(change({ hardState: hard(1, 1, 0) }))
       await store.close()
     })
-    afterEach(() => { bench.dispose() })
+    afterEach(() => {
+      bench.dispose()
+    })
 
     const cases = [
       ['node', { nodeId: 2 }, 'KAFKA_STORAGE_ERROR', 'says node.id=1, ', 'node.id=2', /correct node\.id or data\.dir/],
-      ['cluster', { clusterId: 'c-2' }, 'INCONSISTENT_CLUSTER_ID', 'says cluster.id=c-1, ', 'cluster.id=c-2',
-        /correct cluster\.id or data\.dir/],
-      ['set of voters', { votersHash: 'abd' }, 'KAFKA_STORAGE_ERROR', 'says voters.hash=abc, ', 'voters.hash=abd',
-        /set of controllers cannot change/]
+      [
+        'cluster',
+        { clusterId: 'c-2' },
+        'INCONSISTENT_CLUSTER_ID',
+        'says cluster.id=c-1, ',
+        'cluster.id=c-2',
+        /correct cluster\.id or data\.dir/
+      ],
+      [
+        'set of voters',
+        { votersHash: 'abd' },
+        'KAFKA_STORAGE_ERROR',
+        'says voters.hash=abc, ',
+        'voters.hash=abd',
+        /set of controllers cannot change/
+      ]
     ] as const
     for (const [what, options, name, found, wanted, hint] of cases) {
       it(`refuses another ${what}`, async () => {
@@ -38,7 +52,9 @@ for (const [place, make] of BENCHES) {
     it('refuses the directory of another role', async () => {
       const text = new TextDecoder().decode(bench.readFile('meta.properties'))
       bench.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller', 'role=broker')))
-      expect((await refusal(bench.open())).message).to.contain('says role=broker, ').and.to.contain('role=controller')
+      expect((await refusal(bench.open())).message)
+        .to.contain('says role=broker, ')
+        .and.to.contain('role=controller')
       bench.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller\n', '')))
       expect((await refusal(bench.open())).message).to.contain('says role=(nothing), ')
     })

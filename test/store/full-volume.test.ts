@@ -49,9 +49,18 @@ describe('RaftStore on a full volume', function () {
       closeSync(file)
     }
   }
-  const free = () => { rmSync(join(volume, 'foreign')) }
-  const isDone = (work: Promise<unknown>) => Promise.race([
-    work.then(() => true), new Promise((resolve) => { setTimeout(() => { resolve(false) }, 1_500) })])
+  const free = () => {
+    rmSync(join(volume, 'foreign'))
+  }
+  const isDone = (work: Promise<unknown>) =>
+    Promise.race([
+      work.then(() => true),
+      new Promise((resolve) => {
+        setTimeout(() => {
+          resolve(false)
+        }, 1_500)
+      })
+    ])
 
   it('waits with what it cannot write, and keeps all that it wrote', async () => {
     store = await open()
@@ -71,7 +80,9 @@ describe('RaftStore on a full volume', function () {
     store = await open()
     await store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 100, 1) }))
     const reserve = join(dir, 'reserve')
-    const looks = async () => { for (let look = 0; look < 10; look++) await store!.measured(space()) }
+    const looks = async () => {
+      for (let look = 0; look < 10; look++) await store!.measured(space())
+    }
     await looks()
     expect(statSync(reserve).size).to.equal(8 * 1024 * 1024)
     await store.close()

@@ -47,6 +47,8 @@ describe('LogSummary', () => {
   })
 
   it('refuses gaps', () => {
-    expect(() => { new LogSummary(4).append(entry(5, 1)) }).to.throw(AssertionError)
+    expect(() => {
+      new LogSummary(4).append(entry(5, 1))
+    }).to.throw(AssertionError)
   })
 })

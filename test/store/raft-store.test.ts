@@ -5,7 +5,18 @@ import { expect } from 'chai'
 import { AssertionError } from '../../src/base/assert.ts'
 import { ENTRY_BYTES_MAX, type RaftStore } from '../../controller/store/raft-store.ts'
 import {
-  BENCHES, change, contentOf, entries, entry, everything, hard, memoryBench, refusal, reopened, snapshot, type Bench
+  BENCHES,
+  change,
+  contentOf,
+  entries,
+  entry,
+  everything,
+  hard,
+  memoryBench,
+  refusal,
+  reopened,
+  snapshot,
+  type Bench
 } from './bench.ts'
 
 for (const [place, make] of BENCHES) {
@@ -68,7 +79,9 @@ for (const [place, make] of BENCHES) {
       expect(store.loaded.entries).to.deep.equal(entries(5, 10, 1))
       expect(logBytes).to.equal(entries(5, 10, 1).reduce((sum, { data }) => sum + data.length, 0))
       await store.close()
-      await bench.tamper(async (kv) => { expect(await everything(kv)).to.have.length(1 + 6) })
+      await bench.tamper(async (kv) => {
+        expect(await everything(kv)).to.have.length(1 + 6)
+      })
       store = await bench.open()
     })
 
@@ -126,8 +139,11 @@ for (const [place, make] of BENCHES) {
       await store.compactTo(snapshot(8, 1), 9)
       await store.compactTo(snapshot(6, 1), 7)
       await reopen()
-      expect(contentOf(store)).to.deep.equal(
-        { hardState: hard(1, 1, 8), snapshot: '8-1 image at 8', entries: ['9-1 entry 9 of 1'] })
+      expect(contentOf(store)).to.deep.equal({
+        hardState: hard(1, 1, 8),
+        snapshot: '8-1 image at 8',
+        entries: ['9-1 entry 9 of 1']
+      })
     })
 
     it('names each file that somebody removes, and one put back as a copy', async () => {
@@ -160,7 +176,9 @@ describe('RaftStore and its batches', () => {
       openKeyValueStore: async (path) => {
         const kv = await bench.stores.open(path)
         return {
-          get: (key) => kv.get(key), range: (from, to, limit) => kv.range(from, to, limit), close: () => kv.close(),
+          get: (key) => kv.get(key),
+          range: (from, to, limit) => kv.range(from, to, limit),
+          close: () => kv.close(),
           lostFile: () => kv.lostFile(),
           write: (batch, durability) => {
             expect(durability).to.equal('sync')
@@ -180,8 +198,14 @@ describe('RaftStore and its batches', () => {
     await store.close()
     const again = await bench.open()
     expect(again.loaded.hardState).to.deep.equal(hard(2, 0, 4))
-    expect(again.loaded.entries.map(({ index, term }) => `${index}-${term}`)).to.deep.equal(
-      ['1-1', '2-2', '3-2', '4-2', '5-2', '6-2'])
+    expect(again.loaded.entries.map(({ index, term }) => `${index}-${term}`)).to.deep.equal([
+      '1-1',
+      '2-2',
+      '3-2',
+      '4-2',
+      '5-2',
+      '6-2'
+    ])
     await again.close()
   })
 
@@ -191,7 +215,9 @@ describe('RaftStore and its batches', () => {
     await store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 2_500, 1) }))
     await store.compactTo(snapshot(2_450, 1), 2_401)
     await store.close()
-    await bench.tamper(async (kv) => { expect(await everything(kv)).to.have.length(1 + 100) })
+    await bench.tamper(async (kv) => {
+      expect(await everything(kv)).to.have.length(1 + 100)
+    })
     expect((await reopened(bench)).entries).to.have.length(100)
   })
 })
@@ -214,7 +240,9 @@ describe('RaftStore with a faulty driver', () => {
       const store = await bench.open()
       await store.save(change({ hardState: hard(5, 2, 2), entries: entries(1, 3, 2) }))
       let error: unknown
-      await store.save(broken).catch((rejected: unknown) => { error = rejected })
+      await store.save(broken).catch((rejected: unknown) => {
+        error = rejected
+      })
       expect(error).to.be.instanceOf(AssertionError)
       await store.close()
       expect((await reopened(bench)).entries, 'nothing of it on disk').to.have.length(3)

@@ -103,7 +103,7 @@ describe('RollbackGuard', () => {
     const good = disk.copyOf(PATH)
     for (let at = 0; at < 512; at++) {
       const bad = good.slice()
-      bad[SLOTS[1] + at]! ^= 1 << at % 8
+      bad[SLOTS[1] + at]! ^= 1 << (at % 8)
       disk.put(PATH, bad)
       expect(await opened(), `byte ${at}`).to.deep.equal(NONE)
     }
@@ -124,7 +124,9 @@ describe('RollbackGuard', () => {
     await guard.write(record(4))
     for (const sequence of [4, 3]) {
       let error: unknown
-      await guard.write(record(sequence)).catch((rejected: unknown) => { error = rejected })
+      await guard.write(record(sequence)).catch((rejected: unknown) => {
+        error = rejected
+      })
       expect(error).to.be.instanceOf(AssertionError)
     }
     await guard.close()
@@ -135,7 +137,9 @@ describe('RollbackGuard', () => {
     await guard.write(record(1))
     disk.failNext('sync', /witness/, 'EIO')
     let error: unknown
-    await guard.write(record(2)).catch((rejected: unknown) => { error = rejected })
+    await guard.write(record(2)).catch((rejected: unknown) => {
+      error = rejected
+    })
     expect(error).to.be.instanceOf(DiskError)
     expect(guard.current).to.deep.equal(record(1))
     disk.losePower()

@@ -7,7 +7,10 @@ import { EMPTY_STATE } from '../../controller/store/load-store.ts'
 import { AssertionError } from '../../src/base/assert.ts'
 import { change, hard, memoryBench, snapshot } from './bench.ts'
 
-const VOTERS = [{ id: 1, storeId: 0x0123456789ac }, { id: 2, storeId: 2 ** 48 }]
+const VOTERS = [
+  { id: 1, storeId: 0x0123456789ac },
+  { id: 2, storeId: 2 ** 48 }
+]
 const STORE_ID = VOTERS[0]!.storeId
 
 describe('voter state of a store', () => {
@@ -25,7 +28,8 @@ describe('voter state of a store', () => {
     const steps = [
       { storeId: STORE_ID, canVote: false, initialVoters: VOTERS },
       { storeId: STORE_ID, canVote: true, initialVoters: VOTERS },
-      { storeId: STORE_ID, canVote: true, initialVoters: [] }]
+      { storeId: STORE_ID, canVote: true, initialVoters: [] }
+    ]
     for (const voterState of steps) {
       let store = await bench.open()
       await store.save(change({ voterState }))
@@ -47,8 +51,11 @@ describe('voter state of a store', () => {
     const rejected = async (canVote: boolean, initialVoters: typeof VOTERS) => {
       const store = await bench.open()
       let error: unknown
-      await store.save(change({ voterState: { storeId: STORE_ID, canVote, initialVoters } }))
-        .catch((reason: unknown) => { error = reason })
+      await store
+        .save(change({ voterState: { storeId: STORE_ID, canVote, initialVoters } }))
+        .catch((reason: unknown) => {
+          error = reason
+        })
       await store.close()
       return error
     }

@@ -19,20 +19,29 @@ export interface Cost {
 }
 
 export async function runBatch<Task, Result>(
-  pool: WorkerPool<Task, Result>, { what, total, next, took }: BatchRun<Task, Result>): Promise<Cost> {
+  pool: WorkerPool<Task, Result>,
+  { what, total, next, took }: BatchRun<Task, Result>
+): Promise<Cost> {
   const startedMs = performance.now()
   const progress = await startProgress({
-    total, what, show: String, terminal: process.stderr.isTTY, nowMs: () => performance.now(),
-    write: (text) => { process.stderr.write(text) } })
+    total,
+    what,
+    show: String,
+    terminal: process.stderr.isTTY,
+    nowMs: () => performance.now(),
+    write: (text) => {
+      process.stderr.write(text)
+    }
+  })
   let [done, cpuMs] = [0, 0]
   await pool.all(next, (task, answer) => {
     done++
     if ('cpuMs' in answer) cpuMs += answer.cpuMs
     took(task, answer)
-    progress.update(done, `about ${timeText((performance.now() - startedMs) / done * (total - done))} left`)
+    progress.update(done, `about ${timeText(((performance.now() - startedMs) / done) * (total - done))} left`)
   })
   progress.stop()
-  return { seconds: (performance.now() - startedMs) / 1000, perCoreMinute: done * 60_000 / Math.max(1, cpuMs) }
+  return { seconds: (performance.now() - startedMs) / 1000, perCoreMinute: (done * 60_000) / Math.max(1, cpuMs) }
 }
 
 function timeText(ms: number): string {

@@ -10,8 +10,11 @@ import { until } from './ledger.ts'
 export const FAST_CLEANER = { 'log.cleaner.backoff.ms': '20' }
 /** Every record is compacted at once, and a delete horizon expires with the next pass. */
 export const EAGER_COMPACTION = {
-  'cleanup.policy': 'compact', 'max.compaction.lag.ms': '1', 'min.cleanable.dirty.ratio': '0',
-  'delete.retention.ms': '0' }
+  'cleanup.policy': 'compact',
+  'max.compaction.lag.ms': '1',
+  'min.cleanable.dirty.ratio': '0',
+  'delete.retention.ms': '0'
+}
 /** Key of the records that `compact` and `readWithKafkajs` append. Readers leave them out. */
 export const FILLER = 'filler'
 
@@ -32,16 +35,22 @@ export async function compact(cluster: Cluster, weir: Weir, topic: string, passe
 
 /** Aborts the transaction after `run`. */
 export async function abortAfter(
-  producer: TransactionalProducer, run: (transaction: Transaction) => Promise<unknown>): Promise<void> {
+  producer: TransactionalProducer,
+  run: (transaction: Transaction) => Promise<unknown>
+): Promise<void> {
   const abort = new Error('aborted on purpose')
-  await producer.transaction(async (transaction) => {
-    await run(transaction)
-    throw abort
-  }).catch((error: unknown) => { if (error !== abort) throw error })
+  await producer
+    .transaction(async (transaction) => {
+      await run(transaction)
+      throw abort
+    })
+    .catch((error: unknown) => {
+      if (error !== abort) throw error
+    })
 }
 
-const entry = (key: Uint8Array | null, value: Uint8Array | null) => (
-  `${Buffer.from(key ?? []).toString()}=${value === null ? 'null' : Buffer.from(value).toString()}`)
+const entry = (key: Uint8Array | null, value: Uint8Array | null) =>
+  `${Buffer.from(key ?? []).toString()}=${value === null ? 'null' : Buffer.from(value).toString()}`
 const isFiller = (line: string) => line.startsWith(`${FILLER}=`)
 
 /** The committed records of a topic as `key=value`, by the SDK. */
@@ -57,15 +66,20 @@ export async function readWithKafkajs(brokers: readonly string[], weir: Weir, to
   const last = randomUUID()
   await using producer = weir.producer()
   await producer.send({ topic, partition: 0, key: FILLER, value: last })
-  const consumer = new Kafka({ brokers: [...brokers], logLevel: logLevel.NOTHING })
-    .consumer({ groupId: last, maxWaitTimeInMs: 100 })
+  const consumer = new Kafka({ brokers: [...brokers], logLevel: logLevel.NOTHING }).consumer({
+    groupId: last,
+    maxWaitTimeInMs: 100
+  })
   const lines: string[] = []
   try {
     await consumer.subscribe({ topic, fromBeginning: true })
-    await consumer.run({ autoCommit: false, eachMessage: ({ message: { key, value } }) => {
-      lines.push(entry(key, value))
-      return Promise.resolve()
-    } })
+    await consumer.run({
+      autoCommit: false,
+      eachMessage: ({ message: { key, value } }) => {
+        lines.push(entry(key, value))
+        return Promise.resolve()
+      }
+    })
     await until(() => Promise.resolve(lines.at(-1) === `${FILLER}=${last}` ? undefined : `read ${lines.join(' ')}`))
   } finally {
     await consumer.disconnect()

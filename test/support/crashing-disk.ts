@@ -3,7 +3,10 @@
 
 import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } from '../../src/ports.ts'
 
-export interface CrashPoint { readonly at: number; readonly when: 'before' | 'after' }
+export interface CrashPoint {
+  readonly at: number
+  readonly when: 'before' | 'after'
+}
 
 export const NEVER: CrashPoint = { at: -1, when: 'before' }
 
@@ -24,23 +27,47 @@ export class CrashingDisk implements Disk {
   }
 
   /** Releases the locks, as the operating system does when a process ends. */
-  async releaseLocks(): Promise<void> { for (const lock of this.#locks.splice(0)) await lock.release() }
+  async releaseLocks(): Promise<void> {
+    for (const lock of this.#locks.splice(0)) await lock.release()
+  }
 
   async open(path: string, options: { readonly create: boolean }): Promise<DiskFile> {
     return this.#file(await this.#later(() => this.#disk.open(path, options)))
   }
 
-  openNow(path: string): DiskFile { return this.#file(this.#now(() => this.#disk.openNow(path))) }
-  createNow(path: string): DiskFile { return this.#file(this.#now(() => this.#disk.createNow(path))) }
-  list(dir: string): Promise<readonly string[]> { return this.#look(() => this.#disk.list(dir)) }
-  exists(path: string): Promise<boolean> { return this.#look(() => this.#disk.exists(path)) }
-  identityOf(path: string): Promise<string | undefined> { return this.#look(() => this.#disk.identityOf(path)) }
-  makeDir(dir: string): Promise<void> { return this.#later(() => this.#disk.makeDir(dir)) }
-  rename(from: string, to: string): Promise<void> { return this.#later(() => this.#disk.rename(from, to)) }
-  remove(path: string): Promise<void> { return this.#later(() => this.#disk.remove(path)) }
-  syncDir(dir: string): Promise<void> { return this.#later(() => this.#disk.syncDir(dir)) }
-  openFilesMax(): number { return this.#disk.openFilesMax() }
-  space(dir: string): Promise<DiskSpace> { return this.#look(() => this.#disk.space(dir)) }
+  openNow(path: string): DiskFile {
+    return this.#file(this.#now(() => this.#disk.openNow(path)))
+  }
+  createNow(path: string): DiskFile {
+    return this.#file(this.#now(() => this.#disk.createNow(path)))
+  }
+  list(dir: string): Promise<readonly string[]> {
+    return this.#look(() => this.#disk.list(dir))
+  }
+  exists(path: string): Promise<boolean> {
+    return this.#look(() => this.#disk.exists(path))
+  }
+  identityOf(path: string): Promise<string | undefined> {
+    return this.#look(() => this.#disk.identityOf(path))
+  }
+  makeDir(dir: string): Promise<void> {
+    return this.#later(() => this.#disk.makeDir(dir))
+  }
+  rename(from: string, to: string): Promise<void> {
+    return this.#later(() => this.#disk.rename(from, to))
+  }
+  remove(path: string): Promise<void> {
+    return this.#later(() => this.#disk.remove(path))
+  }
+  syncDir(dir: string): Promise<void> {
+    return this.#later(() => this.#disk.syncDir(dir))
+  }
+  openFilesMax(): number {
+    return this.#disk.openFilesMax()
+  }
+  space(dir: string): Promise<DiskSpace> {
+    return this.#look(() => this.#disk.space(dir))
+  }
 
   lock(path: string): Promise<DiskLock> {
     return this.#look(async () => {
@@ -58,7 +85,11 @@ export class CrashingDisk implements Disk {
         this.#assertRunning()
         return file.readNow(into, position)
       },
-      writeNow: (pieces, position) => { this.#now(() => { file.writeNow(pieces, position) }) },
+      writeNow: (pieces, position) => {
+        this.#now(() => {
+          file.writeNow(pieces, position)
+        })
+      },
       sync: () => this.#later(() => file.sync()),
       truncate: (size) => this.#later(() => file.truncate(size)),
       close: () => file.close()

@@ -19,11 +19,16 @@ export async function customCertificate(dir: string, subject: string, ...names: 
   const { privateKey, publicKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
   const serialNumber = `01${randomBytes(8).toString('hex')}`
   const certificate = await X509CertificateGenerator.create({
-    serialNumber, subject, issuer: new X509Certificate(readFileSync(join(dir, 'ca.pem'), 'utf8')).subject,
-    notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 30 * 24 * 3_600_000),
-    signingAlgorithm: ALGORITHM, publicKey,
+    serialNumber,
+    subject,
+    issuer: new X509Certificate(readFileSync(join(dir, 'ca.pem'), 'utf8')).subject,
+    notBefore: new Date(Date.now() - 60_000),
+    notAfter: new Date(Date.now() + 30 * 24 * 3_600_000),
+    signingAlgorithm: ALGORITHM,
+    publicKey,
     signingKey: await webcrypto.subtle.importKey('pkcs8', caKey, ALGORITHM, true, ['sign']),
-    extensions: names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)] })
+    extensions: names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)]
+  })
   const file = join(dir, `${serialNumber}.pem`)
   const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }) as string
   writeFileSync(file, `${key}${certificate.toString('pem')}\n`)

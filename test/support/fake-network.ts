@@ -6,17 +6,38 @@
 import { WeirError, weirError } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
 import {
-  NetworkError, type Caller, type ForwardedCaller, type Handler, type Listener, type MessageStream, type Method,
-  type Network, type Peer, type StreamHandlers
+  NetworkError,
+  type Caller,
+  type ForwardedCaller,
+  type Handler,
+  type Listener,
+  type MessageStream,
+  type Method,
+  type Network,
+  type Peer,
+  type StreamHandlers
 } from '../../src/ports.ts'
 import type { FakeTime } from './fake-time.ts'
 
 type AnyMethod = Method<unknown, unknown>
-interface Served { readonly node: string; readonly handlers: ReadonlyMap<string, Handler>; serving: boolean }
+interface Served {
+  readonly node: string
+  readonly handlers: ReadonlyMap<string, Handler>
+  serving: boolean
+}
 /** Something between two nodes that ends when one of them dies. */
-interface Tie { readonly nodes: readonly [string, string]; broken(): void; healed(): void }
+interface Tie {
+  readonly nodes: readonly [string, string]
+  broken(): void
+  healed(): void
+}
 
-export interface Sent { readonly from: string; readonly to: string; readonly path: string; readonly message: unknown }
+export interface Sent {
+  readonly from: string
+  readonly to: string
+  readonly path: string
+  readonly message: unknown
+}
 
 export class FakeNetwork {
   readonly time: FakeTime
@@ -44,14 +65,20 @@ export class FakeNetwork {
     }
   }
 
-  isServing(address: string): boolean { return this.#served.get(address)?.serving === true }
+  isServing(address: string): boolean {
+    return this.#served.get(address)?.serving === true
+  }
 
   /** Number of open streams and calls of all nodes. */
-  get open(): number { return this.#ties.size }
+  get open(): number {
+    return this.#ties.size
+  }
 
   // ---- faults ---------------------------------------------------------------------------------------------
 
-  cut(a: string, b: string): void { this.#cuts.add(linkOf(a, b)) }
+  cut(a: string, b: string): void {
+    this.#cuts.add(linkOf(a, b))
+  }
 
   /** Mends the link between two nodes. */
   heal(a: string, b: string): void {
@@ -64,7 +91,9 @@ export class FakeNetwork {
     for (const tie of [...this.#ties]) tie.healed()
   }
 
-  isCut(a: string, b: string): boolean { return this.#cuts.has(linkOf(a, b)) }
+  isCut(a: string, b: string): boolean {
+    return this.#cuts.has(linkOf(a, b))
+  }
 
   /** Breaks every stream and call between two nodes; new ones work. */
   reset(a: string, b: string): void {
@@ -85,24 +114,37 @@ export class FakeNetwork {
     else this.time.soon(run)
   }
 
-  served(address: string): Served | undefined { return this.#served.get(address) }
-  tie(tie: Tie): void { this.#ties.add(tie) }
-  untie(tie: Tie): void { this.#ties.delete(tie) }
+  served(address: string): Served | undefined {
+    return this.#served.get(address)
+  }
+  tie(tie: Tie): void {
+    this.#ties.add(tie)
+  }
+  untie(tie: Tie): void {
+    this.#ties.delete(tie)
+  }
 
   #listen(node: string, address: string, handlers: readonly Handler[]): Promise<Listener> {
     if (this.#served.has(address)) return Promise.reject(new NetworkError('EADDRINUSE', `${address} is in use`))
     const served: Served = {
-      node, serving: true, handlers: new Map(handlers.map((handler) => [(handler.method as AnyMethod).path, handler])) }
+      node,
+      serving: true,
+      handlers: new Map(handlers.map((handler) => [(handler.method as AnyMethod).path, handler]))
+    }
     this.#served.set(address, served)
     return Promise.resolve({
       address,
-      setServing: (serving) => { served.serving = serving },
+      setServing: (serving) => {
+        served.serving = serving
+      },
       close: async (graceMs) => {
         if (this.#served.get(address) === served) this.#served.delete(address)
         const own = () => [...this.#ties].filter((tie) => tie instanceof Incoming && tie.nodes[1] === node)
         const endMs = this.time.monotonicMs() + graceMs
         while (own().length > 0 && this.time.monotonicMs() < endMs) {
-          await new Promise<void>((resolve) => { this.time.after(1, resolve) })
+          await new Promise<void>((resolve) => {
+            this.time.after(1, resolve)
+          })
         }
         for (const tie of own()) tie.broken()
       }
@@ -110,7 +152,9 @@ export class FakeNetwork {
   }
 }
 
-function linkOf(a: string, b: string): string { return a < b ? `${a} ${b}` : `${b} ${a}` }
+function linkOf(a: string, b: string): string {
+  return a < b ? `${a} ${b}` : `${b} ${a}`
+}
 
 class FakePeer implements Peer {
   readonly address: string
@@ -125,8 +169,7 @@ class FakePeer implements Peer {
     this.address = address
   }
 
-  call<Req, Res>(
-    method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res> {
+  call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res> {
     return new Promise((resolve, reject) => {
       const caller = { from: this.#from, address: this.address, timeoutMs, forwarded }
       const call = new Call(this.#network, caller, (error, bytes) => {
@@ -142,8 +185,9 @@ class FakePeer implements Peer {
   open<Req, Res>(method: Method<Req, Res>): MessageStream<Req, Res> {
     const served = this.#network.served(this.address)
     const handler = served?.handlers.get(method.path)
-    const wire = new Wire(
-      this.#network, [this.#from, served?.node ?? this.address], method, () => { this.#own.delete(wire) })
+    const wire = new Wire(this.#network, [this.#from, served?.node ?? this.address], method, () => {
+      this.#own.delete(wire)
+    })
     this.#own.add(wire)
     this.#network.arrival(() => {
       if (this.#closed || served === undefined) return wire.broken()
@@ -156,8 +200,12 @@ class FakePeer implements Peer {
         return
       }
       handler.run(wire.server, {
-        principal: ANONYMOUS, peer: this.#from, dialled: this.address, timeoutMs: Infinity,
-        signal: new AbortController().signal })
+        principal: ANONYMOUS,
+        peer: this.#from,
+        dialled: this.address,
+        timeoutMs: Infinity,
+        signal: new AbortController().signal
+      })
     })
     return wire.client
   }
@@ -191,8 +239,11 @@ class Call extends Incoming {
   readonly #timer
   #over = false
 
-  constructor(network: FakeNetwork, caller: CallOrigin,
-    settle: (error: Error | undefined, bytes?: Uint8Array) => void) {
+  constructor(
+    network: FakeNetwork,
+    caller: CallOrigin,
+    settle: (error: Error | undefined, bytes?: Uint8Array) => void
+  ) {
     super()
     this.#network = network
     this.#caller = caller
@@ -215,16 +266,24 @@ class Call extends Incoming {
         return this.#answer(weirError('UNSUPPORTED_VERSION', `${method.path} is not served`))
       }
       const caller: Caller = {
-        principal: ANONYMOUS, forwarded: this.#caller.forwarded,
-        peer: this.#caller.from, dialled: this.#caller.address, timeoutMs: this.#caller.timeoutMs,
-        signal: this.#gone.signal }
+        principal: ANONYMOUS,
+        forwarded: this.#caller.forwarded,
+        peer: this.#caller.from,
+        dialled: this.#caller.address,
+        timeoutMs: this.#caller.timeoutMs,
+        signal: this.#gone.signal
+      }
       handler.run(method.decodeRequest(request) as never, caller).then(
-        (response) => { this.#answer(undefined, method.encodeResponse(response)) },
+        (response) => {
+          this.#answer(undefined, method.encodeResponse(response))
+        },
         (error: unknown) => {
           if (!(error instanceof WeirError)) this.#network.unexpected.push(error)
-          this.#answer(error instanceof WeirError ? new WeirError(error.fault())
-            : weirError('UNKNOWN_SERVER_ERROR', String(error)))
-        })
+          this.#answer(
+            error instanceof WeirError ? new WeirError(error.fault()) : weirError('UNKNOWN_SERVER_ERROR', String(error))
+          )
+        }
+      )
     })
   }
 
@@ -233,12 +292,18 @@ class Call extends Incoming {
     this.#gone.abort()
   }
 
-  healed(): void { /* a dropped request ends at its deadline */ }
+  healed(): void {
+    /* a dropped request ends at its deadline */
+  }
 
-  get #cut(): boolean { return this.#network.isCut(...this.nodes) }
+  get #cut(): boolean {
+    return this.#network.isCut(...this.nodes)
+  }
 
   #answer(error: Error | undefined, bytes?: Uint8Array): void {
-    this.#network.arrival(() => { if (!this.#cut) this.#end(error, bytes) })
+    this.#network.arrival(() => {
+      if (!this.#cut) this.#end(error, bytes)
+    })
   }
 
   #end(error: Error | undefined, bytes?: Uint8Array): void {
@@ -266,18 +331,34 @@ class Wire extends Incoming {
     this.#ended = ended
     const { path } = method
     this.client = new End(this, {
-      from: nodes[0], to: nodes[1], path, isServer: false, encode: (message) => method.encodeRequest(message),
-      decode: (bytes) => method.decodeResponse(bytes) })
+      from: nodes[0],
+      to: nodes[1],
+      path,
+      isServer: false,
+      encode: (message) => method.encodeRequest(message),
+      decode: (bytes) => method.decodeResponse(bytes)
+    })
     this.server = new End(this, {
-      from: nodes[1], to: nodes[0], path, isServer: true, encode: (message) => method.encodeResponse(message),
-      decode: (bytes) => method.decodeRequest(bytes) })
+      from: nodes[1],
+      to: nodes[0],
+      path,
+      isServer: true,
+      encode: (message) => method.encodeResponse(message),
+      decode: (bytes) => method.decodeRequest(bytes)
+    })
     network.tie(this)
   }
 
-  get cut(): boolean { return this.network.isCut(...this.nodes) }
-  other(end: End): End { return end === this.client ? this.server : this.client }
+  get cut(): boolean {
+    return this.network.isCut(...this.nodes)
+  }
+  other(end: End): End {
+    return end === this.client ? this.server : this.client
+  }
 
-  broken(): void { this.close(new NetworkError('UNAVAILABLE', 'the connection is lost')) }
+  broken(): void {
+    this.close(new NetworkError('UNAVAILABLE', 'the connection is lost'))
+  }
 
   healed(): void {
     if (this.hasLost) this.broken()
@@ -345,7 +426,9 @@ class End implements MessageStream<unknown, unknown> {
     this.#wire.other(this).#pump()
   }
 
-  pause(): void { this.#paused = true }
+  pause(): void {
+    this.#paused = true
+  }
 
   resume(): void {
     this.#paused = false
@@ -356,18 +439,24 @@ class End implements MessageStream<unknown, unknown> {
     if (this.#over) return
     this.#over = true
     this.#queue.length = 0
-    this.#wire.network.time.soon(() => { this.#handlers?.close(error) })
+    this.#wire.network.time.soon(() => {
+      this.#handlers?.close(error)
+    })
   }
 
   #transmit(item: Uint8Array | 'end'): void {
     const { network } = this.#wire
     this.#queue.push({ item, arrivesMs: network.time.monotonicMs() + network.latencyMs })
-    network.arrival(() => { this.#deliver() })
+    network.arrival(() => {
+      this.#deliver()
+    })
   }
 
   /** Delivers one item that has arrived in a later turn, the next one in the turn after that, and so on. */
   #pump(): void {
-    this.#wire.network.time.soon(() => { this.#deliver() })
+    this.#wire.network.time.soon(() => {
+      this.#deliver()
+    })
   }
 
   #deliver(): void {

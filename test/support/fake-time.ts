@@ -29,8 +29,12 @@ export class FakeTime implements Clock, Timers {
 
   // ---- the ports ----------------------------------------------------------------------------------------
 
-  monotonicMs(): number { return this.#nowMs }
-  wallMs(): number { return 1_700_000_000_000 + Math.floor(this.#nowMs) }
+  monotonicMs(): number {
+    return this.#nowMs
+  }
+  wallMs(): number {
+    return 1_700_000_000_000 + Math.floor(this.#nowMs)
+  }
 
   after(delayMs: number, fire: () => void): Timer {
     if (!(delayMs >= 0)) throw new Error(`timer delay ${delayMs} is not >= 0`)
@@ -43,12 +47,16 @@ export class FakeTime implements Clock, Timers {
     this.#timers.delete(timer as FakeTimer)
   }
 
-  soon(run: () => void): void { this.#soon.push(run) }
+  soon(run: () => void): void {
+    this.#soon.push(run)
+  }
 
   // ---- for tests ----------------------------------------------------------------------------------------
 
   /** Timers that neither fired nor were cancelled. */
-  get pending(): number { return this.#timers.size }
+  get pending(): number {
+    return this.#timers.size
+  }
 
   /** Runs work that takes turns of the real event loop, but no virtual time. `settle` waits for it. */
   async io<T>(work: Promise<T>): Promise<T> {
@@ -63,7 +71,9 @@ export class FakeTime implements Clock, Timers {
   /** Finishes all work that takes no time. */
   async settle(): Promise<void> {
     for (;;) {
-      await new Promise<void>((resolve) => { setImmediate(resolve) })
+      await new Promise<void>((resolve) => {
+        setImmediate(resolve)
+      })
       const ready = this.#soon
       this.#soon = []
       for (const run of ready) run()
@@ -86,7 +96,9 @@ export class FakeTime implements Clock, Timers {
   }
 
   /** Lets `ms` pass as if the process were stopped: timers that become due fire late, at the next `advance`. */
-  standStill(ms: number): void { this.#nowMs += ms }
+  standStill(ms: number): void {
+    this.#nowMs += ms
+  }
 
   /**
    * Lets time pass until `holds()`, a millisecond at a time. Throws after `limitMs`. Time does not jump to the next
@@ -105,7 +117,14 @@ export class FakeTime implements Clock, Timers {
   /** Lets time pass until `promise` settles, and settles as it does. Throws after `limitMs`. */
   async result<T>(promise: Promise<T>, limitMs = LIMIT_MS): Promise<T> {
     let settled = false
-    promise.then(() => { settled = true }, () => { settled = true })
+    promise.then(
+      () => {
+        settled = true
+      },
+      () => {
+        settled = true
+      }
+    )
     await this.until('the promise is settled', () => settled, limitMs)
     return promise
   }

@@ -39,17 +39,31 @@ export async function runSchedule(options: ScheduleOptions): Promise<ScheduleRep
   const cluster = await startCluster({
     logLevel: options.logLevel ?? 'silent',
     brokerConfig: {
-      'log.checkpoint.interval.ms': '200', 'drain.timeout.ms': '1500', 'replica.lag.time.max.ms': '1000' },
-    controllerConfig: { 'raft.snapshot.entries': '40', 'leader.rebalance.delay.ms': '700' } })
+      'log.checkpoint.interval.ms': '200',
+      'drain.timeout.ms': '1500',
+      'replica.lag.time.max.ms': '1000'
+    },
+    controllerConfig: { 'raft.snapshot.entries': '40', 'leader.rebalance.delay.ms': '700' }
+  })
   try {
     const weir = await cluster.connect()
     await weir.admin.createTopic({
-      name: TOPIC, partitions: PARTITIONS, replicationFactor: 3,
-      configs: { 'segment.bytes': '30000', 'max.message.bytes': '16000',
-        'min.insync.replicas': String(1 + random.below(2)) } })
+      name: TOPIC,
+      partitions: PARTITIONS,
+      replicationFactor: 3,
+      configs: {
+        'segment.bytes': '30000',
+        'max.message.bytes': '16000',
+        'min.insync.replicas': String(1 + random.below(2))
+      }
+    })
     await weir.admin.createTopic({ name: BESIDES, partitions: 2, replicationFactor: 3 })
     const ledger = new Ledger(weir, {
-      topic: TOPIC, partitions: PARTITIONS, perSecond: 600, producer: { batchBytes: 8_000 } }).start()
+      topic: TOPIC,
+      partitions: PARTITIONS,
+      perSecond: 600,
+      producer: { batchBytes: 8_000 }
+    }).start()
     await ledger.progress()
     const endReading = readAlong(weir, ledger)
     const faults = new Faults(cluster, weir, random)
@@ -65,9 +79,16 @@ export async function runSchedule(options: ScheduleOptions): Promise<ScheduleRep
 }
 
 /** Faults, then calm, then the check. */
-async function judge(cluster: Cluster, run: {
-  readonly weir: Weir; readonly ledger: Ledger; readonly endReading: () => Promise<void>; readonly faults: Faults
-  readonly durationMs: number }): Promise<ScheduleReport> {
+async function judge(
+  cluster: Cluster,
+  run: {
+    readonly weir: Weir
+    readonly ledger: Ledger
+    readonly endReading: () => Promise<void>
+    readonly faults: Faults
+    readonly durationMs: number
+  }
+): Promise<ScheduleReport> {
   const { weir, ledger, endReading, faults, durationMs } = run
   await faults.run(durationMs)
   await restoreAll(cluster)
@@ -89,9 +110,13 @@ async function judge(cluster: Cluster, run: {
 async function layout(weir: Weir): Promise<string> {
   const { brokers } = await weir.admin.describeCluster()
   const { partitions } = await weir.admin.describeTopic(TOPIC)
-  return [...brokers.map(({ id, state, brokerEpoch }) => `broker ${id} is ${state}, epoch ${brokerEpoch}`),
-    ...partitions.map(({ partition, leader, leaderEpoch, isr }) => (
-      `partition ${partition}: leader ${leader}, epoch ${leaderEpoch}, ISR ${isr.join(',')}`))].join('\n')
+  return [
+    ...brokers.map(({ id, state, brokerEpoch }) => `broker ${id} is ${state}, epoch ${brokerEpoch}`),
+    ...partitions.map(
+      ({ partition, leader, leaderEpoch, isr }) =>
+        `partition ${partition}: leader ${leader}, epoch ${leaderEpoch}, ISR ${isr.join(',')}`
+    )
+  ].join('\n')
 }
 
 /** Each code with one of its messages. */
@@ -106,7 +131,9 @@ function reasons({ failures }: Ledger): string[] {
 function readAlong(weir: Weir, ledger: Ledger): () => Promise<void> {
   const consumer = weir.consumer({ topics: [TOPIC], from: 'start' })
   const see = ledger.reader('the reader along')
-  const reading = (async () => { for await (const record of consumer) see(record) })()
+  const reading = (async () => {
+    for await (const record of consumer) see(record)
+  })()
   return async () => {
     await consumer.close()
     await reading
@@ -145,7 +172,9 @@ class Faults {
   }
 
   /** Resolves when every admin call has an answer. */
-  async answered(): Promise<void> { await Promise.all(this.#asked) }
+  async answered(): Promise<void> {
+    await Promise.all(this.#asked)
+  }
 
   #step(): void {
     const node = this.#nodes[this.#random.below(this.#nodes.length)]!
@@ -158,7 +187,9 @@ class Faults {
     if (node.state !== 'running') return this.#do(node, 'start', () => node.start())
     if (this.#isolated.has(node)) {
       this.#isolated.delete(node)
-      return this.#do(node, 'heal', () => { node.heal() })
+      return this.#do(node, 'heal', () => {
+        node.heal()
+      })
     }
     if (kind < 40) return this.#do(node, 'kill', () => node.kill())
     if (kind < 52) return this.#do(node, 'restart', () => node.restart())
@@ -171,7 +202,9 @@ class Faults {
     }
     if (kind < 84) return this.#do(node, 'stop', () => node.stop())
     this.#isolated.add(node)
-    return this.#do(node, 'isolate', () => { node.isolate() })
+    return this.#do(node, 'isolate', () => {
+      node.isolate()
+    })
   }
 
   #all(what: 'kill' | 'powerLoss', nodes: readonly TestNode[]): void {
@@ -189,9 +222,11 @@ class Faults {
   async #loseDisk(): Promise<void> {
     const broker = this.#cluster.brokers[this.#random.below(3)]!
     // An ISR counts only once the controllers know of every restart there was.
-    const calm = this.#busy.size === 0 && this.#isolated.size === 0
-      && this.#nodes.every(({ state, isActive }) => state === 'running' && isActive)
-    if (!calm || !await this.#allInSync()) return
+    const calm =
+      this.#busy.size === 0 &&
+      this.#isolated.size === 0 &&
+      this.#nodes.every(({ state, isActive }) => state === 'running' && isActive)
+    if (!calm || !(await this.#allInSync())) return
     this.note(`broker ${broker.id} loses its disk`)
     await broker.kill()
     await broker.disk.remove(broker.directory)
@@ -210,7 +245,11 @@ class Faults {
   #do(node: TestNode, what: string, act: () => Promise<void> | void): void {
     this.note(`${node.kind} ${node.id} ${what}`)
     if (what !== 'isolate' && what !== 'heal') this.#isolated.delete(node)
-    const done = (async () => { await act() })().finally(() => { this.#busy.delete(node) })
+    const done = (async () => {
+      await act()
+    })().finally(() => {
+      this.#busy.delete(node)
+    })
     this.#busy.set(node, done)
   }
 
@@ -220,15 +259,20 @@ class Faults {
     const id = 1 + this.#random.below(3)
     const step = (what: string, call: () => Promise<unknown>) => {
       this.note(what)
-      const asked = call().then(noop, noop).finally(() => { this.#asked.delete(asked) })
+      const asked = call()
+        .then(noop, noop)
+        .finally(() => {
+          this.#asked.delete(asked)
+        })
       this.#asked.add(asked)
     }
     if (kind < 13) return step('elect preferred leaders', () => admin.electLeaders([]))
     if (kind < 16) {
       return step('a producer begins', async () => {
         const producer = this.#weir.producer({ deliveryTimeoutMs: 60_000 })
-        await producer.send({ topic: BESIDES, value: 'x' })
-          .catch((error: unknown) => { this.refused.push(String(error)) })
+        await producer.send({ topic: BESIDES, value: 'x' }).catch((error: unknown) => {
+          this.refused.push(String(error))
+        })
         await producer.close()
       })
     }

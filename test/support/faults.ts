@@ -14,8 +14,13 @@ export interface Stage {
   readonly cluster: Cluster
   readonly weir: Weir
   /** A topic of its own, and a workload on it that has begun. Three replicas unless `topic` says otherwise. */
-  begin(topic?: Partial<NewTopic>, workload?: Partial<LedgerOptions>): Promise<{
-    readonly topic: string; readonly ledger: Ledger }>
+  begin(
+    topic?: Partial<NewTopic>,
+    workload?: Partial<LedgerOptions>
+  ): Promise<{
+    readonly topic: string
+    readonly ledger: Ledger
+  }>
   activeController(): Promise<TestNode>
 }
 
@@ -37,14 +42,24 @@ export function useCluster(options: ClusterOptions = {}): Stage {
     await restoreAll(running().cluster)
     for (const ledger of ledgers.splice(0)) await ledger.stop()
   })
-  after(async () => { await cluster?.close() })
+  after(async () => {
+    await cluster?.close()
+  })
   return {
-    get cluster() { return running().cluster },
-    get weir() { return running().weir },
+    get cluster() {
+      return running().cluster
+    },
+    get weir() {
+      return running().weir
+    },
     begin: async (wanted = {}, workload = {}) => {
       const topic = wanted.name ?? `t${++topics}`
       const created = await running().weir.admin.createTopic({
-        partitions: 1, replicationFactor: 3, ...wanted, name: topic })
+        partitions: 1,
+        replicationFactor: 3,
+        ...wanted,
+        name: topic
+      })
       const ledger = new Ledger(running().weir, { topic, partitions: created.partitions, ...workload }).start()
       ledgers.push(ledger)
       await ledger.progress()
@@ -73,4 +88,6 @@ export async function restoreAll(cluster: Cluster): Promise<void> {
 }
 
 /** The two ids of 1, 2, 3 that are not `id`. */
-export function othersOf(id: number): number[] { return [1, 2, 3].filter((other) => other !== id) }
+export function othersOf(id: number): number[] {
+  return [1, 2, 3].filter((other) => other !== id)
+}

@@ -8,19 +8,30 @@ const restores: (() => void)[] = []
 
 /** `replacement` gets a function that runs the original, and the arguments of the call. */
 export function replaceMethod<T extends object, K extends keyof T>(
-  prototype: T, name: K, replacement: (original: () => unknown, ...args: ArgumentsOf<T[K]>) => unknown): void {
+  prototype: T,
+  name: K,
+  replacement: (original: () => unknown, ...args: ArgumentsOf<T[K]>) => unknown
+): void {
   const original = prototype[name]
   if (typeof original !== 'function') throw new TypeError(`${String(name)} is not a method`)
-  restores.push(() => { prototype[name] = original })
+  restores.push(() => {
+    prototype[name] = original
+  })
   prototype[name] = function (this: T, ...args: ArgumentsOf<T[K]>) {
     return replacement(() => Reflect.apply(original, this, args), ...args)
   } as T[K]
 }
 
 /** The next call for which `when` holds throws an AssertionError, or rejects with it. */
-export function injectBug<T extends object, K extends keyof T>(prototype: T, name: K, options: {
-  readonly when?: (...args: ArgumentsOf<T[K]>) => boolean; readonly times?: number; readonly rejects?: boolean
-} = {}): void {
+export function injectBug<T extends object, K extends keyof T>(
+  prototype: T,
+  name: K,
+  options: {
+    readonly when?: (...args: ArgumentsOf<T[K]>) => boolean
+    readonly times?: number
+    readonly rejects?: boolean
+  } = {}
+): void {
   let left = options.times ?? 1
   replaceMethod(prototype, name, (original, ...args) => {
     if (options.when?.(...args) === false || left-- <= 0) return original()

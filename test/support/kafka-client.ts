@@ -8,8 +8,12 @@ import { parseAddress } from '../../src/base/address.ts'
 import { readResponse, writeRequest, type Api } from '../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
 
-interface Waiting { readonly api: Api; readonly version: number; readonly correlationId: number
-  readonly answered: Deferred<unknown> }
+interface Waiting {
+  readonly api: Api
+  readonly version: number
+  readonly correlationId: number
+  readonly answered: Deferred<unknown>
+}
 
 export class KafkaClient {
   readonly #socket: Socket
@@ -20,8 +24,12 @@ export class KafkaClient {
 
   private constructor(socket: Socket) {
     this.#socket = socket
-    socket.on('data', (bytes: Buffer) => { this.#take(bytes) })
-    socket.on('error', () => { /* 'close' follows */ })
+    socket.on('data', (bytes: Buffer) => {
+      this.#take(bytes)
+    })
+    socket.on('error', () => {
+      /* 'close' follows */
+    })
     socket.on('close', () => {
       this.#closed.resolve()
       for (const { api, answered } of this.#waiting) answered.reject(new Error(`${api.name}: the connection is closed`))
@@ -31,22 +39,32 @@ export class KafkaClient {
   static connect(address: string, tls?: ConnectionOptions): Promise<KafkaClient> {
     const { host, port } = parseAddress(address)!
     return new Promise((resolve, reject) => {
-      const connected = () => { resolve(new KafkaClient(socket)) }
-      const socket: Socket = tls === undefined ? connect({ host, port, noDelay: true }, connected)
-        : connectTls({ host, port, ...tls }, connected).setNoDelay()
+      const connected = () => {
+        resolve(new KafkaClient(socket))
+      }
+      const socket: Socket =
+        tls === undefined
+          ? connect({ host, port, noDelay: true }, connected)
+          : connectTls({ host, port, ...tls }, connected).setNoDelay()
       socket.once('error', reject)
     })
   }
 
   /** Resolves when the broker has ended the connection. */
-  get closed(): Promise<void> { return this.#closed.promise }
+  get closed(): Promise<void> {
+    return this.#closed.promise
+  }
 
   /**
    * Rejects when the connection ends before the response, and when responses arrive in another order than the requests.
    * `alter` can change the encoded frame, for requests that cannot be expressed as values.
    */
   send<Req extends Shape, Res extends Shape>(
-    api: Api<Req, Res>, version: number, request: Sent<Req>, alter?: (frame: Buffer) => void): Promise<Received<Res>> {
+    api: Api<Req, Res>,
+    version: number,
+    request: Sent<Req>,
+    alter?: (frame: Buffer) => void
+  ): Promise<Received<Res>> {
     const correlationId = ++this.#lastId
     const answered = deferred<unknown>()
     this.#waiting.push({ api, version, correlationId, answered })
@@ -61,9 +79,13 @@ export class KafkaClient {
     this.write(Buffer.concat(writeRequest(api, { version, correlationId: ++this.#lastId, clientId: 'test' }, request)))
   }
 
-  write(bytes: Uint8Array): void { this.#socket.write(bytes) }
+  write(bytes: Uint8Array): void {
+    this.#socket.write(bytes)
+  }
 
-  close(): void { this.#socket.destroy() }
+  close(): void {
+    this.#socket.destroy()
+  }
 
   #take(bytes: Buffer): void {
     this.#received = Buffer.concat([this.#received, bytes])

@@ -11,7 +11,9 @@ type Declare = (what: string, test: (place: KvPlace) => Promise<void>) => void
 
 /** `stage` runs each test where the stores live. */
 export function behavesAsKeyValueStore(stage: (test: (place: KvPlace) => Promise<void>) => Promise<void>): void {
-  const does: Declare = (what, test) => { it(what, () => stage(test)) }
+  const does: Declare = (what, test) => {
+    it(what, () => stage(test))
+  }
   readsWhatWasWritten(does)
   keepsItsOwn(does)
   does('keeps all that was written when its process is killed', (place) => outlivesKills(place))
@@ -40,7 +42,10 @@ function readsWhatWasWritten(does: Declare): void {
   does('orders keys as unsigned bytes, prefixes first', async ({ open, newPath }) => {
     const store = await open(newPath())
     const keys = [[0xff], [0x80, 1], [0x7f], [0x80], [0, 0], [0], [1], [0xff, 0xff]]
-    await store.write(keys.map((key) => ({ kind: 'put', key: Uint8Array.from(key), value: new Uint8Array(1) })), 'lazy')
+    await store.write(
+      keys.map((key) => ({ kind: 'put', key: Uint8Array.from(key), value: new Uint8Array(1) })),
+      'lazy'
+    )
     const all = await store.range(Uint8Array.of(0), Uint8Array.of(0xff, 0xff), 100)
     expect(all.map(({ key }) => [...key])).to.deep.equal([[0], [0, 0], [1], [0x7f], [0x80], [0x80, 1], [0xff]])
     await store.close()
@@ -48,7 +53,10 @@ function readsWhatWasWritten(does: Declare): void {
 
   does('ranges from (inclusive) to (exclusive), up to a limit', async ({ open, newPath }) => {
     const store = await open(newPath())
-    await store.write(['a', 'b', 'ba', 'c', 'd'].map((key) => put(key, key.toUpperCase())), 'sync')
+    await store.write(
+      ['a', 'b', 'ba', 'c', 'd'].map((key) => put(key, key.toUpperCase())),
+      'sync'
+    )
     expect(await entries(store, 'b', 'd')).to.deep.equal(['b=B', 'ba=BA', 'c=C'])
     expect(await entries(store, 'b', 'd', 2)).to.deep.equal(['b=B', 'ba=BA'])
     expect(await entries(store, 'b', 'd', 0)).to.deep.equal([])
@@ -94,7 +102,11 @@ function keepsItsOwn(does: Declare): void {
 
   does('reads a range as it was at one moment', async ({ open, newPath }) => {
     const store = await open(newPath())
-    const write = (value: string) => store.write(['a', 'b', 'c', 'd'].map((key) => put(key, value)), 'lazy')
+    const write = (value: string) =>
+      store.write(
+        ['a', 'b', 'c', 'd'].map((key) => put(key, value)),
+        'lazy'
+      )
     await write('0')
     for (let round = 1; round <= 20; round++) {
       const [found] = await Promise.all([entries(store, 'a', 'z'), write(String(round))])

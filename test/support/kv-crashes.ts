@@ -18,11 +18,17 @@ export async function outlivesKills(place: KvPlace): Promise<void> {
 
 export async function outlivesPowerLosses(place: KvPlace): Promise<void> {
   const lives = await liveAndDie(place, 12, (path) => place.losePower(path))
-  expect(lives.some(({ written, found }) => found < written), 'something was lost').to.equal(true)
+  expect(
+    lives.some(({ written, found }) => found < written),
+    'something was lost'
+  ).to.equal(true)
 }
 
 /** Batches of one life: how many were written, and how many of them the next life found. */
-interface Life { readonly written: number; readonly found: number }
+interface Life {
+  readonly written: number
+  readonly found: number
+}
 
 type State = ReadonlyMap<string, string>
 
@@ -30,7 +36,10 @@ type State = ReadonlyMap<string, string>
  * Each life writes batches at random and dies. The next one must find a prefix of them, with every synced one.
  */
 async function liveAndDie(
-  { open, newPath }: KvPlace, lives: number, die: (path: string) => Promise<void>): Promise<readonly Life[]> {
+  { open, newPath }: KvPlace,
+  lives: number,
+  die: (path: string) => Promise<void>
+): Promise<readonly Life[]> {
   const random = seededRandom(lives)
   const path = newPath()
   const seen: Life[] = []
@@ -78,4 +87,6 @@ function after(state: State, ops: readonly KvOp[]): State {
   return next
 }
 
-function lines(state: State): readonly string[] { return [...state].map(([key, value]) => `${key}=${value}`).sort() }
+function lines(state: State): readonly string[] {
+  return [...state].map(([key, value]) => `${key}=${value}`).sort()
+}

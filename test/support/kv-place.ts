@@ -3,9 +3,13 @@
 import type { KeyValueStore, KvOp, OpenKeyValueStore } from '../../src/ports.ts'
 import { bytes, text } from './bytes.ts'
 
-export function put(key: string, value: string): KvOp { return { kind: 'put', key: bytes(key), value: bytes(value) } }
+export function put(key: string, value: string): KvOp {
+  return { kind: 'put', key: bytes(key), value: bytes(value) }
+}
 
-export function drop(key: string): KvOp { return { kind: 'delete', key: bytes(key) } }
+export function drop(key: string): KvOp {
+  return { kind: 'delete', key: bytes(key) }
+}
 
 /** `key=value` of each entry in [from, to). */
 export async function entries(store: KeyValueStore, from: string, to: string, limit = 1000): Promise<string[]> {

@@ -38,7 +38,10 @@ export interface LedgerReport extends Damage {
   readonly unavailableMs: number
 }
 
-interface Sent extends SentRecord { readonly partition: number; place: Place | undefined }
+interface Sent extends SentRecord {
+  readonly partition: number
+  place: Place | undefined
+}
 
 export class Ledger {
   readonly #weir: Weir
@@ -47,7 +50,9 @@ export class Ledger {
   readonly #sent: Sent[] = []
   /** Key → its records, by number. */
   readonly #byKey = new Map<string, Sent[]>()
-  readonly #readers = new Readers((misreading, what) => { this.misread.push(`${misreading}: ${what}`) })
+  readonly #readers = new Readers((misreading, what) => {
+    this.misread.push(`${misreading}: ${what}`)
+  })
   /** What is wrong with what the readers saw, in words. */
   readonly misread: string[] = []
   readonly #failures: WeirError[] = []
@@ -70,7 +75,9 @@ export class Ledger {
   get ackedCount(): number {
     return this.#sent.reduce((sum, { place }) => sum + (place === undefined ? 0 : 1), 0)
   }
-  get failures(): readonly WeirError[] { return this.#failures }
+  get failures(): readonly WeirError[] {
+    return this.#failures
+  }
   /** Longest gap so far; see `LedgerReport`. `resetGap` begins anew. */
   get unavailableMs(): number {
     const nowMs = systemClock().monotonicMs()
@@ -107,8 +114,11 @@ export class Ledger {
         const { place, partition } = this.#sent[index]!
         if (place !== undefined) byPartition[partition]!++
       }
-      return Promise.resolve(byPartition.every((acked) => acked >= count) ? undefined
-        : `acknowledged by partition: ${byPartition.join(', ')}; failure: ${this.#failures.at(-1)?.message ?? 'none'}`)
+      return Promise.resolve(
+        byPartition.every((acked) => acked >= count)
+          ? undefined
+          : `acknowledged by partition: ${byPartition.join(', ')}; failure: ${this.#failures.at(-1)?.message ?? 'none'}`
+      )
     }, timeoutMs)
   }
 
@@ -130,14 +140,19 @@ export class Ledger {
       this.#readers.ended(String(partition), ends.get(String(partition)) ?? 0)
     }
     return {
-      acked: this.ackedCount, failed: this.#failures.length, ...found.end(this.#sent),
-      unavailableMs: Math.round(this.unavailableMs) }
+      acked: this.ackedCount,
+      failed: this.#failures.length,
+      ...found.end(this.#sent),
+      unavailableMs: Math.round(this.unavailableMs)
+    }
   }
 
   /** For a consumer from the start of every partition: takes each record; `misread` says what is wrong with them. */
   reader(name: string): (record: ConsumedRecord) => void {
     const see = this.#readers.begin(name, 0)
-    return (record) => { see(placeOf(record), textOf(record.value), this.#identify(record) !== undefined) }
+    return (record) => {
+      see(placeOf(record), textOf(record.value), this.#identify(record) !== undefined)
+    }
   }
 
   /** Undefined when nobody sent it so. */
@@ -152,9 +167,9 @@ export class Ledger {
     const startMs = systemClock().monotonicMs()
     let made = 0
     while (!this.#stopping) {
-      const due = Math.floor((systemClock().monotonicMs() - startMs) * perSecond / 1000)
+      const due = Math.floor(((systemClock().monotonicMs() - startMs) * perSecond) / 1000)
       // On a busy machine the rate falls. Catching up would only add to the load.
-      made = Math.max(made, due - Math.ceil(BURST_MS * perSecond / 1000))
+      made = Math.max(made, due - Math.ceil((BURST_MS * perSecond) / 1000))
       for (; made < due; made++) {
         if (this.#open < UNANSWERED_MAX) this.#send(this.#sent.length % partitions, this.#sent.length)
       }
@@ -184,7 +199,8 @@ export class Ledger {
         if (!(error instanceof WeirError)) throw error
         this.#failures.push(error)
         this.#answered(partition, false)
-      })
+      }
+    )
   }
 
   #answered(partition: number, acknowledged: boolean): void {
@@ -204,7 +220,9 @@ export class Ledger {
 /** What a healthy ledger says, for `expect(report).to.include(KEPT)`. */
 export const KEPT = { ackedLost: 0, duplicated: 0, reordered: 0, corrupt: 0 } as const
 
-export function pause(ms: number): Promise<void> { return sleep(systemTimers(), ms) }
+export function pause(ms: number): Promise<void> {
+  return sleep(systemTimers(), ms)
+}
 
 /**
  * Calls `reason` every 10 ms until it returns undefined, and fails with the last reason after `timeoutMs`. Time in
@@ -238,7 +256,9 @@ function placeOf({ partition, offset }: { readonly partition: number; readonly o
   return { log: String(partition), offset }
 }
 
-function textOf(bytes: Uint8Array | null): string { return bytes === null ? '' : new TextDecoder().decode(bytes) }
+function textOf(bytes: Uint8Array | null): string {
+  return bytes === null ? '' : new TextDecoder().decode(bytes)
+}
 
 function checksum(text: string): string {
   return (crc32c(new TextEncoder().encode(text)) >>> 0).toString(16).padStart(8, '0')

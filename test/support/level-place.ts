@@ -22,7 +22,9 @@ export class LevelPlace implements KvPlace {
   readonly #random = seededRandom(1)
   readonly #opened = new Map<string, Opened>()
 
-  constructor(newDir: () => string) { this.#newDir = newDir }
+  constructor(newDir: () => string) {
+    this.#newDir = newDir
+  }
 
   readonly newPath = (): string => `${this.#newDir()}/not/there/yet`
 
@@ -31,8 +33,10 @@ export class LevelPlace implements KvPlace {
     const opened: Opened = { store, durable: lengths(path) }
     this.#opened.set(path, opened)
     return {
-      get: (key) => store.get(key), range: (from, to, limit) => store.range(from, to, limit),
-      lostFile: () => store.lostFile(), close: () => store.close(),
+      get: (key) => store.get(key),
+      range: (from, to, limit) => store.range(from, to, limit),
+      lostFile: () => store.lostFile(),
+      close: () => store.close(),
       write: async (batch, durability) => {
         await store.write(batch, durability)
         if (durability === 'sync') opened.durable = lengths(path)
@@ -40,7 +44,9 @@ export class LevelPlace implements KvPlace {
     }
   }
 
-  kill(path: string): Promise<void> { return this.#crash(path, (_name, bytes) => bytes.length) }
+  kill(path: string): Promise<void> {
+    return this.#crash(path, (_name, bytes) => bytes.length)
+  }
 
   losePower(path: string): Promise<void> {
     const { durable } = this.#opened.get(path)!
@@ -62,6 +68,7 @@ export class LevelPlace implements KvPlace {
 
 /** LevelDB may remove files meanwhile. */
 function lengths(path: string): ReadonlyMap<string, number> {
-  return new Map(readdirSync(path).map((name) => (
-    [name, statSync(join(path, name), { throwIfNoEntry: false })?.size ?? 0])))
+  return new Map(
+    readdirSync(path).map((name) => [name, statSync(join(path, name), { throwIfNoEntry: false })?.size ?? 0])
+  )
 }

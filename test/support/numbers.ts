@@ -26,5 +26,5 @@ export function integer(random: () => number, bits: number): number {
 export function edges(max: number): number[] {
   const found = new Set<number>([0, max, max - 1])
   for (let bit = 0; bit <= 53; bit++) for (const by of [-1, 0, 1]) found.add(2 ** bit + by)
-  return [...found].flatMap((value) => value <= max ? [value, 0 - value] : [])
+  return [...found].flatMap((value) => (value <= max ? [value, 0 - value] : []))
 }

@@ -12,8 +12,11 @@ export { builtPath, repoPath, repoRoot } from '../../src/tools/paths.ts'
 export function sourceFiles(): string[] {
   const notOurs = /^(src\/rpc\/generated|test\/fixtures|test\/interop\/clients)\//
   return ['src', 'controller', 'broker', 'test']
-    .flatMap((room) => readdirSync(repoPath(room), { recursive: true, encoding: 'utf8' })
-      .map((name) => `${room}/${name.replaceAll('\\', '/')}`))
+    .flatMap((room) =>
+      readdirSync(repoPath(room), { recursive: true, encoding: 'utf8' }).map(
+        (name) => `${room}/${name.replaceAll('\\', '/')}`
+      )
+    )
     .filter((file) => file.endsWith('.ts') && !notOurs.test(file))
     .sort()
 }
@@ -21,5 +24,10 @@ export function sourceFiles(): string[] {
 /** An empty directory under the system's temporary one. `remove` it in an `after` hook. */
 export function makeTempDir(name: string): { readonly path: string; remove(): void } {
   const path = mkdtempSync(join(tmpdir(), `weir-${name}-`))
-  return { path, remove: () => { rmSync(path, { recursive: true, force: true }) } }
+  return {
+    path,
+    remove: () => {
+      rmSync(path, { recursive: true, force: true })
+    }
+  }
 }

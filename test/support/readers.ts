@@ -36,8 +36,10 @@ export class Readers {
       const expected = next.get(log) ?? from ?? offset
       next.set(log, offset + 1)
       if (offset !== expected) {
-        this.#blame(offset > expected ? 'poll-skip' : 'nonmonotonic-poll',
-          `${name} was handed ${show(place)} where ${expected} was due`)
+        this.#blame(
+          offset > expected ? 'poll-skip' : 'nonmonotonic-poll',
+          `${name} was handed ${show(place)} where ${expected} was due`
+        )
       }
       this.#compare(name, place, value)
       if (!isKnown) this.#blame('phantom', `${name} read ${shorten(value)} at ${show(place)}, which nobody sent there`)
@@ -47,12 +49,14 @@ export class Readers {
   #compare(name: string, place: Place, value: string): void {
     const { log, offset } = place
     let values = this.#values.get(log)
-    if (values === undefined) this.#values.set(log, values = new Map<number, string>())
+    if (values === undefined) this.#values.set(log, (values = new Map<number, string>()))
     const known = values.get(offset)
     if (known === undefined) values.set(offset, value)
     else if (known !== value) {
-      this.#blame('changed-value',
-        `${name} read ${shorten(value)} at ${show(place)}, where ${shorten(known)} was read before`)
+      this.#blame(
+        'changed-value',
+        `${name} read ${shorten(value)} at ${show(place)}, where ${shorten(known)} was read before`
+      )
     }
     this.#ends.set(log, Math.max(this.#ends.get(log) ?? 0, offset + 1))
   }
@@ -64,5 +68,9 @@ export class Readers {
   }
 }
 
-function show({ log, offset }: Place): string { return `${log}@${offset}` }
-function shorten(value: string): string { return value.length > 40 ? `${value.slice(0, 40)}…` : value }
+function show({ log, offset }: Place): string {
+  return `${log}@${offset}`
+}
+function shorten(value: string): string {
+  return value.length > 40 ? `${value.slice(0, 40)}…` : value
+}

@@ -33,10 +33,14 @@ export function allInSync(weir: Weir, topic: string): Promise<void> {
 /** Waits until every replica is in sync and all logs are equal. That may take a scrub, which starts after 5 s. */
 export function expectSameReplicas(cluster: Cluster, weir: Weir, topic: string): Promise<void> {
   // A repair may replace a segment between the listing and the read.
-  return until(() => difference(cluster, weir, topic).catch((error: unknown) => {
-    if (!(error instanceof DiskError)) throw error
-    return error.message
-  }), 30_000)
+  return until(
+    () =>
+      difference(cluster, weir, topic).catch((error: unknown) => {
+        if (!(error instanceof DiskError)) throw error
+        return error.message
+      }),
+    30_000
+  )
 }
 
 async function difference(cluster: Cluster, weir: Weir, topic: string): Promise<string | undefined> {
@@ -47,13 +51,17 @@ async function difference(cluster: Cluster, weir: Weir, topic: string): Promise<
     const logs = await Promise.all(replicas.map((id) => logOf(cluster.broker(id), topic, partition)))
     const other = logs.findIndex((log) => !equal(log, logs[0]!))
     if (other < 0) continue
-    return `${where}: the log of broker ${replicas[other]} (${logs[other]!.length} bytes) differs from that of broker `
-      + `${replicas[0]} (${logs[0]!.length} bytes): ${firstDifference(logs[0]!, logs[other]!)}`
+    return (
+      `${where}: the log of broker ${replicas[other]} (${logs[other]!.length} bytes) differs from that of broker ` +
+      `${replicas[0]} (${logs[0]!.length} bytes): ${firstDifference(logs[0]!, logs[other]!)}`
+    )
   }
   return undefined
 }
 
-function equal(a: Uint8Array, b: Uint8Array): boolean { return Buffer.compare(a, b) === 0 }
+function equal(a: Uint8Array, b: Uint8Array): boolean {
+  return Buffer.compare(a, b) === 0
+}
 
 /** The first batch in which two logs differ, in words. */
 function firstDifference(a: Uint8Array, b: Uint8Array): string {
@@ -63,7 +71,10 @@ function firstDifference(a: Uint8Array, b: Uint8Array): string {
     if (size !== batchBytes(b, at) || !equal(a.subarray(at, at + size), b.subarray(at, at + size))) break
     at += size
   }
-  const describe = (log: Uint8Array) => (at >= log.length ? 'end of log' : checkBatch(log, at, log.length)
-    ?? `offset ${baseOffset(log, at)}, ${recordCount(log, at)} records, epoch ${partitionLeaderEpoch(log, at)}`)
+  const describe = (log: Uint8Array) =>
+    at >= log.length
+      ? 'end of log'
+      : (checkBatch(log, at, log.length) ??
+        `offset ${baseOffset(log, at)}, ${recordCount(log, at)} records, epoch ${partitionLeaderEpoch(log, at)}`)
   return `at byte ${at} ${describe(a)} against ${describe(b)}`
 }

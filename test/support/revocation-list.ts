@@ -22,10 +22,14 @@ async function signedList(dir: string, issuedMs: number, revoked: readonly Buffe
   const { X509Certificate: Certificate, X509CrlGenerator } = await import('@peculiar/x509')
   const list = await X509CrlGenerator.create({
     issuer: new Certificate(readFileSync(join(dir, 'ca.pem'), 'utf8')).subject,
-    thisUpdate: new Date(issuedMs), nextUpdate: new Date(issuedMs + HOUR_MS),
-    entries: revoked.map((pem) => (
-      { serialNumber: new X509Certificate(pem).serialNumber, revocationDate: new Date() })),
-    signingAlgorithm: ALGORITHM, signingKey: await webcrypto.subtle.importKey('pkcs8', der, ALGORITHM, true, ['sign'])
+    thisUpdate: new Date(issuedMs),
+    nextUpdate: new Date(issuedMs + HOUR_MS),
+    entries: revoked.map((pem) => ({
+      serialNumber: new X509Certificate(pem).serialNumber,
+      revocationDate: new Date()
+    })),
+    signingAlgorithm: ALGORITHM,
+    signingKey: await webcrypto.subtle.importKey('pkcs8', der, ALGORITHM, true, ['sign'])
   })
   // The library leaves out the first word of the label, which OpenSSL wants.
   return `${list.toString('pem').replaceAll(/(BEGIN|END) CRL/g, '$1 X509 CRL')}\n`

@@ -25,18 +25,28 @@ export async function secureCluster(dir: string): Promise<SecureCluster> {
   const options = { controllers: 1, brokers: 1, brokerConfig: clusterId, controllerConfig: clusterId }
   const cluster = await startCluster(options)
   const [controller, broker] = [cluster.controller(1), cluster.broker(1)]
-  const nodes = await secureNodes(dir, 'secure', [controller, broker].map(({ id, kind }) => (
-    { kind, id, hosts: ['127.0.0.1', '::1'] })), 30)
+  const nodes = await secureNodes(
+    dir,
+    'secure',
+    [controller, broker].map(({ id, kind }) => ({ kind, id, hosts: ['127.0.0.1', '::1'] })),
+    30
+  )
   await secureClient(dir, 'admin', cluster, 30)
   const [ca, adminCert] = [join(dir, 'ca.pem'), join(dir, 'clients', 'admin.pem')]
   const asAdmin = () => connect({ bootstrap: cluster.bootstrap, tls: { ca, cert: adminCert } })
-  return { cluster, ca, adminCert, asAdmin, restart: async (settings = {}, brokerSettings = {}) => {
-    await broker.stop()
-    await controller.stop()
-    options.controllerConfig = { ...clusterId, ...nodes.get('controller-1'), ...settings }
-    options.brokerConfig = { ...clusterId, ...nodes.get('broker-1'), ...settings, ...brokerSettings }
-    await controller.start()
-    await broker.start()
-    await until(() => Promise.resolve(broker.isActive ? undefined : `the broker is ${broker.detail}`))
-  } }
+  return {
+    cluster,
+    ca,
+    adminCert,
+    asAdmin,
+    restart: async (settings = {}, brokerSettings = {}) => {
+      await broker.stop()
+      await controller.stop()
+      options.controllerConfig = { ...clusterId, ...nodes.get('controller-1'), ...settings }
+      options.brokerConfig = { ...clusterId, ...nodes.get('broker-1'), ...settings, ...brokerSettings }
+      await controller.start()
+      await broker.start()
+      await until(() => Promise.resolve(broker.isActive ? undefined : `the broker is ${broker.detail}`))
+    }
+  }
 }

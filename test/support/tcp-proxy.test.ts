@@ -18,9 +18,17 @@ class Peer {
   readonly socket: Socket
 
   constructor(socket: Socket) {
-    this.socket = socket.setNoDelay().on('data', (bytes: Buffer) => { this.received += bytes.toString() })
-      .on('end', () => { this.received += '<end>' })
-      .on('error', ({ code }: NodeJS.ErrnoException) => { this.received += `<${code}>` })
+    this.socket = socket
+      .setNoDelay()
+      .on('data', (bytes: Buffer) => {
+        this.received += bytes.toString()
+      })
+      .on('end', () => {
+        this.received += '<end>'
+      })
+      .on('error', ({ code }: NodeJS.ErrnoException) => {
+        this.received += `<${code}>`
+      })
   }
 
   async receives(text: string): Promise<void> {
@@ -64,7 +72,7 @@ describe('TcpProxy', () => {
 
   async function open(address = proxy.address): Promise<{ readonly client: Peer; readonly server: Peer }> {
     const client = new Peer(connect({ ...parseAddress(address)!, allowHalfOpen: true }))
-    const server = new Peer((await once(listener, 'connection') as [Socket])[0])
+    const server = new Peer(((await once(listener, 'connection')) as [Socket])[0])
     peers.push(client, server)
     return { client, server }
   }
@@ -87,7 +95,10 @@ describe('TcpProxy', () => {
   it('adds its latency in each direction, and a round trip for the handshake', async () => {
     proxy.latencyMs = 40
     const { client, server } = await open()
-    for (const [from, to, delayMs] of [[client, server, 120], [server, client, 40]] as const) {
+    for (const [from, to, delayMs] of [
+      [client, server, 120],
+      [server, client, 40]
+    ] as const) {
       await send(from, 'a')
       await advance(delayMs - 1)
       expect(to.received).to.equal('')
@@ -159,10 +170,26 @@ describe('TcpProxy', () => {
 })
 
 describe('kafkaFilter', () => {
-  const request = (correlationId: number) => Buffer.concat(writeRequest(findCoordinator,
-    { version: 3, correlationId, clientId: 'c' }, { key: `group ${correlationId}`, keyType: 0, coordinatorKeys: [] }))
-  const response = (correlationId: number) => Buffer.concat(writeResponse(findCoordinator, 3, correlationId, {
-    throttleTimeMs: 0, errorCode: 0, errorMessage: null, nodeId: 1, host: '127.0.0.1', port: 9092, coordinators: [] }))
+  const request = (correlationId: number) =>
+    Buffer.concat(
+      writeRequest(
+        findCoordinator,
+        { version: 3, correlationId, clientId: 'c' },
+        { key: `group ${correlationId}`, keyType: 0, coordinatorKeys: [] }
+      )
+    )
+  const response = (correlationId: number) =>
+    Buffer.concat(
+      writeResponse(findCoordinator, 3, correlationId, {
+        throttleTimeMs: 0,
+        errorCode: 0,
+        errorMessage: null,
+        nodeId: 1,
+        host: '127.0.0.1',
+        port: 9092,
+        coordinators: []
+      })
+    )
 
   it('finds the requests however the stream is cut, and drops those that its hook rejects', () => {
     const stream = Buffer.concat([1, 2, 3].map(request))
@@ -175,10 +202,12 @@ describe('kafkaFilter', () => {
   })
 
   it('pairs a response with its request, and forwards a replaced address', () => {
-    const filter = kafkaFilter({ onResponse: ({ correlationId }, frame) => {
-      replaceAddress(frame, '127.0.0.1:9092', '127.0.0.1:14000')
-      return correlationId === 2
-    } })
+    const filter = kafkaFilter({
+      onResponse: ({ correlationId }, frame) => {
+        replaceAddress(frame, '127.0.0.1:9092', '127.0.0.1:14000')
+        return correlationId === 2
+      }
+    })
     filter.fromClient(Buffer.concat([1, 2].map(request)))
     const frame = filter.fromServer(Buffer.concat([1, 2].map(response))).subarray(4)
     const forwarded = readResponse(findCoordinator, 3, frame)

@@ -36,13 +36,17 @@ export class TcpProxy {
   newFilter: (() => ConnectionFilter) | undefined
   /** The number of connections that were closed because they were idle. */
   idleCloses = 0
-  readonly #listener = createServer({ noDelay: true, allowHalfOpen: true }, (client) => { this.#accept(client) })
+  readonly #listener = createServer({ noDelay: true, allowHalfOpen: true }, (client) => {
+    this.#accept(client)
+  })
   readonly #connections = new Set<Connection>()
   readonly #time: Time
   #idleMs = 0
   #stalledUntilMs = 0
 
-  private constructor(time: Time) { this.#time = time }
+  private constructor(time: Time) {
+    this.#time = time
+  }
 
   static async start(time: Time = { ...systemClock(), ...systemTimers() }): Promise<TcpProxy> {
     const proxy = new TcpProxy(time)
@@ -50,7 +54,9 @@ export class TcpProxy {
     return proxy
   }
 
-  get address(): string { return `${HOST}:${(this.#listener.address() as AddressInfo).port}` }
+  get address(): string {
+    return `${HOST}:${(this.#listener.address() as AddressInfo).port}`
+  }
 
   /** From now on, closes a connection after `idleMs` without data in either direction; 0 = never. */
   closeIdleAfter(idleMs: number): void {
@@ -59,7 +65,9 @@ export class TcpProxy {
   }
 
   /** Delivers nothing for this long, on any connection. No data is lost. */
-  stall(durationMs: number): void { this.#stalledUntilMs = this.#time.monotonicMs() + durationMs }
+  stall(durationMs: number): void {
+    this.#stalledUntilMs = this.#time.monotonicMs() + durationMs
+  }
 
   /** Resets both ends of every connection. Data in transit is lost. */
   resetConnections(): void {
@@ -87,8 +95,18 @@ export class TcpProxy {
   }
 
   /** Forwards one direction in order: the data, then the end or the failure of the sender. */
-  #relay(connection: Connection, from: Socket, to: Socket, { openMs, filter }: {
-    readonly openMs: number; readonly filter: (bytes: Buffer) => Buffer }): void {
+  #relay(
+    connection: Connection,
+    from: Socket,
+    to: Socket,
+    {
+      openMs,
+      filter
+    }: {
+      readonly openMs: number
+      readonly filter: (bytes: Buffer) => Buffer
+    }
+  ): void {
     const delayed: { readonly dueMs: number; readonly deliver: () => void }[] = []
     let timer: Timer | undefined
     const pump = () => {
@@ -112,10 +130,21 @@ export class TcpProxy {
     from.on('data', (bytes: Buffer) => {
       this.#restartIdleTimer(connection)
       const filtered = filter(bytes)
-      if (filtered.length > 0) delay(() => { to.write(filtered) })
+      if (filtered.length > 0)
+        delay(() => {
+          to.write(filtered)
+        })
     })
-    from.on('end', () => { delay(() => { to.end() }) })
-    from.on('error', () => { delay(() => { reset(to) }) })
+    from.on('end', () => {
+      delay(() => {
+        to.end()
+      })
+    })
+    from.on('error', () => {
+      delay(() => {
+        reset(to)
+      })
+    })
     to.on('drain', pump).on('close', () => {
       pump()
       if (from.destroyed) this.#connections.delete(connection)

@@ -14,10 +14,13 @@ describe('WorkerPool', () => {
     const tasks = [1, 2, 3, 4, 5, 6].map((seed) => raft(seed, seed === 2 ? 'nowhere' : '.'))
     const answers = new Map<number, Answer<Outcome>>()
     try {
-      await pool.all(() => tasks.shift(), ({ seed }, answer) => {
-        expect(answers.has(seed)).to.equal(false)
-        answers.set(seed, answer)
-      })
+      await pool.all(
+        () => tasks.shift(),
+        ({ seed }, answer) => {
+          expect(answers.has(seed)).to.equal(false)
+          answers.set(seed, answer)
+        }
+      )
     } finally {
       pool.close()
     }

@@ -6,17 +6,31 @@ import { fileURLToPath } from 'node:url'
 
 const V8_FLAGS = [
   // Measured: without V8's helper threads a core does a third more.
-  '--single-threaded', '--stack-trace-limit=0',
+  '--single-threaded',
+  '--stack-trace-limit=0',
   // The heap starts at its working size, and code that only some tasks run stays compiled.
-  '--min-semi-space-size=64', '--max-semi-space-size=64', '--initial-old-space-size=256', '--no-flush-bytecode']
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=256',
+  '--no-flush-bytecode'
+]
 const STDERR_TAIL_CHARS = 2_000
 
-interface Done<Result> { readonly result: Result; readonly cpuMs: number }
+interface Done<Result> {
+  readonly result: Result
+  readonly cpuMs: number
+}
 /** The result of a task whose worker crashed or did not answer in time. */
-export interface LostTask { readonly lost: 'hang' | 'crash'; readonly why: string }
+export interface LostTask {
+  readonly lost: 'hang' | 'crash'
+  readonly why: string
+}
 export type Answer<Result> = Done<Result> | LostTask
 
-interface Worker { readonly process: ChildProcess; stderrTail: string }
+interface Worker {
+  readonly process: ChildProcess
+  stderrTail: string
+}
 
 export class WorkerPool<Task, Result> {
   readonly size: number
@@ -36,7 +50,11 @@ export class WorkerPool<Task, Result> {
 
   /** Runs one task on the next free worker. */
   async do(task: Task): Promise<Answer<Result>> {
-    const worker = this.#idle.pop() ?? await new Promise<Worker>((resolve) => { this.#waiting.push(resolve) })
+    const worker =
+      this.#idle.pop() ??
+      (await new Promise<Worker>((resolve) => {
+        this.#waiting.push(resolve)
+      }))
     const answer = await ask<Result>(worker, task, this.#limitMs)
     if ('lost' in answer) this.#endWorker(worker)
     const next = 'lost' in answer ? this.#startWorker() : worker
@@ -48,13 +66,17 @@ export class WorkerPool<Task, Result> {
 
   /** Runs the tasks that `next` returns on all workers, until it returns undefined. */
   async all(next: () => Task | undefined, took: (task: Task, answer: Answer<Result>) => void): Promise<void> {
-    await Promise.all(Array.from({ length: this.size }, async () => {
-      for (let task = next(); task !== undefined; task = next()) took(task, await this.do(task))
-    }))
+    await Promise.all(
+      Array.from({ length: this.size }, async () => {
+        for (let task = next(); task !== undefined; task = next()) took(task, await this.do(task))
+      })
+    )
   }
 
   /** Kills the workers, even in the middle of a task. */
-  close(): void { for (const worker of this.#workers) this.#endWorker(worker) }
+  close(): void {
+    for (const worker of this.#workers) this.#endWorker(worker)
+  }
 
   #startWorker(): Worker {
     const child = fork(this.#program, [], { execArgv: V8_FLAGS, stdio: ['ignore', 'ignore', 'pipe', 'ipc'] })
@@ -80,12 +102,18 @@ function ask<Result>(worker: Worker, task: unknown, limitMs: number): Promise<An
       child.removeAllListeners()
       resolve(answer)
     }
-    const timer = setTimeout(() => { settle({ lost: 'hang', why: `no answer within ${limitMs / 1000} s` }) }, limitMs)
-    child.once('message', (message) => { settle(message as Done<Result>) })
+    const timer = setTimeout(() => {
+      settle({ lost: 'hang', why: `no answer within ${limitMs / 1000} s` })
+    }, limitMs)
+    child.once('message', (message) => {
+      settle(message as Done<Result>)
+    })
     child.once('exit', (code, signal) => {
       settle({ lost: 'crash', why: `the process ended with ${signal ?? code}: ${worker.stderrTail}` })
     })
-    child.send(task as object, (error) => { if (error !== null) settle({ lost: 'crash', why: error.message }) })
+    child.send(task as object, (error) => {
+      if (error !== null) settle({ lost: 'crash', why: error.message })
+    })
   })
 }
 
@@ -98,5 +126,7 @@ export function serve(work: (task: never) => Promise<unknown>): void {
     process.send!({ result, cpuMs: (user + system) / 1000 } satisfies Done<unknown>)
   }
   // A rejection of `work` ends the process, which the pool reports as a lost task.
-  process.on('message', (message) => { void answer(message as never) })
+  process.on('message', (message) => {
+    void answer(message as never)
+  })
 }

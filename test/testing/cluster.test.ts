@@ -28,22 +28,31 @@ describe('startCluster', () => {
 
   // It takes 10 s to speak, in which the other tests run.
   before(() => {
-    forgetful = spawn(process.execPath, ['--input-type=module', '--eval', FORGETFUL],
-      { stdio: ['ignore', 'ignore', 'pipe'], timeout: 60_000 })
+    forgetful = spawn(process.execPath, ['--input-type=module', '--eval', FORGETFUL], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      timeout: 60_000
+    })
   })
-  after(() => { forgetful.kill('SIGKILL') })
+  after(() => {
+    forgetful.kill('SIGKILL')
+  })
 
   it('makes topics, and goes on in a directory where it was closed', async () => {
     const scratch = makeTempDir('cluster')
     try {
-      for (const [run, offset] of [['first', 0], ['second', 1]] as const) {
+      for (const [run, offset] of [
+        ['first', 0],
+        ['second', 1]
+      ] as const) {
         await using cluster = await startCluster({ ...SMALL, directory: scratch.path, topics: [FLIGHTS] })
         expect(await cluster.leaderOf('flights', 2)).to.equal(1)
         const weir = await cluster.connect()
         expect((await weir.producer().send({ topic: 'flights', partition: 0, value: run })).offset).to.equal(offset)
       }
       const other = startCluster({ ...SMALL, controllers: 3, directory: scratch.path })
-      expect(await failureOf(other)).to.have.property('hint').that.contains('the set of controllers cannot change')
+      expect(await failureOf(other))
+        .to.have.property('hint')
+        .that.contains('the set of controllers cannot change')
     } finally {
       scratch.remove()
     }
@@ -64,7 +73,7 @@ describe('startCluster', () => {
   })
 
   it('names what keeps a process alive whose test forgot to close it', async () => {
-    const [said] = await once(forgetful.stderr.setEncoding('utf8'), 'data') as [string]
+    const [said] = (await once(forgetful.stderr.setEncoding('utf8'), 'data')) as [string]
     expect(said).to.match(/^weir: a test cluster is idle and keeps this process alive .* called at .*:3:\d+\)?\n$/)
     expect(forgetful.exitCode).to.equal(null)
   })

@@ -16,7 +16,9 @@ describe('startCluster with kafka.security', () => {
     const address = cluster.broker(1).kafkaAddress
     await secure.restart({}, { 'kafka.listen': `OPEN://${address}`, 'kafka.security': 'OPEN:PLAINTEXT' })
     const client = await KafkaClient.connect(address)
-    const { errorCode } = await client.send(apiVersions, 0, {}).finally(() => { client.close() })
+    const { errorCode } = await client.send(apiVersions, 0, {}).finally(() => {
+      client.close()
+    })
     expect(errorCode).to.equal(0)
   })
 })

@@ -47,12 +47,16 @@ describe('MemoryDisk as a disk', () => {
     await file.truncate(4)
     expect(contentOf(file)).to.equal('aX\0\0')
     await file.close()
-    expect(throwing(() => { file.writeNow([bytes('x')], 0) })).to.include({ code: 'EBADF', path: '/d/f' })
+    expect(
+      throwing(() => {
+        file.writeNow([bytes('x')], 0)
+      })
+    ).to.include({ code: 'EBADF', path: '/d/f' })
     expect(await failureOf(file.sync())).to.include({ code: 'EBADF' })
     expect((await disk.open('/d/f', { create: false })).size()).to.equal(4)
   })
 
-  it('does not keep the caller\'s bytes', async () => {
+  it("does not keep the caller's bytes", async () => {
     const file = (await diskWithDir()).createNow('/d/f')
     const part = bytes('abc')
     file.writeNow([part], 0)
@@ -108,13 +112,21 @@ describe('MemoryDisk as a disk', () => {
 
   it('syncs in a later turn, when it is told to', async () => {
     const waiting: (() => void)[] = []
-    const disk = new MemoryDisk({ defer: (done) => { waiting.push(done) } })
+    const disk = new MemoryDisk({
+      defer: (done) => {
+        waiting.push(done)
+      }
+    })
     disk.put('/f', bytes(''))
     const file = await disk.open('/f', { create: false })
     file.writeNow([bytes('a')], 0)
     let settled = false
-    const sync = file.sync().then(() => { settled = true })
-    await new Promise((resolve) => { setImmediate(resolve) })
+    const sync = file.sync().then(() => {
+      settled = true
+    })
+    await new Promise((resolve) => {
+      setImmediate(resolve)
+    })
     expect(settled).to.equal(false)
     waiting.shift()!()
     await sync
@@ -132,7 +144,11 @@ describe('MemoryDisk after a power loss', () => {
     expect(disk.view()).to.deep.equal([{ path: '/d/f', size: 14, durable: false }])
     disk.losePower()
     expect(text(disk.copyOf('/d/f'))).to.equal('synced')
-    expect(throwing(() => { file.writeNow([bytes('x')], 0) })).to.include({ code: 'EBADF' })
+    expect(
+      throwing(() => {
+        file.writeNow([bytes('x')], 0)
+      })
+    ).to.include({ code: 'EBADF' })
     expect(await failureOf(file.sync())).to.include({ code: 'EBADF' })
     expect(disk.view()).to.deep.equal([{ path: '/d/f', size: 6, durable: true }])
   })
@@ -276,7 +292,11 @@ describe('MemoryDisk with faults', () => {
     disk.failNext('write', /[.]log$/, 'ENOSPC')
     disk.failNext('open', /[.]index$/, 'EMFILE')
     disk.failNext('create', /new/, 'EIO')
-    expect(throwing(() => { file.writeNow([bytes('x')], 2) })).to.include({ code: 'ENOSPC', path: '/d/0.log' })
+    expect(
+      throwing(() => {
+        file.writeNow([bytes('x')], 2)
+      })
+    ).to.include({ code: 'ENOSPC', path: '/d/0.log' })
     file.writeNow([bytes('!')], 2)
     expect(await failureOf(file.sync())).to.include({ name: 'DiskError', code: 'EIO' })
     disk.losePower()
@@ -293,11 +313,19 @@ describe('MemoryDisk with faults', () => {
     disk.put('/d/g', bytes('123'))
     disk.setCapacity(10)
     file.writeNow([bytes('XX')], 0)
-    expect(throwing(() => { file.writeNow([bytes('6'), bytes('789')], 5) })).to.include({ code: 'ENOSPC' })
+    expect(
+      throwing(() => {
+        file.writeNow([bytes('6'), bytes('789')], 5)
+      })
+    ).to.include({ code: 'ENOSPC' })
     expect(text(disk.copyOf('/d/f'))).to.equal('XX34567')
     await disk.remove('/d/g')
     file.writeNow([bytes('89a')], 7)
-    expect(throwing(() => { file.writeNow([bytes('b')], 10) })).to.include({ code: 'ENOSPC' })
+    expect(
+      throwing(() => {
+        file.writeNow([bytes('b')], 10)
+      })
+    ).to.include({ code: 'ENOSPC' })
   })
 
   it('takes files as tests make them', async () => {

@@ -11,11 +11,14 @@ import { drop, entries, put } from '../support/kv-place.ts'
 describe('memoryStores', () => {
   const shared = memoryStores()
   let paths = 0
-  behavesAsKeyValueStore((test) => test({
-    open: shared.open, newPath: () => `store-${paths++}`,
-    kill: (path) => Promise.resolve(shared.kill(path)),
-    losePower: (path) => Promise.resolve(shared.losePower(path))
-  }))
+  behavesAsKeyValueStore((test) =>
+    test({
+      open: shared.open,
+      newPath: () => `store-${paths++}`,
+      kill: (path) => Promise.resolve(shared.kill(path)),
+      losePower: (path) => Promise.resolve(shared.losePower(path))
+    })
+  )
 
   it('loses the lazy batches after the last sync, and no others', async () => {
     const stores = memoryStores()

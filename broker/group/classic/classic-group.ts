@@ -12,19 +12,39 @@ import type { Timer } from '../../../src/ports.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
 import { checkClassicJoin, refusedJoin } from './classic-join.ts'
 import {
-  chosenProtocol, metadataOf, newMember, newMemberId, sameProtocols, savedMember, type ClassicMember
+  chosenProtocol,
+  metadataOf,
+  newMember,
+  newMemberId,
+  sameProtocols,
+  savedMember,
+  type ClassicMember
 } from './classic-member.ts'
 import { ClassicMembers } from './member-registry.ts'
 import {
-  classicGroupRecord, describeClassicGroup, hasSameTopics, subscribedTopics, type ClassicGroupView
+  classicGroupRecord,
+  describeClassicGroup,
+  hasSameTopics,
+  subscribedTopics,
+  type ClassicGroupView
 } from './classic-view.ts'
 import type { Group } from '../group.ts'
 import { MemberSessions } from '../member-sessions.ts'
 import { RebalanceHistory } from '../rebalance-history.ts'
 import type { ClassicGroupRecord, GroupRecord } from '../group-records.ts'
 import type {
-  CommitRequest, GroupClient, GroupDescription, GroupState, JoinAnswer, JoinRequest, LeavingMember, LeftMember,
-  MemberIdentity, RebalanceCause, SyncAnswer, SyncRequest
+  CommitRequest,
+  GroupClient,
+  GroupDescription,
+  GroupState,
+  JoinAnswer,
+  JoinRequest,
+  LeavingMember,
+  LeftMember,
+  MemberIdentity,
+  RebalanceCause,
+  SyncAnswer,
+  SyncRequest
 } from '../requests.ts'
 import type { GroupSettings } from '../group-settings.ts'
 
@@ -75,7 +95,8 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#history = new RebalanceHistory(context)
     this.#stateSinceMs = clock.wallMs()
     this.#sessions = new MemberSessions({
-      timers, connectionLossGraceMs: settings.connectionLossGraceMs,
+      timers,
+      connectionLossGraceMs: settings.connectionLossGraceMs,
       isWaiting: ({ join, sync }) => (join ?? sync) !== undefined,
       onGone: (member, cause) => {
         if (this.members.has(member)) this.#remove(member, cause)
@@ -102,13 +123,27 @@ export class ClassicGroup implements Group, ClassicGroupView {
     return group
   }
 
-  get state(): GroupState { return this.#state }
-  get stateSinceMs(): number { return this.#stateSinceMs }
-  get emptySinceMs(): number | undefined { return this.#emptySinceMs }
-  get generation(): number { return this.#generation }
-  get protocolType(): string { return this.#protocolType }
-  get protocol(): string | null { return this.#protocol }
-  get leader(): string | null { return this.#leader }
+  get state(): GroupState {
+    return this.#state
+  }
+  get stateSinceMs(): number {
+    return this.#stateSinceMs
+  }
+  get emptySinceMs(): number | undefined {
+    return this.#emptySinceMs
+  }
+  get generation(): number {
+    return this.#generation
+  }
+  get protocolType(): string {
+    return this.#protocolType
+  }
+  get protocol(): string | null {
+    return this.#protocol
+  }
+  get leader(): string | null {
+    return this.#leader
+  }
 
   // ---- join -------------------------------------------------------------------------------------------------
 
@@ -148,8 +183,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
   #rejoin(member: ClassicMember, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
     const isUnchanged = sameProtocols(member.protocols, request.protocols)
     this.#sessions.heard(member, client)
-    if (isUnchanged && (
-      this.#state === 'CompletingRebalance' || (this.#state === 'Stable' && member.id !== this.#leader))) {
+    if (
+      isUnchanged &&
+      (this.#state === 'CompletingRebalance' || (this.#state === 'Stable' && member.id !== this.#leader))
+    ) {
       // The client did not get the answer of this generation.
       return Promise.resolve(this.#joined(member))
     }
@@ -164,8 +201,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   /** A static member is back under a new id. With the same topics and protocol it needs no rebalance. */
-  #replace(
-    old: ClassicMember, memberId: string, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  #replace(old: ClassicMember, memberId: string, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
     const leaderBefore = this.#leader
     this.#forget(old, fault('FENCED_INSTANCE_ID', `${old.instanceId} has joined again from ${client.host}`))
     const member = { ...newMember(memberId, request, client), assignment: old.assignment }
@@ -193,10 +229,20 @@ export class ClassicGroup implements Group, ClassicGroupView {
   #joined(member: ClassicMember): JoinAnswer {
     const isLeader = member.id === this.#leader
     return {
-      fault: undefined, memberId: member.id, generationId: this.#generation, protocolType: this.#protocolType,
-      protocolName: this.#protocol, leader: this.#leader ?? '', skipAssignment: false,
-      members: !isLeader ? [] : this.members.all.map((one) => (
-        { memberId: one.id, groupInstanceId: one.instanceId, metadata: metadataOf(one, this.#protocol) }))
+      fault: undefined,
+      memberId: member.id,
+      generationId: this.#generation,
+      protocolType: this.#protocolType,
+      protocolName: this.#protocol,
+      leader: this.#leader ?? '',
+      skipAssignment: false,
+      members: !isLeader
+        ? []
+        : this.members.all.map((one) => ({
+            memberId: one.id,
+            groupInstanceId: one.instanceId,
+            metadata: metadataOf(one, this.#protocol)
+          }))
     }
   }
 
@@ -220,7 +266,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
       const isFirst = this.#state === 'Empty'
       this.#enter('PreparingRebalance')
       if (isFirst) return this.#gather()
-      this.#awaitUntil(this.members.rebalanceTimeoutMs, () => { this.#completeJoin() })
+      this.#awaitUntil(this.members.rebalanceTimeoutMs, () => {
+        this.#completeJoin()
+      })
     }
     this.#completeJoinIfAll()
   }
@@ -247,7 +295,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (this.#isLastCall) return
     // Another rebalance is saved when a new member is between its two requests. It may also never come.
     this.#isLastCall = true
-    this.#awaitUntil(LAST_CALL_MS, () => { this.#completeJoin() })
+    this.#awaitUntil(LAST_CALL_MS, () => {
+      this.#completeJoin()
+    })
   }
 
   /** Static members that did not join again may be restarting: they stay until their session ends. */
@@ -260,7 +310,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
     const joined = this.members.all.filter(({ join }) => join !== undefined)
     if (joined.length === 0 && this.members.size > 0) {
       this.#gathering = undefined
-      return this.#awaitUntil(this.members.rebalanceTimeoutMs, () => { this.#completeJoin() })
+      return this.#awaitUntil(this.members.rebalanceTimeoutMs, () => {
+        this.#completeJoin()
+      })
     }
     this.#generation = this.#generation === GENERATION_MAX ? 1 : this.#generation + 1
     if (joined.length === 0) return this.#becomeEmpty()
@@ -273,7 +325,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
       member.join = undefined
       this.#sessions.renew(member)
     }
-    this.#awaitUntil(this.members.rebalanceTimeoutMs, () => { this.#dropUnsynced() })
+    this.#awaitUntil(this.members.rebalanceTimeoutMs, () => {
+      this.#dropUnsynced()
+    })
   }
 
   #becomeEmpty(): void {
@@ -328,7 +382,9 @@ export class ClassicGroup implements Group, ClassicGroupView {
       return Promise.resolve(ok(this.#assignmentOf(member)))
     }
     member.sync?.(refuse('REBALANCE_IN_PROGRESS', 'the member has sent another SyncGroup'))
-    const answer = new Promise<Result<SyncAnswer>>((resolve) => { member.sync = resolve })
+    const answer = new Promise<Result<SyncAnswer>>((resolve) => {
+      member.sync = resolve
+    })
     if (member.id === this.#leader && this.#saving !== this.#generation) {
       this.#needs.context.spawn(this.#assign(request))
     }
@@ -336,9 +392,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   #checkProtocol({ protocolName, protocolType }: SyncRequest): Fault | undefined {
-    const isSame = (protocolType ?? this.#protocolType) === this.#protocolType
-      && (protocolName ?? this.#protocol) === this.#protocol
-    return isSame ? undefined
+    const isSame =
+      (protocolType ?? this.#protocolType) === this.#protocolType && (protocolName ?? this.#protocol) === this.#protocol
+    return isSame
+      ? undefined
       : fault('INCONSISTENT_GROUP_PROTOCOL', `group ${this.id} uses ${this.#protocolType}/${this.#protocol}`)
   }
 
@@ -382,7 +439,8 @@ export class ClassicGroup implements Group, ClassicGroupView {
   #save(assigned = ({ assignment }: ClassicMember): Uint8Array => assignment): Promise<Result<undefined>> {
     this.#isSaved = true
     return this.#needs.context.write([
-      { kind: 'classicGroup', group: this.id, value: classicGroupRecord(this, assigned) }])
+      { kind: 'classicGroup', group: this.id, value: classicGroupRecord(this, assigned) }
+    ])
   }
 
   // ---- members ----------------------------------------------------------------------------------------------
@@ -392,7 +450,8 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (!found.ok) return found.fault
     this.#sessions.heard(found.value, client)
     return this.#state === 'PreparingRebalance'
-      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances: join again`) : undefined
+      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances: join again`)
+      : undefined
   }
 
   /** As in Kafka, a rebalance begins or completes only after all of them have left. */
@@ -402,7 +461,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
       if (this.members.takeGivenId(memberId)) return { memberId, groupInstanceId, fault: undefined }
       // An admin removes a static member by its instance id alone.
       const holder = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
-      const found = this.members.find({ groupInstanceId, memberId: memberId === '' ? holder?.id ?? '' : memberId })
+      const found = this.members.find({ groupInstanceId, memberId: memberId === '' ? (holder?.id ?? '') : memberId })
       if (!found.ok) return { memberId, groupInstanceId, fault: found.fault }
       this.#forget(found.value, this.#goneFault('left'))
       firstId ??= found.value.id
@@ -440,30 +499,40 @@ export class ClassicGroup implements Group, ClassicGroupView {
   #findInGeneration(request: MemberIdentity): Result<ClassicMember> {
     const found = this.members.find(request)
     if (!found.ok || request.generationId === this.#generation) return found
-    return refuse('ILLEGAL_GENERATION',
-      `group ${this.id} is in generation ${this.#generation}, the request in ${request.generationId}`)
+    return refuse(
+      'ILLEGAL_GENERATION',
+      `group ${this.id} is in generation ${this.#generation}, the request in ${request.generationId}`
+    )
   }
 
   // ---- for offsets and administration -----------------------------------------------------------------------
 
-  subscribedTopics(): ReadonlySet<string> | undefined { return subscribedTopics(this) }
+  subscribedTopics(): ReadonlySet<string> | undefined {
+    return subscribedTopics(this)
+  }
 
   checkCommit(request: Omit<CommitRequest, 'offsets'>): Fault | undefined {
     const { generationIdOrMemberEpoch: generationId, groupInstanceId, memberId } = request
     const isMember = generationId >= 0 || memberId !== '' || groupInstanceId !== null
     if (this.#state === 'Empty' && generationId < 0) return undefined
     if (!isMember) {
-      return fault('UNKNOWN_MEMBER_ID', `group ${this.id} has members: only they commit offsets`,
-        'stop them, or commit as one of them')
+      return fault(
+        'UNKNOWN_MEMBER_ID',
+        `group ${this.id} has members: only they commit offsets`,
+        'stop them, or commit as one of them'
+      )
     }
     const found = this.#findInGeneration({ ...request, generationId })
     if (!found.ok) return found.fault
     this.#sessions.renew(found.value)
     return this.#state === 'CompletingRebalance' && request.isTxnOffsetCommit !== true
-      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} waits for its assignment`) : undefined
+      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} waits for its assignment`)
+      : undefined
   }
 
-  checkFetch(): undefined { return undefined }
+  checkFetch(): undefined {
+    return undefined
+  }
 
   describe(): GroupDescription {
     return describeClassicGroup(this, this.#history.list(this.#generation, this.members.size))
@@ -483,5 +552,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
 /** The answer to the JoinGroup that waits from now on; one that waited before is given up. */
 function joinOf(member: ClassicMember): Promise<JoinAnswer> {
   member.join?.(refusedJoin(fault('REBALANCE_IN_PROGRESS', 'the member has joined again'), member.id))
-  return new Promise((resolve) => { member.join = resolve })
+  return new Promise((resolve) => {
+    member.join = resolve
+  })
 }

@@ -15,12 +15,16 @@ const PROTOCOLS_MAX = 32
 
 /** To be checked before anything else looks at the protocols. */
 export function checkProtocolCount({ protocols: { length } }: JoinRequest): Fault | undefined {
-  return length <= PROTOCOLS_MAX ? undefined
+  return length <= PROTOCOLS_MAX
+    ? undefined
     : fault('INCONSISTENT_GROUP_PROTOCOL', `${length} protocols: at most ${PROTOCOLS_MAX}`, 'configure fewer assignors')
 }
 
 export function checkClassicJoin(
-  group: ClassicGroupView, { membersMax }: GroupSettings, request: JoinRequest): Fault | undefined {
+  group: ClassicGroupView,
+  { membersMax }: GroupSettings,
+  request: JoinRequest
+): Fault | undefined {
   const { groupInstanceId, memberId, protocols, protocolType } = request
   const { id, members, state } = group
   if (state === 'Dead') return fault('COORDINATOR_NOT_AVAILABLE', `group ${id} is being removed`, 'retry')
@@ -34,28 +38,43 @@ export function checkClassicJoin(
   }
   const bytes = [protocols, ...others.map((member) => member.protocols)].reduce((sum, one) => sum + sizeOf(one), 0)
   if (bytes > METADATA_BYTES_MAX) {
-    return fault('GROUP_MAX_SIZE_REACHED',
-      `the members of group ${id} would have ${bytes} bytes of metadata: at most ${METADATA_BYTES_MAX}`)
+    return fault(
+      'GROUP_MAX_SIZE_REACHED',
+      `the members of group ${id} would have ${bytes} bytes of metadata: at most ${METADATA_BYTES_MAX}`
+    )
   }
   if (members.size === 0) return undefined
   if (protocolType !== group.protocolType) {
-    return fault('INCONSISTENT_GROUP_PROTOCOL',
-      `group ${id} is of type ${group.protocolType}, not ${protocolType.slice(0, 100)}`)
+    return fault(
+      'INCONSISTENT_GROUP_PROTOCOL',
+      `group ${id} is of type ${group.protocolType}, not ${protocolType.slice(0, 100)}`
+    )
   }
   const common = commonProtocols(members.all)
   if (protocols.some(({ name }) => common.includes(name))) return undefined
-  return fault('INCONSISTENT_GROUP_PROTOCOL',
+  return fault(
+    'INCONSISTENT_GROUP_PROTOCOL',
     `the members of group ${id} share the protocols ${common.join(', ')}: the new one knows none of them`,
-    'use the same partition assignment strategy in all members')
+    'use the same partition assignment strategy in all members'
+  )
 }
 
 function sizeOf(protocols: readonly Protocol[]): number {
-  return protocols.reduce((sum, { metadata, name }) => (
-    sum + metadata.length + (name.length > SHORT_NAME_LENGTH ? name.length : 0)), 0)
+  return protocols.reduce(
+    (sum, { metadata, name }) => sum + metadata.length + (name.length > SHORT_NAME_LENGTH ? name.length : 0),
+    0
+  )
 }
 
 export function refusedJoin(reason: Fault, memberId: string): JoinAnswer {
   return {
-    fault: reason, memberId, generationId: -1, protocolType: null, protocolName: null, leader: '',
-    skipAssignment: false, members: [] }
+    fault: reason,
+    memberId,
+    generationId: -1,
+    protocolType: null,
+    protocolName: null,
+    leader: '',
+    skipAssignment: false,
+    members: []
+  }
 }

@@ -37,20 +37,36 @@ export function newMemberId(name: string, random: Random): string {
 
 export function newMember(id: string, request: JoinRequest, client: GroupClient): ClassicMember {
   return {
-    id, instanceId: request.groupInstanceId, clientId: client.clientId, clientHost: client.host,
-    rebalanceTimeoutMs: request.rebalanceTimeoutMs, sessionTimeoutMs: request.sessionTimeoutMs,
-    protocols: request.protocols, assignment: NO_BYTES,
-    join: undefined, sync: undefined, session: undefined, connection: undefined
+    id,
+    instanceId: request.groupInstanceId,
+    clientId: client.clientId,
+    clientHost: client.host,
+    rebalanceTimeoutMs: request.rebalanceTimeoutMs,
+    sessionTimeoutMs: request.sessionTimeoutMs,
+    protocols: request.protocols,
+    assignment: NO_BYTES,
+    join: undefined,
+    sync: undefined,
+    session: undefined,
+    connection: undefined
   }
 }
 
 /** The member as its group's record has it, which knows only the protocol that was chosen. */
 export function savedMember(from: ClassicMemberRecord, protocol: string | null): ClassicMember {
   return {
-    id: from.memberId, instanceId: from.groupInstanceId, clientId: from.clientId, clientHost: from.clientHost,
-    rebalanceTimeoutMs: from.rebalanceTimeout, sessionTimeoutMs: from.sessionTimeout,
-    protocols: protocol === null ? [] : [{ name: protocol, metadata: from.subscription }], assignment: from.assignment,
-    join: undefined, sync: undefined, session: undefined, connection: undefined
+    id: from.memberId,
+    instanceId: from.groupInstanceId,
+    clientId: from.clientId,
+    clientHost: from.clientHost,
+    rebalanceTimeoutMs: from.rebalanceTimeout,
+    sessionTimeoutMs: from.sessionTimeout,
+    protocols: protocol === null ? [] : [{ name: protocol, metadata: from.subscription }],
+    assignment: from.assignment,
+    join: undefined,
+    sync: undefined,
+    session: undefined,
+    connection: undefined
   }
 }
 
@@ -60,8 +76,10 @@ export function metadataOf(member: ClassicMember, protocol: string | null): Uint
 }
 
 export function sameProtocols(one: readonly Protocol[], other: readonly Protocol[]): boolean {
-  return one.length === other.length && one.every(({ name, metadata }, index) => (
-    name === other[index]!.name && sameBytes(metadata, other[index]!.metadata)))
+  return (
+    one.length === other.length &&
+    one.every(({ name, metadata }, index) => name === other[index]!.name && sameBytes(metadata, other[index]!.metadata))
+  )
 }
 
 function sameBytes(one: Uint8Array, other: Uint8Array): boolean {

@@ -22,15 +22,26 @@ export interface ClassicGroupView {
 }
 
 export function classicGroupRecord(
-  group: ClassicGroupView, assigned: (member: ClassicMember) => Uint8Array): ClassicGroupRecord {
+  group: ClassicGroupView,
+  assigned: (member: ClassicMember) => Uint8Array
+): ClassicGroupRecord {
   const { generation, leader, members, protocol, protocolType, stateSinceMs } = group
   return {
-    protocolType, generation, protocol, leader, currentStateTimestamp: stateSinceMs,
+    protocolType,
+    generation,
+    protocol,
+    leader,
+    currentStateTimestamp: stateSinceMs,
     members: members.all.map((member) => ({
-      memberId: member.id, groupInstanceId: member.instanceId, clientId: member.clientId,
-      clientHost: member.clientHost, rebalanceTimeout: member.rebalanceTimeoutMs,
-      sessionTimeout: member.sessionTimeoutMs, subscription: metadataOf(member, protocol),
-      assignment: assigned(member) }))
+      memberId: member.id,
+      groupInstanceId: member.instanceId,
+      clientId: member.clientId,
+      clientHost: member.clientHost,
+      rebalanceTimeout: member.rebalanceTimeoutMs,
+      sessionTimeout: member.sessionTimeoutMs,
+      subscription: metadataOf(member, protocol),
+      assignment: assigned(member)
+    }))
   }
 }
 
@@ -58,8 +69,16 @@ function topicsOf({ protocol }: ClassicGroupView, member: ClassicMember): readon
 export function describeClassicGroup(group: ClassicGroupView, rebalances: readonly Rebalance[]): GroupDescription {
   const { generation, id, members, protocol, protocolType, state } = group
   return {
-    groupId: id, protocolType, groupState: state, groupType: 'classic', epoch: generation, assignmentEpoch: -1,
-    assignor: protocol ?? '', rebalances, members: members.all.map((member) => describeMember(group, member)) }
+    groupId: id,
+    protocolType,
+    groupState: state,
+    groupType: 'classic',
+    epoch: generation,
+    assignmentEpoch: -1,
+    assignor: protocol ?? '',
+    rebalances,
+    members: members.all.map((member) => describeMember(group, member))
+  }
 }
 
 function describeMember(group: ClassicGroupView, member: ClassicMember): MemberDescription {
@@ -67,9 +86,17 @@ function describeMember(group: ClassicGroupView, member: ClassicMember): MemberD
   const read = group.protocolType === CONSUMER && bytes.length > 0 ? readConsumerAssignment(bytes) : undefined
   const assignment = read?.ok === true ? read.value.assignedPartitions : []
   return {
-    memberId: id, instanceId, clientId, clientHost, memberEpoch: -1, rackId: null,
-    subscribedTopicNames: topicsOf(group, member) ?? [], subscribedTopicRegex: null, assignment,
-    targetAssignment: assignment, classic: { metadata: metadataOf(member, group.protocol), assignment: bytes },
+    memberId: id,
+    instanceId,
+    clientId,
+    clientHost,
+    memberEpoch: -1,
+    rackId: null,
+    subscribedTopicNames: topicsOf(group, member) ?? [],
+    subscribedTopicRegex: null,
+    assignment,
+    targetAssignment: assignment,
+    classic: { metadata: metadataOf(member, group.protocol), assignment: bytes },
     isClassic: true
   }
 }

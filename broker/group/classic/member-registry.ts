@@ -23,17 +23,29 @@ export class ClassicMembers {
     this.#timers = timers
   }
 
-  get size(): number { return this.#members.size }
+  get size(): number {
+    return this.#members.size
+  }
   /** Ids that new members are expected to join with. */
-  get expected(): number { return this.#givenIds.size }
-  get all(): readonly ClassicMember[] { return [...this.#members.values()] }
-  get first(): ClassicMember | undefined { return this.#members.values().next().value }
+  get expected(): number {
+    return this.#givenIds.size
+  }
+  get all(): readonly ClassicMember[] {
+    return [...this.#members.values()]
+  }
+  get first(): ClassicMember | undefined {
+    return this.#members.values().next().value
+  }
   get rebalanceTimeoutMs(): number {
     return this.all.reduce((max, { rebalanceTimeoutMs }) => Math.max(max, rebalanceTimeoutMs), 0)
   }
 
-  has(member: ClassicMember): boolean { return this.#members.get(member.id) === member }
-  ofInstance(instanceId: string): ClassicMember | undefined { return this.#byInstance.get(instanceId) }
+  has(member: ClassicMember): boolean {
+    return this.#members.get(member.id) === member
+  }
+  ofInstance(instanceId: string): ClassicMember | undefined {
+    return this.#byInstance.get(instanceId)
+  }
 
   add(member: ClassicMember): void {
     this.#members.set(member.id, member)
@@ -52,7 +64,8 @@ export class ClassicMembers {
     }
     const found = groupInstanceId === null ? this.#members.get(memberId) : holder
     return found === undefined
-      ? refuse('UNKNOWN_MEMBER_ID', `no member ${memberId.slice(0, 100)} in this group`, 'join again') : ok(found)
+      ? refuse('UNKNOWN_MEMBER_ID', `no member ${memberId.slice(0, 100)} in this group`, 'join again')
+      : ok(found)
   }
 
   /** A new member is expected to join with `memberId` within `validMs`. */
@@ -60,7 +73,12 @@ export class ClassicMembers {
     // Whoever asks for ids and never joins must not fill the memory. Clients that join do so at once.
     const [oldest] = this.#givenIds.keys()
     if (oldest !== undefined && this.#givenIds.size >= GIVEN_IDS_MAX) this.takeGivenId(oldest)
-    this.#givenIds.set(memberId, this.#timers.after(validMs, () => { this.#givenIds.delete(memberId) }))
+    this.#givenIds.set(
+      memberId,
+      this.#timers.after(validMs, () => {
+        this.#givenIds.delete(memberId)
+      })
+    )
   }
 
   /** True when `memberId` was given to a new member, once. */

@@ -6,4 +6,6 @@ import { assignUniformly } from './uniform-assignor.ts'
 
 export const DEFAULT_ASSIGNOR = 'uniform'
 export const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
-  [DEFAULT_ASSIGNOR, assignUniformly], ['range', assignRanges]])
+  [DEFAULT_ASSIGNOR, assignUniformly],
+  ['range', assignRanges]
+])

@@ -15,7 +15,9 @@ export interface AssignorMember {
 
 /** Returns the partitions by member id. Every partition of a subscribed topic gets exactly one member. */
 export type Assignor = (
-  members: readonly AssignorMember[], partitionsOf: (topicId: string) => number) => ReadonlyMap<string, Partitions>
+  members: readonly AssignorMember[],
+  partitionsOf: (topicId: string) => number
+) => ReadonlyMap<string, Partitions>
 
 /** The members that subscribe to the same topics. */
 export interface Subscription {
@@ -35,8 +37,9 @@ export function subscriptionsOf(members: readonly AssignorMember[]): Subscriptio
   const byArray = new Map<readonly string[], Subscription>()
   const byContent = new Map<string, Subscription>()
   const ofMember = members.map(({ topicIds }, index) => {
-    const subscription = getOrCreate(byArray, topicIds, () => (
-      getOrCreate(byContent, topicIds.join(), () => ({ topicIds: new Set(topicIds), members: [] }))))
+    const subscription = getOrCreate(byArray, topicIds, () =>
+      getOrCreate(byContent, topicIds.join(), () => ({ topicIds: new Set(topicIds), members: [] }))
+    )
     subscription.members.push(index)
     return subscription
   })

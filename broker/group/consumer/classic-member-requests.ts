@@ -4,7 +4,9 @@
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
 import {
-  readConsumerSubscription, writeConsumerAssignment, type ConsumerSubscription
+  readConsumerSubscription,
+  writeConsumerAssignment,
+  type ConsumerSubscription
 } from '../../../src/kafka/consumer-protocol.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
@@ -17,7 +19,14 @@ import { toTopicIds, toTopicNames } from './consumer-view.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import { MemberState, type ConsumerMemberRecord } from '../group-records.ts'
 import type {
-  GroupClient, JoinAnswer, JoinRequest, LeavingMember, LeftMember, MemberIdentity, SyncAnswer, SyncRequest
+  GroupClient,
+  JoinAnswer,
+  JoinRequest,
+  LeavingMember,
+  LeftMember,
+  MemberIdentity,
+  SyncAnswer,
+  SyncRequest
 } from '../requests.ts'
 import type { GroupSettings } from '../group-settings.ts'
 
@@ -32,7 +41,11 @@ export interface ClassicRequestNeeds {
 // ---- join -------------------------------------------------------------------------------------------------
 
 export async function joinConsumerGroup(
-  needs: ClassicRequestNeeds, group: ConsumerGroup, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  needs: ClassicRequestNeeds,
+  group: ConsumerGroup,
+  request: JoinRequest,
+  client: GroupClient
+): Promise<JoinAnswer> {
   const { memberId, protocols } = request
   const subscription = readSubscription(group, request)
   if (!subscription.ok) return refusedJoin(subscription.fault, '')
@@ -42,14 +55,29 @@ export async function joinConsumerGroup(
   if (memberId === '' && request.groupInstanceId === null && request.requiresKnownMemberId) {
     return refusedJoin(fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer'), member.id)
   }
-  const { current, written } = group.advance({
-    ...found.value, metadata: metadataOf(request, subscription.value, client), expressions: NO_EXPRESSIONS,
-    owned: toTopicIds(subscription.value.ownedPartitions, needs.image()) }, client)
+  const { current, written } = group.advance(
+    {
+      ...found.value,
+      metadata: metadataOf(request, subscription.value, client),
+      expressions: NO_EXPRESSIONS,
+      owned: toTopicIds(subscription.value.ownedPartitions, needs.image())
+    },
+    client
+  )
   awaitNext(group, member.id)
   const replicated = await written
-  return !replicated.ok ? refusedJoin(replicated.fault, member.id) : {
-    fault: undefined, memberId: member.id, generationId: current.memberEpoch, protocolType: CONSUMER,
-    protocolName: protocols[0]!.name, leader: '', skipAssignment: false, members: [] }
+  return !replicated.ok
+    ? refusedJoin(replicated.fault, member.id)
+    : {
+        fault: undefined,
+        memberId: member.id,
+        generationId: current.memberEpoch,
+        protocolType: CONSUMER,
+        protocolName: protocols[0]!.name,
+        leader: '',
+        skipAssignment: false,
+        members: []
+      }
 }
 
 /** The member owes a SyncGroup now, from which its time counts anew. */
@@ -61,7 +89,9 @@ function awaitNext(group: ConsumerGroup, memberId: string): void {
 }
 
 function findJoining(
-  { random, settings }: ClassicRequestNeeds, group: ConsumerGroup, request: JoinRequest
+  { random, settings }: ClassicRequestNeeds,
+  group: ConsumerGroup,
+  request: JoinRequest
 ): Result<Pick<MemberStep, 'member' | 'replaced'>> {
   const { groupInstanceId: instanceId, memberId } = request
   const holder = instanceId === null ? group.members.get(memberId) : group.ofInstance(instanceId)
@@ -73,41 +103,58 @@ function findJoining(
     return found.ok ? ok({ member: found.value }) : found
   }
   const { membersMax } = settings
-  return group.members.size < membersMax ? ok({ member: unknownMember(memberId === '' ? random.id() : memberId) })
+  return group.members.size < membersMax
+    ? ok({ member: unknownMember(memberId === '' ? random.id() : memberId) })
     : refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has group.max.size=${membersMax} members`)
 }
 
 function readSubscription(
-  group: ConsumerGroup, { protocolType, protocols }: JoinRequest): Result<ConsumerSubscription> {
+  group: ConsumerGroup,
+  { protocolType, protocols }: JoinRequest
+): Result<ConsumerSubscription> {
   const [first] = protocols
   const read = protocolType === CONSUMER && first !== undefined ? readConsumerSubscription(first.metadata) : undefined
   if (read?.ok === true && sharesProtocol(group, protocols)) return read
-  return refuse('INCONSISTENT_GROUP_PROTOCOL',
-    `group ${group.id} has members of the new protocol: only consumers that share an assignor may join`)
+  return refuse(
+    'INCONSISTENT_GROUP_PROTOCOL',
+    `group ${group.id} has members of the new protocol: only consumers that share an assignor may join`
+  )
 }
 
 /** Whether all classic members could go on without the others: they need one assignor that all of them know. */
 function sharesProtocol(group: ConsumerGroup, protocols: JoinRequest['protocols']): boolean {
-  const others = [...group.members.values()].flatMap(({ metadata: { classicMemberMetadata: classic } }) => (
-    classic === null ? [] : [{ protocols: classic.supportedProtocols }]))
+  const others = [...group.members.values()].flatMap(({ metadata: { classicMemberMetadata: classic } }) =>
+    classic === null ? [] : [{ protocols: classic.supportedProtocols }]
+  )
   return commonProtocols([{ protocols }, ...others]).length > 0
 }
 
 function metadataOf(
   { groupInstanceId, protocols, rebalanceTimeoutMs, sessionTimeoutMs }: JoinRequest,
-  { rackId, topics }: ConsumerSubscription, client: GroupClient
+  { rackId, topics }: ConsumerSubscription,
+  client: GroupClient
 ): ConsumerMemberRecord {
   return {
-    instanceId: groupInstanceId, rackId, clientId: client.clientId, clientHost: client.host,
-    subscribedTopicNames: [...new Set(topics)].sort(), subscribedTopicRegex: null, rebalanceTimeoutMs,
-    serverAssignor: null, classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols }
+    instanceId: groupInstanceId,
+    rackId,
+    clientId: client.clientId,
+    clientHost: client.host,
+    subscribedTopicNames: [...new Set(topics)].sort(),
+    subscribedTopicRegex: null,
+    rebalanceTimeoutMs,
+    serverAssignor: null,
+    classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols }
   }
 }
 
 // ---- after joining ----------------------------------------------------------------------------------------
 
 export function syncWithConsumerGroup(
-  needs: ClassicRequestNeeds, group: ConsumerGroup, request: SyncRequest, client: GroupClient): Result<SyncAnswer> {
+  needs: ClassicRequestNeeds,
+  group: ConsumerGroup,
+  request: SyncRequest,
+  client: GroupClient
+): Result<SyncAnswer> {
   const found = findClassic(group, request)
   if (!found.ok) return found
   const member = found.value
@@ -126,7 +173,10 @@ export function syncWithConsumerGroup(
 }
 
 export function heartbeatToConsumerGroup(
-  group: ConsumerGroup, request: MemberIdentity, client: GroupClient): Fault | undefined {
+  group: ConsumerGroup,
+  request: MemberIdentity,
+  client: GroupClient
+): Fault | undefined {
   const found = findClassic(group, request)
   if (!found.ok) return found.fault
   const member = found.value
@@ -136,8 +186,7 @@ export function heartbeatToConsumerGroup(
   return mustJoin ? rebalancing(group, member) : undefined
 }
 
-function findLeaving(
-  group: ConsumerGroup, { groupInstanceId, memberId }: LeavingMember): Result<ConsumerMember> {
+function findLeaving(group: ConsumerGroup, { groupInstanceId, memberId }: LeavingMember): Result<ConsumerMember> {
   // An admin removes a static member by its instance id alone.
   const holder = memberId === '' && groupInstanceId !== null ? group.ofInstance(groupInstanceId) : undefined
   return findMember(group, { instanceId: groupInstanceId, memberId: holder?.id ?? memberId })
@@ -147,7 +196,10 @@ export function leaveConsumerGroup(group: ConsumerGroup, leaving: readonly Leavi
   // As in Kafka, each entry is checked before any member leaves, so a repeated one succeeds too.
   const found = leaving.map((one) => findLeaving(group, one))
   const members = new Set(found.flatMap((one) => (one.ok ? [one.value] : [])))
-  group.expel([...members].map(({ id }) => id), 'left')
+  group.expel(
+    [...members].map(({ id }) => id),
+    'left'
+  )
   const notWritten = fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${group.id} now`, 'retry')
   return leaving.map(({ groupInstanceId, memberId }, index) => {
     const one = found[index]!
@@ -162,14 +214,20 @@ function rebalancing(group: ConsumerGroup, member: ConsumerMember): Fault {
 }
 
 function findClassic(
-  group: ConsumerGroup, { generationId, groupInstanceId, memberId }: MemberIdentity): Result<ConsumerMember> {
+  group: ConsumerGroup,
+  { generationId, groupInstanceId, memberId }: MemberIdentity
+): Result<ConsumerMember> {
   const found = findMember(group, { instanceId: groupInstanceId, memberId })
   if (!found.ok) return found
-  const { current: { memberEpoch }, metadata } = found.value
+  const {
+    current: { memberEpoch },
+    metadata
+  } = found.value
   if (metadata.classicMemberMetadata === null) {
     return refuse('UNKNOWN_MEMBER_ID', `${memberId} speaks the new protocol`, 'join again')
   }
-  return generationId === memberEpoch ? found
+  return generationId === memberEpoch
+    ? found
     : refuse('ILLEGAL_GENERATION', `the member is in generation ${memberEpoch}, the request in ${generationId}`)
 }
 

@@ -20,8 +20,13 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
   const { instanceId, memberEpoch, memberId, rackId, serverAssignor, subscribedTopicNames } = request
   const invalid = (message: string) => fault('INVALID_REQUEST', message)
   const stored = {
-    'client id': [clientId], 'member id': [memberId], 'instance id': [instanceId], 'rack': [rackId],
-    'topic name': subscribedTopicNames ?? [], 'regular expression': [request.subscribedTopicRegex] }
+    'client id': [clientId],
+    'member id': [memberId],
+    'instance id': [instanceId],
+    rack: [rackId],
+    'topic name': subscribedTopicNames ?? [],
+    'regular expression': [request.subscribedTopicRegex]
+  }
   for (const [what, texts] of Object.entries(stored)) {
     const bytes = Buffer.byteLength(texts.find(isTooLong) ?? '')
     if (bytes > 0) return invalid(`the ${what} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
@@ -34,8 +39,10 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
     return invalid('only a member with an instanceId comes back')
   }
   if (serverAssignor !== null && !ASSIGNORS.has(serverAssignor)) {
-    return fault('UNSUPPORTED_ASSIGNOR',
-      `there is no assignor ${serverAssignor.slice(0, 100)}: there are ${[...ASSIGNORS.keys()].join(', ')}`)
+    return fault(
+      'UNSUPPORTED_ASSIGNOR',
+      `there is no assignor ${serverAssignor.slice(0, 100)}: there are ${[...ASSIGNORS.keys()].join(', ')}`
+    )
   }
   return memberEpoch === JOIN_EPOCH ? checkJoin(request, invalid) : undefined
 }
@@ -59,11 +66,20 @@ function checkJoin(
 
 /** Whether the member and its coordinator know the same epoch. */
 export function checkEpoch(
-  { current }: ConsumerMember, { memberEpoch, topicPartitions }: ConsumerHeartbeat): Fault | undefined {
+  { current }: ConsumerMember,
+  { memberEpoch, topicPartitions }: ConsumerHeartbeat
+): Fault | undefined {
   if (memberEpoch === JOIN_EPOCH || memberEpoch === current.memberEpoch) return undefined
   // The answer with the new epoch was lost.
-  if (memberEpoch === current.previousMemberEpoch && topicPartitions !== null
-    && isSubset(topicPartitions, current.assignedPartitions)) return undefined
-  return fault('FENCED_MEMBER_EPOCH', `member epoch ${memberEpoch}: the coordinator has ${current.memberEpoch}`,
-    'give up all partitions and join again')
+  if (
+    memberEpoch === current.previousMemberEpoch &&
+    topicPartitions !== null &&
+    isSubset(topicPartitions, current.assignedPartitions)
+  )
+    return undefined
+  return fault(
+    'FENCED_MEMBER_EPOCH',
+    `member epoch ${memberEpoch}: the coordinator has ${current.memberEpoch}`,
+    'give up all partitions and join again'
+  )
 }

@@ -12,7 +12,11 @@ import type { ShardContext } from '../../coordinator/shard.ts'
 import { deliveryAfter, mustSendAssignment } from './assignment-delivery.ts'
 import { ConsumerMembers } from './consumer-members.ts'
 import {
-  ConsumerDraft, ConsumerState, memberTombstones, type ConsumerMember, type ConsumerRecord
+  ConsumerDraft,
+  ConsumerState,
+  memberTombstones,
+  type ConsumerMember,
+  type ConsumerRecord
 } from './consumer-state.ts'
 import { describeConsumerGroup, wantsSame } from './consumer-view.ts'
 import type { Group } from '../group.ts'
@@ -23,7 +27,12 @@ import { isReconciled, reconcile, UNASSIGNED } from './reconciliation.ts'
 import { MemberState, type ConsumerMemberRecord, type CurrentAssignment, type GroupRecord } from '../group-records.ts'
 import type { RegexPermissions } from './regex-permissions.ts'
 import type {
-  CommitRequest, GroupClient, GroupDescription, GroupState, OffsetFetchRequest, RebalanceCause
+  CommitRequest,
+  GroupClient,
+  GroupDescription,
+  GroupState,
+  OffsetFetchRequest,
+  RebalanceCause
 } from '../requests.ts'
 import type { GroupSettings } from '../group-settings.ts'
 import { assignPartitions, subscribedTopics, subscriptionHash } from './target-assignment.ts'
@@ -96,8 +105,13 @@ export class ConsumerGroup implements Group {
     this.#needs = needs
     this.#history = new RebalanceHistory(context)
     this.#live = new ConsumerMembers({
-      timers: context.timers, settings, onGone: (memberId, cause) => { this.expel([memberId], cause) },
-      hasNews: (memberId) => this.hasNews(memberId) })
+      timers: context.timers,
+      settings,
+      onGone: (memberId, cause) => {
+        this.expel([memberId], cause)
+      },
+      hasNews: (memberId) => this.hasNews(memberId)
+    })
   }
 
   replay(record: ConsumerRecord): void {
@@ -118,11 +132,21 @@ export class ConsumerGroup implements Group {
   }
 
   /** Whether a record of this group has ever been written. */
-  get exists(): boolean { return this.#state.epoch > 0 }
-  get epoch(): number { return this.#state.epoch }
-  get members(): ReadonlyMap<string, ConsumerMember> { return this.#state.members }
-  get expressions(): Iterable<string> { return this.#state.expressions.keys() }
-  get emptySinceMs(): number | undefined { return this.#emptySinceMs }
+  get exists(): boolean {
+    return this.#state.epoch > 0
+  }
+  get epoch(): number {
+    return this.#state.epoch
+  }
+  get members(): ReadonlyMap<string, ConsumerMember> {
+    return this.#state.members
+  }
+  get expressions(): Iterable<string> {
+    return this.#state.expressions.keys()
+  }
+  get emptySinceMs(): number | undefined {
+    return this.#emptySinceMs
+  }
 
   get state(): GroupState {
     const { assignmentEpoch, epoch, members } = this.#state
@@ -132,7 +156,9 @@ export class ConsumerGroup implements Group {
     return 'Stable'
   }
 
-  ofInstance(instanceId: string): ConsumerMember | undefined { return this.#state.ofInstance(instanceId) }
+  ofInstance(instanceId: string): ConsumerMember | undefined {
+    return this.#state.ofInstance(instanceId)
+  }
 
   // ---- members ----------------------------------------------------------------------------------------------
 
@@ -146,7 +172,7 @@ export class ConsumerGroup implements Group {
     // A member that never learned of a partition would not acknowledge its revocation, so that has to wait.
     const isPostponed = delivery === 'sent' && owned === null && next.state === MemberState.unrevokedPartitions
     const current = isPostponed ? member.current : next
-    const records = [...before, ...draft?.records ?? []]
+    const records = [...before, ...(draft?.records ?? [])]
     if (current !== member.current) records.push(this.#currentRecord(member.id, current))
     const { epoch } = this.#state
     const written = this.#write(records)
@@ -182,14 +208,25 @@ export class ConsumerGroup implements Group {
 
   #next(state: ConsumerState, { current, id, target }: ConsumerMember, owned: Partitions | null): CurrentAssignment {
     return reconcile({
-      current, target, assignmentEpoch: state.assignmentEpoch, owned, isFree: this.#owners.freeFor(id, state.members) })
+      current,
+      target,
+      assignmentEpoch: state.assignmentEpoch,
+      owned,
+      isFree: this.#owners.freeFor(id, state.members)
+    })
   }
 
   /** A static member goes, and keeps its partitions until it is back or its session ends. */
   leaveForNow({ current, id }: ConsumerMember, memberEpoch: number): Promise<Result<undefined>> {
-    return this.#write([this.#currentRecord(id, {
-      ...current, memberEpoch, previousMemberEpoch: current.memberEpoch, state: MemberState.stable,
-      partitionsPendingRevocation: [] })])
+    return this.#write([
+      this.#currentRecord(id, {
+        ...current,
+        memberEpoch,
+        previousMemberEpoch: current.memberEpoch,
+        state: MemberState.stable,
+        partitionsPendingRevocation: []
+      })
+    ])
   }
 
   remove(memberId: string, cause: RebalanceCause): Promise<Result<undefined>> {
@@ -235,7 +272,9 @@ export class ConsumerGroup implements Group {
   }
 
   /** Calls `onChange` whenever that becomes so. */
-  watch(memberId: string, onChange: () => void): () => void { return this.#live.watch(memberId, onChange) }
+  watch(memberId: string, onChange: () => void): () => void {
+    return this.#live.watch(memberId, onChange)
+  }
 
   /** Whether the member waits for partitions, and all of them are free now. */
   canComplete(member: ConsumerMember): boolean {
@@ -243,12 +282,20 @@ export class ConsumerGroup implements Group {
     return next !== member.current && next.state === MemberState.stable
   }
 
-  isDisconnected({ id }: ConsumerMember): boolean { return this.#live.isDisconnected(id) }
+  isDisconnected({ id }: ConsumerMember): boolean {
+    return this.#live.isDisconnected(id)
+  }
   /** The member is alive. */
-  heard(member: ConsumerMember, client: GroupClient): void { this.#live.heard(member, client) }
+  heard(member: ConsumerMember, client: GroupClient): void {
+    this.#live.heard(member, client)
+  }
   /** The member has to do its part within its rebalance time-out, or is removed. */
-  mustAct(member: ConsumerMember): void { this.#live.mustAct(member) }
-  hasActed({ id }: ConsumerMember): void { this.#live.hasActed(id) }
+  mustAct(member: ConsumerMember): void {
+    this.#live.mustAct(member)
+  }
+  hasActed({ id }: ConsumerMember): void {
+    this.#live.hasActed(id)
+  }
 
   // ---- assignment -------------------------------------------------------------------------------------------
 
@@ -270,7 +317,7 @@ export class ConsumerGroup implements Group {
 
   /** Raises the epoch, and gives each member a new target: at once, or soon when there are many members. */
   #assign(draft: ConsumerDraft, expressions: MatchingTopics): void {
-    this.#matchTopics(draft, new Map([...this.#outdated ?? [], ...expressions]))
+    this.#matchTopics(draft, new Map([...(this.#outdated ?? []), ...expressions]))
     const waitMs = this.#assignedMs + draft.members.size * WAIT_PER_MEMBER_MS - this.#needs.context.clock.monotonicMs()
     if (waitMs < WAIT_MIN_MS) return this.#assignNow(draft)
     this.#assignLater(waitMs)
@@ -316,8 +363,16 @@ export class ConsumerGroup implements Group {
     }
     for (const [regularExpression, topics] of expressions) {
       if (!used.has(regularExpression) || sameTexts(draft.expressions.get(regularExpression)?.topics, topics)) continue
-      draft.add({ kind: 'regularExpression', group: this.id, regularExpression, value: {
-        topics, version: context.image().offset, timestamp: context.clock.wallMs() } })
+      draft.add({
+        kind: 'regularExpression',
+        group: this.id,
+        regularExpression,
+        value: {
+          topics,
+          version: context.image().offset,
+          timestamp: context.clock.wallMs()
+        }
+      })
     }
   }
 
@@ -351,7 +406,9 @@ export class ConsumerGroup implements Group {
 
   // ---- for offsets and administration -----------------------------------------------------------------------
 
-  subscribedTopics(): ReadonlySet<string> { return subscribedTopics(this.#state, this.#needs.permissions) }
+  subscribedTopics(): ReadonlySet<string> {
+    return subscribedTopics(this.#state, this.#needs.permissions)
+  }
 
   checkCommit(request: CommitRequest): Fault | undefined {
     const { generationIdOrMemberEpoch: memberEpoch, memberId, offsets } = request
@@ -364,9 +421,12 @@ export class ConsumerGroup implements Group {
     if (member !== undefined && memberEpoch < member.current.memberEpoch) {
       const image = this.#needs.context.image()
       const isKept = includedIn(
-        member.held.reduce<Partitions>((all, one) => (one.since <= memberEpoch ? union(all, one.partitions) : all), []))
-      const isValid = offsets.every((one) => checkPartitionExists(image, one) !== undefined
-        || isKept(image.topicIdByName.get(one.topic)!, one.partition))
+        member.held.reduce<Partitions>((all, one) => (one.since <= memberEpoch ? union(all, one.partitions) : all), [])
+      )
+      const isValid = offsets.every(
+        (one) =>
+          checkPartitionExists(image, one) !== undefined || isKept(image.topicIdByName.get(one.topic)!, one.partition)
+      )
       if (isValid) return undefined
     }
     return this.#checkMember(memberId, memberEpoch)
@@ -383,9 +443,11 @@ export class ConsumerGroup implements Group {
     }
     if (memberEpoch === member.current.memberEpoch) return undefined
     const isClassic = member.metadata.classicMemberMetadata !== null
-    return fault(isClassic ? 'ILLEGAL_GENERATION' : 'STALE_MEMBER_EPOCH',
+    return fault(
+      isClassic ? 'ILLEGAL_GENERATION' : 'STALE_MEMBER_EPOCH',
       `epoch ${memberEpoch} of ${memberId}: the coordinator has ${member.current.memberEpoch}`,
-      'retry with the epoch that the coordinator tells next')
+      'retry with the epoch that the coordinator tells next'
+    )
   }
 
   describe(): GroupDescription {
@@ -398,9 +460,12 @@ export class ConsumerGroup implements Group {
     const group = this.id
     return [
       ...[...this.#state.members.keys()].flatMap((memberId) => memberTombstones(group, memberId)),
-      ...[...this.#state.expressions.keys()].map((regularExpression): GroupRecord => (
-        { kind: 'regularExpression', group, regularExpression, value: null })),
-      { kind: 'targetAssignmentEpoch', group, value: null }, { kind: 'groupEpoch', group, value: null }]
+      ...[...this.#state.expressions.keys()].map(
+        (regularExpression): GroupRecord => ({ kind: 'regularExpression', group, regularExpression, value: null })
+      ),
+      { kind: 'targetAssignmentEpoch', group, value: null },
+      { kind: 'groupEpoch', group, value: null }
+    ]
   }
 
   stop(): void {

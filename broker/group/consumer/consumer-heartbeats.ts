@@ -25,21 +25,35 @@ export interface HeartbeatNeeds {
 
 /** `before` are records to write in front. Whatever the group does, it has done when this returns. */
 export async function heartbeat(
-  needs: HeartbeatNeeds, group: ConsumerGroup, request: ConsumerHeartbeat, client: GroupClient,
+  needs: HeartbeatNeeds,
+  group: ConsumerGroup,
+  request: ConsumerHeartbeat,
+  client: GroupClient,
   before: readonly GroupRecord[] = []
 ): Promise<Result<ConsumerHeartbeatAnswer>> {
   if (request.memberEpoch < JOIN_EPOCH) return leave(group, request)
   const found = request.memberEpoch === JOIN_EPOCH ? joining(needs, group, request) : staying(group, request)
   if (!found.ok) return found
   const { member } = found.value
-  const { current, mustSend, written } = group.advance({
-    ...found.value, metadata: metadataAfter(member.metadata, request, client, needs.subscriber),
-    owned: request.topicPartitions, expressions: needs.expressions }, client, before)
+  const { current, mustSend, written } = group.advance(
+    {
+      ...found.value,
+      metadata: metadataAfter(member.metadata, request, client, needs.subscriber),
+      owned: request.topicPartitions,
+      expressions: needs.expressions
+    },
+    client,
+    before
+  )
   const replicated = await written
-  return !replicated.ok ? replicated : ok({
-    memberId: member.id, memberEpoch: current.memberEpoch,
-    heartbeatIntervalMs: heartbeatIntervalMs(needs.settings),
-    assignment: mustSend || isFullRequest(request) ? current.assignedPartitions : null })
+  return !replicated.ok
+    ? replicated
+    : ok({
+        memberId: member.id,
+        memberEpoch: current.memberEpoch,
+        heartbeatIntervalMs: heartbeatIntervalMs(needs.settings),
+        assignment: mustSend || isFullRequest(request) ? current.assignedPartitions : null
+      })
 }
 
 /**
@@ -68,8 +82,11 @@ function joining({ random, settings }: HeartbeatNeeds, group: ConsumerGroup, req
   // A client that crashed, or has changed to the new protocol, takes over from its former self.
   const isReleased = hasLeft || group.isDisconnected(holder)
   if (!isReleased && holder.metadata.classicMemberMetadata === null) {
-    return refuse('UNRELEASED_INSTANCE_ID', `${instanceId} is ${holder.id}, which has not left`,
-      'stop that member first')
+    return refuse(
+      'UNRELEASED_INSTANCE_ID',
+      `${instanceId} is ${holder.id}, which has not left`,
+      'stop that member first'
+    )
   }
   return ok({ member: { ...holder, id: memberId, current: UNASSIGNED }, replaced: holder })
 }
@@ -84,28 +101,35 @@ function staying(group: ConsumerGroup, request: ConsumerHeartbeat): Found {
 /** A client sends all fields when it joins, and after an error. */
 function isFullRequest(request: ConsumerHeartbeat): boolean {
   const { memberEpoch, rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex, topicPartitions } = request
-  return memberEpoch === JOIN_EPOCH
-    || (rebalanceTimeoutMs >= 0 && (subscribedTopicNames ?? subscribedTopicRegex) !== null && topicPartitions !== null)
+  return (
+    memberEpoch === JOIN_EPOCH ||
+    (rebalanceTimeoutMs >= 0 && (subscribedTopicNames ?? subscribedTopicRegex) !== null && topicPartitions !== null)
+  )
 }
 
 async function leave(group: ConsumerGroup, request: ConsumerHeartbeat): Promise<Result<ConsumerHeartbeatAnswer>> {
   const { memberEpoch, memberId } = request
   const found = findMember(group, request)
   if (!found.ok) return found
-  const written = await (memberEpoch === STATIC_LEAVE_EPOCH ? group.leaveForNow(found.value, memberEpoch)
+  const written = await (memberEpoch === STATIC_LEAVE_EPOCH
+    ? group.leaveForNow(found.value, memberEpoch)
     : group.remove(memberId, request.leaveCause ?? 'left'))
   return written.ok ? ok({ memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }) : written
 }
 
 /** The member by its id, which must still be the holder of its instance id. */
 export function findMember(
-  group: ConsumerGroup, { instanceId, memberId }: { readonly instanceId: string | null; readonly memberId: string }
+  group: ConsumerGroup,
+  { instanceId, memberId }: { readonly instanceId: string | null; readonly memberId: string }
 ): Result<ConsumerMember> {
   const known = group.members.get(memberId)
   const holder = instanceId === null || known?.metadata.instanceId === instanceId ? known : group.ofInstance(instanceId)
-  const wrong = holder === undefined ? unknown(group, memberId)
-    : holder.id === memberId ? undefined
-      : fault('FENCED_INSTANCE_ID', `${instanceId} is ${holder.id} now, not ${memberId.slice(0, 100)}`)
+  const wrong =
+    holder === undefined
+      ? unknown(group, memberId)
+      : holder.id === memberId
+        ? undefined
+        : fault('FENCED_INSTANCE_ID', `${instanceId} is ${holder.id} now, not ${memberId.slice(0, 100)}`)
   return wrong === undefined ? ok(holder!) : refuseWith(wrong)
 }
 

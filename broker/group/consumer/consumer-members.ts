@@ -38,7 +38,8 @@ export class ConsumerMembers {
     const { settings, timers } = needs
     this.#needs = needs
     this.#sessions = new MemberSessions({
-      timers, connectionLossGraceMs: settings.connectionLossGraceMs,
+      timers,
+      connectionLossGraceMs: settings.connectionLossGraceMs,
       onGone: (member, cause) => {
         if (this.#live.get(member.id) === member) this.#giveUp(member, cause)
       }
@@ -68,8 +69,14 @@ export class ConsumerMembers {
     let live = this.#live.get(id)
     if (live === undefined) {
       live = {
-        id, instanceId, sessionTimeoutMs, session: undefined, connection: undefined, deadline: undefined,
-        delivery: 'unconfirmed' }
+        id,
+        instanceId,
+        sessionTimeoutMs,
+        session: undefined,
+        connection: undefined,
+        deadline: undefined,
+        delivery: 'unconfirmed'
+      }
       this.#live.set(id, live)
     }
     live.sessionTimeoutMs = sessionTimeoutMs
@@ -96,14 +103,18 @@ export class ConsumerMembers {
     live.deadline = undefined
   }
 
-  deliveryOf(memberId: string): AssignmentDelivery { return this.#live.get(memberId)?.delivery ?? 'unconfirmed' }
+  deliveryOf(memberId: string): AssignmentDelivery {
+    return this.#live.get(memberId)?.delivery ?? 'unconfirmed'
+  }
 
   setDelivery(member: ConsumerMember, delivery: AssignmentDelivery): void {
     this.#liveMember(member).delivery = delivery
   }
 
   /** Whether the connection is closed from which the member was last heard. */
-  isDisconnected(memberId: string): boolean { return this.#live.get(memberId)?.connection?.aborted === true }
+  isDisconnected(memberId: string): boolean {
+    return this.#live.get(memberId)?.connection?.aborted === true
+  }
 
   end(memberId: string): void {
     const live = this.#live.get(memberId)
@@ -117,7 +128,7 @@ export class ConsumerMembers {
 
   watch(memberId: string, onChange: () => void): () => void {
     let watchers = this.#watchers.get(memberId)
-    if (watchers === undefined) this.#watchers.set(memberId, watchers = new Set())
+    if (watchers === undefined) this.#watchers.set(memberId, (watchers = new Set()))
     watchers.add(onChange)
     if (this.#needs.hasNews(memberId)) this.notify()
     return () => {
@@ -144,6 +155,8 @@ export class ConsumerMembers {
     for (const id of [...this.#live.keys()]) this.end(id)
     const watchers = [...this.#watchers.values()].flatMap((ofMember) => [...ofMember])
     this.#watchers.clear()
-    queueMicrotask(() => { for (const onChange of watchers) onChange() })
+    queueMicrotask(() => {
+      for (const onChange of watchers) onChange()
+    })
   }
 }

@@ -28,8 +28,15 @@ type ExpressionRecord = Extract<ConsumerRecord, { readonly kind: 'regularExpress
 export type ResolvedExpression = NonNullable<ExpressionRecord['value']>
 
 const UNKNOWN_METADATA: ConsumerMemberRecord = {
-  instanceId: null, rackId: null, clientId: '', clientHost: '', subscribedTopicNames: [], subscribedTopicRegex: null,
-  rebalanceTimeoutMs: -1, serverAssignor: null, classicMemberMetadata: null
+  instanceId: null,
+  rackId: null,
+  clientId: '',
+  clientHost: '',
+  subscribedTopicNames: [],
+  subscribedTopicRegex: null,
+  rebalanceTimeoutMs: -1,
+  serverAssignor: null,
+  classicMemberMetadata: null
 }
 
 export function unknownMember(id: string): ConsumerMember {
@@ -69,10 +76,12 @@ export class ConsumerState {
         if (record.value === null) this.expressions.delete(record.regularExpression)
         else this.expressions.set(record.regularExpression, record.value)
         return
-      case 'partitionMetadata': return
+      case 'partitionMetadata':
+        return
       case 'member':
       case 'targetAssignment':
-      case 'currentAssignment': return this.#replayMember(record)
+      case 'currentAssignment':
+        return this.#replayMember(record)
     }
   }
 
@@ -94,7 +103,10 @@ export class ConsumerState {
   ofInstance(instanceId: string): ConsumerMember | undefined {
     if (this.#idByInstance === undefined) {
       this.#idByInstance = new StringMap()
-      for (const { id, metadata: { instanceId: held } } of this.members.values()) {
+      for (const {
+        id,
+        metadata: { instanceId: held }
+      } of this.members.values()) {
         if (held !== null && !this.#idByInstance.has(held)) this.#idByInstance.set(held, id)
       }
     }
@@ -105,15 +117,20 @@ export class ConsumerState {
 
 function changeOf(record: MemberRecord, { current: before, held }: ConsumerMember): Partial<ConsumerMember> {
   switch (record.kind) {
-    case 'member': return { metadata: record.value ?? UNKNOWN_METADATA }
-    case 'targetAssignment': return { target: record.value?.topicPartitions ?? [] }
+    case 'member':
+      return { metadata: record.value ?? UNKNOWN_METADATA }
+    case 'targetAssignment':
+      return { target: record.value?.topicPartitions ?? [] }
     case 'currentAssignment': {
       const current = record.value ?? UNASSIGNED
       const now = ownedBy(current)
-      return { current, held: [
-        ...held.map(({ partitions, since }) => ({ since, partitions: intersection(partitions, now) })),
-        { since: current.memberEpoch, partitions: difference(now, ownedBy(before)) }
-      ].filter(({ partitions }) => partitions.length > 0) }
+      return {
+        current,
+        held: [
+          ...held.map(({ partitions, since }) => ({ since, partitions: intersection(partitions, now) })),
+          { since: current.memberEpoch, partitions: difference(now, ownedBy(before)) }
+        ].filter(({ partitions }) => partitions.length > 0)
+      }
     }
   }
 }
@@ -136,6 +153,10 @@ export class ConsumerDraft extends ConsumerState {
 
 /** The records that remove a member. */
 export function memberTombstones(group: string, memberId: string): readonly MemberRecord[] {
-  return (['currentAssignment', 'targetAssignment', 'member'] as const).map((kind) => (
-    { kind, group, memberId, value: null }))
+  return (['currentAssignment', 'targetAssignment', 'member'] as const).map((kind) => ({
+    kind,
+    group,
+    memberId,
+    value: null
+  }))
 }

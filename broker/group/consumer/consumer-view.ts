@@ -7,29 +7,46 @@ import { union, type Partitions } from './partition-sets.ts'
 import type { ConsumerMemberRecord } from '../group-records.ts'
 import { subscriberKey } from './regex-permissions.ts'
 import type {
-  ConsumerHeartbeat, GroupClient, GroupDescription, GroupState, MemberDescription, Rebalance
+  ConsumerHeartbeat,
+  GroupClient,
+  GroupDescription,
+  GroupState,
+  MemberDescription,
+  Rebalance
 } from '../requests.ts'
 import { chosenAssignor } from './target-assignment.ts'
 
 /** `before` itself when the heartbeat changes nothing. `subscriber`: see `regexSubscriber`. */
 export function metadataAfter(
-  before: ConsumerMemberRecord, request: ConsumerHeartbeat, client: GroupClient, subscriber: Principal | undefined
+  before: ConsumerMemberRecord,
+  request: ConsumerHeartbeat,
+  client: GroupClient,
+  subscriber: Principal | undefined
 ): ConsumerMemberRecord {
   const { rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex } = request
   // An empty expression ends the subscription by one.
-  const regex = subscribedTopicRegex === '' ? null : subscribedTopicRegex ?? before.subscribedTopicRegex
+  const regex = subscribedTopicRegex === '' ? null : (subscribedTopicRegex ?? before.subscribedTopicRegex)
   const after: ConsumerMemberRecord = {
-    instanceId: request.instanceId ?? before.instanceId, rackId: request.rackId ?? before.rackId,
-    clientId: client.clientId, clientHost: client.host,
-    subscribedTopicNames: subscribedTopicNames === null ? before.subscribedTopicNames
-      : sortedDistinct(subscribedTopicNames),
-    subscribedTopicRegex: regex, ...regex === null || subscriber === undefined ? {} : { regexSubscriber: subscriber },
+    instanceId: request.instanceId ?? before.instanceId,
+    rackId: request.rackId ?? before.rackId,
+    clientId: client.clientId,
+    clientHost: client.host,
+    subscribedTopicNames:
+      subscribedTopicNames === null ? before.subscribedTopicNames : sortedDistinct(subscribedTopicNames),
+    subscribedTopicRegex: regex,
+    ...(regex === null || subscriber === undefined ? {} : { regexSubscriber: subscriber }),
     rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? before.rebalanceTimeoutMs : rebalanceTimeoutMs,
-    serverAssignor: request.serverAssignor ?? before.serverAssignor, classicMemberMetadata: null
+    serverAssignor: request.serverAssignor ?? before.serverAssignor,
+    classicMemberMetadata: null
   }
-  const isSame = wantsSame(before, after) && after.instanceId === before.instanceId && after.rackId === before.rackId
-    && after.clientId === before.clientId && after.clientHost === before.clientHost
-    && after.rebalanceTimeoutMs === before.rebalanceTimeoutMs && before.classicMemberMetadata === null
+  const isSame =
+    wantsSame(before, after) &&
+    after.instanceId === before.instanceId &&
+    after.rackId === before.rackId &&
+    after.clientId === before.clientId &&
+    after.clientHost === before.clientHost &&
+    after.rebalanceTimeoutMs === before.rebalanceTimeoutMs &&
+    before.classicMemberMetadata === null
   return isSame ? before : after
 }
 
@@ -41,29 +58,49 @@ function sortedDistinct(names: readonly string[]): string[] {
 /** Whether both lead to the same assignment. */
 export function wantsSame(one: ConsumerMemberRecord, other: ConsumerMemberRecord): boolean {
   const names = other.subscribedTopicNames
-  return one.subscribedTopicRegex === other.subscribedTopicRegex && one.serverAssignor === other.serverAssignor
-    && subscriberKey(one) === subscriberKey(other) && one.subscribedTopicNames.length === names.length
-    && one.subscribedTopicNames.every((name, index) => name === names[index])
+  return (
+    one.subscribedTopicRegex === other.subscribedTopicRegex &&
+    one.serverAssignor === other.serverAssignor &&
+    subscriberKey(one) === subscriberKey(other) &&
+    one.subscribedTopicNames.length === names.length &&
+    one.subscribedTopicNames.every((name, index) => name === names[index])
+  )
 }
 
 export function describeConsumerGroup(
-  { id, state }: { readonly id: string; readonly state: GroupState }, of: ConsumerState, image: MetadataImage,
+  { id, state }: { readonly id: string; readonly state: GroupState },
+  of: ConsumerState,
+  image: MetadataImage,
   rebalances: readonly Rebalance[]
 ): GroupDescription {
   return {
-    groupId: id, protocolType: 'consumer', groupState: state, groupType: 'consumer', epoch: of.epoch,
-    assignmentEpoch: of.assignmentEpoch, assignor: chosenAssignor(of), rebalances,
-    members: [...of.members.values()].map((member) => describeMember(member, image)) }
+    groupId: id,
+    protocolType: 'consumer',
+    groupState: state,
+    groupType: 'consumer',
+    epoch: of.epoch,
+    assignmentEpoch: of.assignmentEpoch,
+    assignor: chosenAssignor(of),
+    rebalances,
+    members: [...of.members.values()].map((member) => describeMember(member, image))
+  }
 }
 
 function describeMember({ current, id, metadata, target }: ConsumerMember, image: MetadataImage): MemberDescription {
   const { classicMemberMetadata, clientHost, clientId, instanceId, rackId } = metadata
   return {
-    memberId: id, instanceId, clientId, clientHost, memberEpoch: current.memberEpoch, rackId,
-    subscribedTopicNames: metadata.subscribedTopicNames, subscribedTopicRegex: metadata.subscribedTopicRegex,
+    memberId: id,
+    instanceId,
+    clientId,
+    clientHost,
+    memberEpoch: current.memberEpoch,
+    rackId,
+    subscribedTopicNames: metadata.subscribedTopicNames,
+    subscribedTopicRegex: metadata.subscribedTopicRegex,
     // What it was asked to give up, it still has.
     assignment: toTopicNames(union(current.assignedPartitions, current.partitionsPendingRevocation), image),
-    targetAssignment: toTopicNames(target, image), classic: undefined,
+    targetAssignment: toTopicNames(target, image),
+    classic: undefined,
     isClassic: classicMemberMetadata !== null
   }
 }

@@ -19,7 +19,7 @@ export class PartitionOwners {
     }
     for (const { partitions, topicId } of heldIn(after)) {
       let owners = this.#owners.get(topicId)
-      if (owners === undefined) this.#owners.set(topicId, owners = new Map<number, string>())
+      if (owners === undefined) this.#owners.set(topicId, (owners = new Map<number, string>()))
       for (const partition of partitions) owners.set(partition, memberId)
     }
   }

@@ -34,7 +34,10 @@ export function union(one: Partitions, other: Partitions): Partitions {
   if (other.length === 0) return one
   const byTopic = new Map(one.map(({ partitions, topicId }) => [topicId, partitions]))
   for (const { partitions, topicId } of other) {
-    byTopic.set(topicId, [...byTopic.get(topicId) ?? [], ...partitions].sort((a, b) => a - b))
+    byTopic.set(
+      topicId,
+      [...(byTopic.get(topicId) ?? []), ...partitions].sort((a, b) => a - b)
+    )
   }
   return [...byTopic].map(([topicId, partitions]) => ({ topicId, partitions }))
 }
@@ -43,7 +46,9 @@ export function countOf(all: Partitions): number {
   return all.reduce((sum, { partitions }) => sum + partitions.length, 0)
 }
 
-export function isSubset(one: Partitions, other: Partitions): boolean { return difference(one, other).length === 0 }
+export function isSubset(one: Partitions, other: Partitions): boolean {
+  return difference(one, other).length === 0
+}
 
 /** Neither names a partition twice. */
 export function samePartitions(one: Partitions, other: Partitions): boolean {

@@ -7,14 +7,19 @@ import type { TopicPartitions } from '../group-records.ts'
 
 export const assignRanges: Assignor = (members, partitionsOf) => {
   // Static members come first, as in Kafka.
-  const sorted = members.toSorted((a, b) => Number(a.instanceId === null) - Number(b.instanceId === null)
-    || compareText(a.instanceId ?? a.id, b.instanceId ?? b.id))
+  const sorted = members.toSorted(
+    (a, b) =>
+      Number(a.instanceId === null) - Number(b.instanceId === null) ||
+      compareText(a.instanceId ?? a.id, b.instanceId ?? b.id)
+  )
   const assigned = new StringMap(members.map(({ id }) => [id, [] as TopicPartitions[]]))
   for (const [topicId, subscriptions] of subscriptionsOf(sorted).ofTopic) {
     const count = partitionsOf(topicId)
     // Only the first `count` subscribers can get a partition.
-    const subscribers = subscriptions.flatMap((subscription) => subscription.members.slice(0, count))
-      .sort((a, b) => a - b).slice(0, count)
+    const subscribers = subscriptions
+      .flatMap((subscription) => subscription.members.slice(0, count))
+      .sort((a, b) => a - b)
+      .slice(0, count)
     let next = 0
     for (const [rank, member] of subscribers.entries()) {
       const length = Math.floor(count / subscribers.length) + (rank < count % subscribers.length ? 1 : 0)
@@ -24,4 +29,6 @@ export const assignRanges: Assignor = (members, partitionsOf) => {
   return assigned
 }
 
-function compareText(a: string, b: string): number { return a < b ? -1 : a > b ? 1 : 0 }
+function compareText(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0
+}

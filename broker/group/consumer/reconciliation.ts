@@ -2,7 +2,14 @@
 // what others are to get, then it gets what others have given up. So no partition ever has two owners.
 
 import {
-  countOf, difference, filterPartitions, intersection, samePartitions, union, type PartitionFilter, type Partitions
+  countOf,
+  difference,
+  filterPartitions,
+  intersection,
+  samePartitions,
+  union,
+  type PartitionFilter,
+  type Partitions
 } from './partition-sets.ts'
 import { MemberState, type CurrentAssignment } from '../group-records.ts'
 
@@ -19,7 +26,10 @@ export interface Reconciliation {
 
 /** Nothing is assigned, and nothing was. */
 export const UNASSIGNED: CurrentAssignment = {
-  memberEpoch: 0, previousMemberEpoch: 0, state: MemberState.stable, assignedPartitions: [],
+  memberEpoch: 0,
+  previousMemberEpoch: 0,
+  state: MemberState.stable,
+  assignedPartitions: [],
   partitionsPendingRevocation: []
 }
 
@@ -30,8 +40,8 @@ export function isReconciled({ memberEpoch, state }: CurrentAssignment, assignme
 /** The next step, or `current` itself when the member has to wait or has arrived. */
 export function reconcile({ current, target, assignmentEpoch, owned, isFree }: Reconciliation): CurrentAssignment {
   if (isReconciled(current, assignmentEpoch)) return current
-  const hasGivenUp = (revoked: Partitions) => (
-    revoked.length === 0 || (owned !== null && intersection(owned, revoked).length === 0))
+  const hasGivenUp = (revoked: Partitions) =>
+    revoked.length === 0 || (owned !== null && intersection(owned, revoked).length === 0)
   if (current.state === MemberState.unrevokedPartitions && !hasGivenUp(current.partitionsPendingRevocation)) {
     return current
   }
@@ -47,12 +57,25 @@ export function reconcile({ current, target, assignmentEpoch, owned, isFree }: R
 }
 
 function changed(
-  current: CurrentAssignment, memberEpoch: number, state: number, assigned: Partitions, revoked: Partitions
+  current: CurrentAssignment,
+  memberEpoch: number,
+  state: number,
+  assigned: Partitions,
+  revoked: Partitions
 ): CurrentAssignment {
   const hasSameEpoch = memberEpoch === current.memberEpoch
-  const isSame = hasSameEpoch && state === current.state && samePartitions(assigned, current.assignedPartitions)
-    && samePartitions(revoked, current.partitionsPendingRevocation)
-  return isSame ? current : {
-    memberEpoch, previousMemberEpoch: hasSameEpoch ? current.previousMemberEpoch : current.memberEpoch, state,
-    assignedPartitions: assigned, partitionsPendingRevocation: revoked }
+  const isSame =
+    hasSameEpoch &&
+    state === current.state &&
+    samePartitions(assigned, current.assignedPartitions) &&
+    samePartitions(revoked, current.partitionsPendingRevocation)
+  return isSame
+    ? current
+    : {
+        memberEpoch,
+        previousMemberEpoch: hasSameEpoch ? current.previousMemberEpoch : current.memberEpoch,
+        state,
+        assignedPartitions: assigned,
+        partitionsPendingRevocation: revoked
+      }
 }

@@ -22,7 +22,9 @@ export class RegexPermissions {
   }
 
   /** The principal to store with a member that subscribes by regex; undefined when ACLs are not enforced. */
-  subscriberOf(principal: Principal): Principal | undefined { return this.#access.isEnforced ? principal : undefined }
+  subscriberOf(principal: Principal): Principal | undefined {
+    return this.#access.isEnforced ? principal : undefined
+  }
 
   /**
    * The topics that the member's regex subscribes it to. A member that was stored without a principal gets one with its
@@ -36,9 +38,10 @@ export class RegexPermissions {
     if (acls !== this.#acls) this.#permitted = new WeakMap()
     this.#acls = acls
     let bySubscriber = this.#permitted.get(matching)
-    if (bySubscriber === undefined) this.#permitted.set(matching, bySubscriber = new Map<string, readonly string[]>())
-    return getOrCreate(bySubscriber, subscriberKey(member), () => (
-      matching.filter((topic) => this.#access.may(who, 'describeTopic', topic))))
+    if (bySubscriber === undefined) this.#permitted.set(matching, (bySubscriber = new Map<string, readonly string[]>()))
+    return getOrCreate(bySubscriber, subscriberKey(member), () =>
+      matching.filter((topic) => this.#access.may(who, 'describeTopic', topic))
+    )
   }
 }
 

@@ -11,15 +11,20 @@ import { subscriberKey, type RegexPermissions } from './regex-permissions.ts'
 
 /** By member id. */
 export function assignPartitions(
-  state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): ReadonlyMap<string, Partitions> {
+  state: ConsumerState,
+  image: MetadataImage,
+  permissions: RegexPermissions
+): ReadonlyMap<string, Partitions> {
   const topicIdsBySubscription = new StringMap<readonly string[]>()
   const members = [...state.members.values()].map(({ id, metadata, target }) => {
     const { instanceId, subscribedTopicNames, subscribedTopicRegex: expression } = metadata
     const names = subscribedTopicNames.filter((name) => image.topicIdByName.has(name))
     const subscription = JSON.stringify([expression, names, subscriberKey(metadata)])
-    const topicIds = getOrCreate(topicIdsBySubscription, subscription, () => (
-      [...new Set([...names, ...permissions.topicsOf(state, metadata)].map((name) => image.topicIdByName.get(name)))]
-        .filter((topicId) => topicId !== undefined)))
+    const topicIds = getOrCreate(topicIdsBySubscription, subscription, () =>
+      [
+        ...new Set([...names, ...permissions.topicsOf(state, metadata)].map((name) => image.topicIdByName.get(name)))
+      ].filter((topicId) => topicId !== undefined)
+    )
     return { id, instanceId, topicIds, previous: target }
   })
   return ASSIGNORS.get(chosenAssignor(state))!(members, (topicId) => image.topics.get(topicId)?.partitions.length ?? 0)
@@ -27,7 +32,9 @@ export function assignPartitions(
 
 export function chosenAssignor({ members }: ConsumerState): string {
   const votes = new Map<string, number>()
-  for (const { metadata: { serverAssignor } } of members.values()) {
+  for (const {
+    metadata: { serverAssignor }
+  } of members.values()) {
     if (serverAssignor !== null) votes.set(serverAssignor, (votes.get(serverAssignor) ?? 0) + 1)
   }
   // One from a later release may not be known here.
@@ -36,7 +43,10 @@ export function chosenAssignor({ members }: ConsumerState): string {
 
 /** The names of all topics to which a member subscribes. Without a filter, the topics may not exist. */
 export function subscribedTopics(
-  state: ConsumerState, permissions: RegexPermissions, isKept = (_name: string) => true): ReadonlySet<string> {
+  state: ConsumerState,
+  permissions: RegexPermissions,
+  isKept = (_name: string) => true
+): ReadonlySet<string> {
   const names = new Set<string>()
   const matches = new Set<readonly string[]>()
   for (const { metadata } of state.members.values()) {
@@ -53,7 +63,9 @@ export function subscribedTopics(
  */
 export function subscriptionHash(state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): number {
   let hash = 0x811c9dc5
-  const add = (text: string) => { for (const char of text) hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193) }
+  const add = (text: string) => {
+    for (const char of text) hash = Math.imul(hash ^ char.charCodeAt(0), 0x01000193)
+  }
   for (const name of [...subscribedTopics(state, permissions, (one) => image.topicIdByName.has(one))].sort()) {
     const topic = topicByName(image, name)!
     add(`${topic.id}:${topic.partitions.length};`)
@@ -64,5 +76,5 @@ export function subscriptionHash(state: ConsumerState, image: MetadataImage, per
     permitted.set(`${subscriberKey(metadata)}${metadata.subscribedTopicRegex}`, permissions.topicsOf(state, metadata))
   }
   for (const key of [...permitted.keys()].sort()) add(`${key}:${permitted.get(key)!.join()};`)
-  return (hash >>> 0) || 1
+  return hash >>> 0 || 1
 }

@@ -17,7 +17,10 @@ interface Share {
 }
 
 /** A share in a heap, with its size at the time when it was pushed. */
-interface Load { readonly share: Share; readonly size: number }
+interface Load {
+  readonly share: Share
+  readonly size: number
+}
 
 /** Skipping a subscription in a heap costs about as much as collecting this many for a new heap. */
 const SKIP_COST = 8
@@ -27,20 +30,32 @@ type SubscriptionsByTopic = ReadonlyMap<string, readonly Subscription[]>
 export const assignUniformly: Assignor = (members, partitionsOf) => {
   const { ofMember, ofTopic } = subscriptionsOf(members)
   const shares = members.map((_, index): Share => ({ index, topics: new Map(), size: 0 }))
-  const unassigned = new Map([...ofTopic.keys()].map((topicId) => (
-    [topicId, new Set(Array.from({ length: partitionsOf(topicId) }, (_, partition) => partition))])))
+  const unassigned = new Map(
+    [...ofTopic.keys()].map((topicId) => [
+      topicId,
+      new Set(Array.from({ length: partitionsOf(topicId) }, (_, partition) => partition))
+    ])
+  )
   for (const [index, member] of members.entries()) keepPrevious(member, ofMember[index]!, shares[index]!, unassigned)
   assignRemaining(shares, ofTopic, unassigned)
   const subscriptions = [...new Set(ofMember)].filter(({ topicIds }) => topicIds.size > 0)
   // A member that has given partitions away may now be able to take some from a member that had no taker before.
-  for (let hasMoved = true; hasMoved;) hasMoved = balance(shares, subscriptions, ofTopic)
-  return new StringMap(members.map(({ id }, index) => [id, [...shares[index]!.topics]
-    .filter(([, partitions]) => partitions.length > 0)
-    .map(([topicId, partitions]) => ({ topicId, partitions: partitions.sort(ascending) }))]))
+  for (let hasMoved = true; hasMoved; ) hasMoved = balance(shares, subscriptions, ofTopic)
+  return new StringMap(
+    members.map(({ id }, index) => [
+      id,
+      [...shares[index]!.topics]
+        .filter(([, partitions]) => partitions.length > 0)
+        .map(([topicId, partitions]) => ({ topicId, partitions: partitions.sort(ascending) }))
+    ])
+  )
 }
 
 function keepPrevious(
-  { previous }: AssignorMember, { topicIds }: Subscription, share: Share, unassigned: ReadonlyMap<string, Set<number>>
+  { previous }: AssignorMember,
+  { topicIds }: Subscription,
+  share: Share,
+  unassigned: ReadonlyMap<string, Set<number>>
 ): void {
   for (const { partitions, topicId } of previous) {
     if (!topicIds.has(topicId)) continue
@@ -50,12 +65,19 @@ function keepPrevious(
 
 /** Gives each unassigned partition to the least loaded subscriber of its topic. */
 function assignRemaining(
-  shares: readonly Share[], ofTopic: SubscriptionsByTopic, unassigned: ReadonlyMap<string, ReadonlySet<number>>): void {
+  shares: readonly Share[],
+  ofTopic: SubscriptionsByTopic,
+  unassigned: ReadonlyMap<string, ReadonlySet<number>>
+): void {
   const receivers = new Receivers(shares)
   // Topics with few subscribers come first: their partitions have the least choice.
-  const topics = [...ofTopic].filter(([topicId]) => unassigned.get(topicId)!.size > 0)
-    .map(([topicId, subscriptions]) => (
-      { topicId, subscriptions, subscribers: subscriptions.reduce((sum, { members }) => sum + members.length, 0) }))
+  const topics = [...ofTopic]
+    .filter(([topicId]) => unassigned.get(topicId)!.size > 0)
+    .map(([topicId, subscriptions]) => ({
+      topicId,
+      subscriptions,
+      subscribers: subscriptions.reduce((sum, { members }) => sum + members.length, 0)
+    }))
     .sort((a, b) => a.subscribers - b.subscribers)
   for (const { subscriptions, topicId } of topics) {
     const candidates = new Candidates(subscriptions, receivers)
@@ -71,7 +93,10 @@ function assignRemaining(
  * Returns whether anything moved.
  */
 function balance(
-  shares: readonly Share[], subscriptions: readonly Subscription[], ofTopic: SubscriptionsByTopic): boolean {
+  shares: readonly Share[],
+  subscriptions: readonly Subscription[],
+  ofTopic: SubscriptionsByTopic
+): boolean {
   const smallest = shares.reduce((min, { size }) => Math.min(min, size), Infinity)
   const receivers = new Receivers(shares)
   const everyone = new Candidates(subscriptions, receivers)
@@ -100,7 +125,9 @@ class Receivers {
     this.#shares = shares
   }
 
-  leastLoaded(subscription: Subscription): Load { return this.#heapOf(subscription).top! }
+  leastLoaded(subscription: Subscription): Load {
+    return this.#heapOf(subscription).top!
+  }
 
   /** Adds the partition to the least loaded member of `subscription`, and returns that member's share. */
   give(subscription: Subscription, topicId: string, partition: number): Share {
@@ -112,12 +139,22 @@ class Receivers {
   }
 
   #heapOf(subscription: Subscription): Heap<Load> {
-    return getOrCreate(this.#heaps, subscription, () => (
-      new Heap(subscription.members.map((index) => loadOf(this.#shares[index]!)), compareLoads)))
+    return getOrCreate(
+      this.#heaps,
+      subscription,
+      () =>
+        new Heap(
+          subscription.members.map((index) => loadOf(this.#shares[index]!)),
+          compareLoads
+        )
+    )
   }
 }
 
-interface Candidate { readonly subscription: Subscription; readonly load: Load }
+interface Candidate {
+  readonly subscription: Subscription
+  readonly load: Load
+}
 
 /** Some of the subscriptions, ordered by their least loaded members. */
 class Candidates {
@@ -126,7 +163,10 @@ class Candidates {
 
   constructor(subscriptions: readonly Subscription[], receivers: Receivers) {
     this.#receivers = receivers
-    this.#heap = new Heap(subscriptions.map((one) => this.#candidateOf(one)), (a, b) => compareLoads(a.load, b.load))
+    this.#heap = new Heap(
+      subscriptions.map((one) => this.#candidateOf(one)),
+      (a, b) => compareLoads(a.load, b.load)
+    )
   }
 
   /** Loads only grow, so an outdated entry needs an update only once it is on top. */
@@ -139,8 +179,12 @@ class Candidates {
     return undefined
   }
 
-  add(subscription: Subscription): void { this.#heap.push(this.#candidateOf(subscription)) }
-  removeBest(): void { this.#heap.pop() }
+  add(subscription: Subscription): void {
+    this.#heap.push(this.#candidateOf(subscription))
+  }
+  removeBest(): void {
+    this.#heap.pop()
+  }
 
   #candidateOf(subscription: Subscription): Candidate {
     return { subscription, load: this.#receivers.leastLoaded(subscription) }
@@ -148,7 +192,11 @@ class Candidates {
 }
 
 /** The partitions that a share has of one topic, with their number at the time when they were pushed on a heap. */
-interface HeldTopic { readonly topicId: string; readonly partitions: number[]; readonly count: number }
+interface HeldTopic {
+  readonly topicId: string
+  readonly partitions: number[]
+  readonly count: number
+}
 
 /**
  * A share that gives partitions away. It must not receive any while this is in use.
@@ -193,7 +241,7 @@ class Donor {
   /** Adds the subscriptions that it removes from the shared heap to `skipped`. */
   #findTaker(skipped: Subscription[]): Subscription | undefined {
     for (;;) {
-      const candidates = this.#skipsLeft > 0 ? this.#everyone : this.#takers ??= this.#collectTakers()
+      const candidates = this.#skipsLeft > 0 ? this.#everyone : (this.#takers ??= this.#collectTakers())
       const best = candidates.best()
       if (best === undefined || best.load.size > this.#share.size - 2) return undefined
       if (this.#largestTopicFor(best.subscription) !== undefined) return best.subscription
@@ -213,8 +261,11 @@ class Donor {
 
   /** Giving from the topic of which it has most leaves every member with some partitions of each topic. */
   #largestTopicFor(taker: Subscription): HeldTopic | undefined {
-    const topics = getOrCreate(this.#topicsByTaker, taker, () => (
-      new Heap(this.#commonTopics(taker), (a, b) => b.count - a.count)))
+    const topics = getOrCreate(
+      this.#topicsByTaker,
+      taker,
+      () => new Heap(this.#commonTopics(taker), (a, b) => b.count - a.count)
+    )
     while (topics.top !== undefined && topics.top.count !== topics.top.partitions.length) {
       const outdated = topics.pop()!
       topics.push({ ...outdated, count: outdated.partitions.length })
@@ -239,6 +290,12 @@ function add(share: Share, topicId: string, partition: number): void {
   share.size++
 }
 
-function loadOf(share: Share): Load { return { share, size: share.size } }
-function compareLoads(a: Load, b: Load): number { return a.size - b.size || a.share.index - b.share.index }
-function ascending(a: number, b: number): number { return a - b }
+function loadOf(share: Share): Load {
+  return { share, size: share.size }
+}
+function compareLoads(a: Load, b: Load): number {
+  return a.size - b.size || a.share.index - b.share.index
+}
+function ascending(a: number, b: number): number {
+  return a - b
+}

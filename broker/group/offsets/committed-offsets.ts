@@ -17,14 +17,16 @@ export class Offsets {
   /** By group, topic and partition. */
   readonly #groups = new StringMap<Map<string, ByPartition>>()
 
-  get groups(): Iterable<string> { return this.#groups.keys() }
+  get groups(): Iterable<string> {
+    return this.#groups.keys()
+  }
 
   replay({ group, partition, topic, value }: OffsetRecord): void {
     if (value === null) return this.#delete(group, topic, partition)
     let topics = this.#groups.get(group)
-    if (topics === undefined) this.#groups.set(group, topics = new Map<string, ByPartition>())
+    if (topics === undefined) this.#groups.set(group, (topics = new Map<string, ByPartition>()))
     let partitions = topics.get(topic)
-    if (partitions === undefined) topics.set(topic, partitions = new Map<number, CommittedOffset>())
+    if (partitions === undefined) topics.set(topic, (partitions = new Map<number, CommittedOffset>()))
     partitions.set(partition, value)
   }
 
@@ -36,7 +38,9 @@ export class Offsets {
     if (topics!.size === 0) this.#groups.delete(group)
   }
 
-  has(group: string): boolean { return this.#groups.has(group) }
+  has(group: string): boolean {
+    return this.#groups.has(group)
+  }
 
   get(group: string, topic: string, partition: number): CommittedOffset | undefined {
     return this.#groups.get(group)?.get(topic)?.get(partition)
@@ -57,8 +61,9 @@ export class Offsets {
 
   /** All that `group` has committed. */
   of(group: string): readonly StoredOffset[] {
-    return [...this.#groups.get(group) ?? []].flatMap(([topic, partitions]) => (
-      [...partitions].map(([partition, committed]) => ({ topic, partition, committed }))))
+    return [...(this.#groups.get(group) ?? [])].flatMap(([topic, partitions]) =>
+      [...partitions].map(([partition, committed]) => ({ topic, partition, committed }))
+    )
   }
 }
 

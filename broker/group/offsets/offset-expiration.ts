@@ -5,8 +5,16 @@ import type { Group } from '../group.ts'
 import type { StoredOffset } from './committed-offsets.ts'
 
 export function expiredOffsets(
-  group: Group, offsets: readonly StoredOffset[], { nowMs, retentionMs }: {
-    readonly nowMs: number; readonly retentionMs: number }): readonly StoredOffset[] {
+  group: Group,
+  offsets: readonly StoredOffset[],
+  {
+    nowMs,
+    retentionMs
+  }: {
+    readonly nowMs: number
+    readonly retentionMs: number
+  }
+): readonly StoredOffset[] {
   const hasMembers = group.state !== 'Empty' && group.state !== 'Dead'
   // While members join, nobody knows yet what they will read.
   if (hasMembers && group.state !== 'Stable') return []

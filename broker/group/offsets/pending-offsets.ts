@@ -6,7 +6,10 @@ import type { GroupRecord } from '../group-records.ts'
 
 export type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
 
-interface Pending { readonly record: OffsetRecord; readonly offset: number }
+interface Pending {
+  readonly record: OffsetRecord
+  readonly offset: number
+}
 
 export class PendingOffsets {
   /** By group and partition, then by producer id. */
@@ -43,7 +46,7 @@ export class PendingOffsets {
 
   /** Returns what the transaction has committed, in the order of the log, and forgets it. */
   end(producerId: number): readonly Pending[] {
-    const ended = [...this.#producers.get(producerId)?.keys() ?? []].map((key) => {
+    const ended = [...(this.#producers.get(producerId)?.keys() ?? [])].map((key) => {
       const pending = this.#places.get(key)!.get(producerId)!
       this.#remove(producerId, key)
       return pending

@@ -14,8 +14,11 @@ const RETRY_FIRST_MS = 5
 const RETRY_MAX_MS = 100
 /** Errors after which the coordinator is looked for again. */
 const NOT_FOUND: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-  ErrorCode.NETWORK_EXCEPTION])
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  ErrorCode.NETWORK_EXCEPTION
+])
 
 export interface CoordinatorRoutingNeeds {
   readonly brokerId: number
@@ -71,8 +74,12 @@ export class CoordinatorRouting {
   }
 
   at<Req, Res>(
-    brokerId: number, { local, method, request }: CoordinatorCall<Req, Res>, callFor: CallFor): Promise<Res> {
-    return brokerId === this.#needs.brokerId ? local()
+    brokerId: number,
+    { local, method, request }: CoordinatorCall<Req, Res>,
+    callFor: CallFor
+  ): Promise<Res> {
+    return brokerId === this.#needs.brokerId
+      ? local()
       : this.#needs.brokerCalls.call(brokerId, method, request, callFor)
   }
 
@@ -87,7 +94,11 @@ export class CoordinatorRouting {
       } catch (error) {
         if (!(error instanceof WeirError) || !NOT_FOUND.has(error.code)) throw error
         const waitMs = backoffMs({
-          attempt: failures, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS, unit: random.uint32() / 2 ** 32 })
+          attempt: failures,
+          firstMs: RETRY_FIRST_MS,
+          maxMs: RETRY_MAX_MS,
+          unit: random.uint32() / 2 ** 32
+        })
         if (signal.aborted || clock.monotonicMs() + waitMs + RETRY_MAX_MS > deadlineMs) throw error
         await sleep(timers, waitMs)
       }

@@ -12,9 +12,18 @@ import type { Principal } from '../../../src/base/principal.ts'
 import { streamBoundary } from '../../../src/error-boundary.ts'
 import { stream, unary, type Caller, type Handler, type MessageStream } from '../../../src/ports.ts'
 import type {
-  FetchPartition, FetchRequest as WireFetch, FetchResponse, FetchResult, GetMetadataRequest, GetMetadataResponse,
-  ListOffsetsRequest, ListOffsetsResponse, ListOffsetsResult, ProducePartition as WirePartition,
-  ProduceRequest as WireProduce, ProduceResponse
+  FetchPartition,
+  FetchRequest as WireFetch,
+  FetchResponse,
+  FetchResult,
+  GetMetadataRequest,
+  GetMetadataResponse,
+  ListOffsetsRequest,
+  ListOffsetsResponse,
+  ListOffsetsResult,
+  ProducePartition as WirePartition,
+  ProduceRequest as WireProduce,
+  ProduceResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { DecodeScheduler } from '../../replica/decode-scheduler.ts'
@@ -57,9 +66,13 @@ export function dataService(needs: DataServiceNeeds): readonly Handler[] {
   const scheduler = new DecodeScheduler(needs.timers)
   return [
     unary(methods.data.produce, (request, caller) => serveProduce(needs, waits, intake, request, caller)),
-    stream(methods.data.produceStream, (incoming, caller) => { serveProduceStream(needs, intake, caller, incoming) }),
+    stream(methods.data.produceStream, (incoming, caller) => {
+      serveProduceStream(needs, intake, caller, incoming)
+    }),
     unary(methods.data.fetch, (request, caller) => serveFetch(needs, waits, scheduler, request, caller)),
-    stream(methods.data.fetchStream, (incoming, caller) => { serveFetchStream(needs, scheduler, caller, incoming) }),
+    stream(methods.data.fetchStream, (incoming, caller) => {
+      serveFetchStream(needs, scheduler, caller, incoming)
+    }),
     unary(methods.data.listOffsets, (request, { principal }) => serveListOffsets(needs, principal, request)),
     unary(methods.data.getMetadata, (request, { principal }) => serveMetadata(needs, principal, request))
   ]
@@ -78,27 +91,55 @@ function checkProduce(request: WireProduce): Fault | undefined {
 }
 
 async function serveProduce(
-  needs: DataServiceNeeds, waits: QuotaWaits, intake: ProduceIntake, request: WireProduce, caller: Caller
+  needs: DataServiceNeeds,
+  waits: QuotaWaits,
+  intake: ProduceIntake,
+  request: WireProduce,
+  caller: Caller
 ): Promise<ProduceResponse> {
   const malformed = checkProduce(request)
   if (malformed !== undefined) throw new WeirError(malformed)
   const quota = 'producer_byte_rate'
-  const start = () => new Promise<ProduceOutcome[]>((resolve, reject) => {
-    intake.start(caller, request, { spawn: (work) => { work.catch(reject) } }, resolve)
-  })
-  const outcomes = await (needs.quotas.delayMs(caller, quota) === 0 ? start()
+  const start = () =>
+    new Promise<ProduceOutcome[]>((resolve, reject) => {
+      intake.start(
+        caller,
+        request,
+        {
+          spawn: (work) => {
+            work.catch(reject)
+          }
+        },
+        resolve
+      )
+    })
+  const outcomes = await (needs.quotas.delayMs(caller, quota) === 0
+    ? start()
     : waits.run({ caller, quota, bytes: sizeOf(request), timeoutMs: timeoutOf(request) }, start))
   return outcomes === undefined ? rejectAboveQuota(needs, request, caller) : responseTo(request, outcomes)
 }
 
 function rejectAboveQuota({ quotas }: DataServiceNeeds, request: WireProduce, caller: Caller): ProduceResponse {
   const quota = 'producer_byte_rate'
-  const status = statusOf(fault('THROTTLING_QUOTA_EXCEEDED',
-    `nothing was written: ${quota}=${quotas.perSecond(caller, quota)} is exceeded, and requests wait for it at most `
-      + `timeout_ms=${timeoutOf(request)} and up to ${WAITING_BYTES_MAX} bytes in all`,
-    `retry in ${quotas.delayMs(caller, quota)} ms`))
-  return { partitions: request.partitions.map(({ partition, topic }) => (
-    { topic, partition, status, baseOffset: -1, logAppendTime: -1, logStartOffset: -1, recordErrors: [] })) }
+  const status = statusOf(
+    fault(
+      'THROTTLING_QUOTA_EXCEEDED',
+      `nothing was written: ${quota}=${quotas.perSecond(caller, quota)} is exceeded, and requests wait for it at most ` +
+        `timeout_ms=${timeoutOf(request)} and up to ${WAITING_BYTES_MAX} bytes in all`,
+      `retry in ${quotas.delayMs(caller, quota)} ms`
+    )
+  )
+  return {
+    partitions: request.partitions.map(({ partition, topic }) => ({
+      topic,
+      partition,
+      status,
+      baseOffset: -1,
+      logAppendTime: -1,
+      logStartOffset: -1,
+      recordErrors: []
+    }))
+  }
 }
 
 function responseTo({ partitions }: WireProduce, outcomes: readonly ProduceOutcome[]): ProduceResponse {
@@ -107,20 +148,30 @@ function responseTo({ partitions }: WireProduce, outcomes: readonly ProduceOutco
 
 function toWire(wanted: WirePartition, outcome: ProduceOutcome): ProduceResponse['partitions'][number] {
   return {
-    topic: wanted.topic, partition: wanted.partition,
+    topic: wanted.topic,
+    partition: wanted.partition,
     status: outcome.fault === undefined ? okStatus : statusOf(outcome.fault),
-    baseOffset: outcome.baseOffset, logAppendTime: outcome.logAppendTimeMs, logStartOffset: outcome.logStartOffset,
+    baseOffset: outcome.baseOffset,
+    logAppendTime: outcome.logAppendTimeMs,
+    logStartOffset: outcome.logStartOffset,
     recordErrors: outcome.fault?.records ?? []
   }
 }
 
 type ProduceStream = MessageStream<ProduceResponse, WireProduce>
 
-interface Slot { response: ProduceResponse | undefined; readonly bytes: number }
+interface Slot {
+  response: ProduceResponse | undefined
+  readonly bytes: number
+}
 
 /** Who the caller is may be known only with the first message. */
 function serveProduceStream(
-  needs: DataServiceNeeds, intake: ProduceIntake, caller: Caller, incoming: ProduceStream): void {
+  needs: DataServiceNeeds,
+  intake: ProduceIntake,
+  caller: Caller,
+  incoming: ProduceStream
+): void {
   const boundary = streamBoundary(needs, methods.data.produceStream.path, incoming)
   const slots = new Fifo<Slot>(STREAM_REQUESTS_MAX)
   let bytes = 0
@@ -130,8 +181,8 @@ function serveProduceStream(
   let ended = false
   let closed = false
   const pauseOrResume = (): void => {
-    const mustPause = held.length > 0 || writeBlocked || bytes > needs.produceBytesMax
-      || slots.length > STREAM_REQUESTS_MAX / 2
+    const mustPause =
+      held.length > 0 || writeBlocked || bytes > needs.produceBytesMax || slots.length > STREAM_REQUESTS_MAX / 2
     if (mustPause === paused) return
     paused = mustPause
     if (paused) incoming.pause()
@@ -178,12 +229,18 @@ function serveProduceStream(
 // ---- fetch ------------------------------------------------------------------------------------------------
 
 async function serveFetch(
-  needs: DataServiceNeeds, waits: QuotaWaits, scheduler: DecodeScheduler, request: WireFetch, caller: Caller
+  needs: DataServiceNeeds,
+  waits: QuotaWaits,
+  scheduler: DecodeScheduler,
+  request: WireFetch,
+  caller: Caller
 ): Promise<FetchResponse> {
   const { maxWaitMs, minBytes, maxBytes } = request
   if (maxWaitMs < 0 || maxWaitMs > needs.fetchWaitMsMax) {
-    throw weirError('INVALID_REQUEST',
-      `max_wait_ms=${maxWaitMs}: expected 0 to ${needs.fetchWaitMsMax} (fetch.max.wait.ms)`)
+    throw weirError(
+      'INVALID_REQUEST',
+      `max_wait_ms=${maxWaitMs}: expected 0 to ${needs.fetchWaitMsMax} (fetch.max.wait.ms)`
+    )
   }
   if (minBytes < 0 || maxBytes < 0 || request.partitions.length > PARTITIONS_MAX) {
     throw weirError('INVALID_REQUEST', `min_bytes, max_bytes must be >= 0, partitions at most ${PARTITIONS_MAX}`)
@@ -196,22 +253,38 @@ async function serveFetch(
     const bytes = 64 * request.partitions.length
     await waits.run({ caller, quota, bytes, timeoutMs }, noop)
   }
-  const outcomes = await fetch(needs, {
-    scope: 'leader', isolation: isolationOf(request.isolation), maxWaitMs, minBytes: Math.min(minBytes, bytesMax),
-    maxBytes: bytesMax,
-    partitions: request.partitions.map((wanted) => ({
-      topic: wanted.topic, partition: wanted.partition, offset: wanted.offset, leaderEpoch: wanted.leaderEpoch ?? -1,
-      topicId: wanted.topicId, maxBytes: partitionBytesMax(wanted) }))
-  }, { principal: caller.principal, signal: caller.signal, throttledSinceMs })
+  const outcomes = await fetch(
+    needs,
+    {
+      scope: 'leader',
+      isolation: isolationOf(request.isolation),
+      maxWaitMs,
+      minBytes: Math.min(minBytes, bytesMax),
+      maxBytes: bytesMax,
+      partitions: request.partitions.map((wanted) => ({
+        topic: wanted.topic,
+        partition: wanted.partition,
+        offset: wanted.offset,
+        leaderEpoch: wanted.leaderEpoch ?? -1,
+        topicId: wanted.topicId,
+        maxBytes: partitionBytesMax(wanted)
+      }))
+    },
+    { principal: caller.principal, signal: caller.signal, throttledSinceMs }
+  )
   const storedBytes = outcomes.reduce((sum, { bytes }) => sum + bytes, 0)
-  const decoder = request.form === FORM_BATCHES ? undefined
-    : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(needs, caller)), needs.replicas.recompress)
+  const decoder =
+    request.form === FORM_BATCHES
+      ? undefined
+      : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(needs, caller)), needs.replicas.recompress)
   const partitions: FetchResult[] = []
   for (const [index, outcome] of outcomes.entries()) {
     if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
     const wanted = request.partitions[index]!
-    const result = decoder === undefined || outcome.parts.length === 0 ? storedResult(wanted, outcome)
-      : scheduler.run(decodedResult(wanted, outcome, decoder))
+    const result =
+      decoder === undefined || outcome.parts.length === 0
+        ? storedResult(wanted, outcome)
+        : scheduler.run(decodedResult(wanted, outcome, decoder))
     partitions.push(result instanceof Promise ? await result : result)
   }
   // `fetch` has charged the stored bytes.
@@ -227,8 +300,16 @@ function partitionBytesMax({ maxBytes }: FetchPartition): number {
 function emptyResult({ partition, topic }: FetchPartition, outcome: FetchOutcome): FetchResult {
   const { fault: refused, highWatermark, logStartOffset, nextOffset } = outcome
   return {
-    topic, partition, subscription: 0, highWatermark, logStartOffset, status: statusOf(refused), records: [],
-    batches: NOTHING, nextOffset }
+    topic,
+    partition,
+    subscription: 0,
+    highWatermark,
+    logStartOffset,
+    status: statusOf(refused),
+    records: [],
+    batches: NOTHING,
+    nextOffset
+  }
 }
 
 function storedResult(wanted: FetchPartition, outcome: FetchOutcome): FetchResult {
@@ -237,17 +318,26 @@ function storedResult(wanted: FetchPartition, outcome: FetchOutcome): FetchResul
 }
 
 function* decodedResult(wanted: FetchPartition, outcome: FetchOutcome, decoder: RecordDecoder): Decoding<FetchResult> {
-  const read = yield* decoder.decode(withoutAborted(outcome.parts, outcome.aborted),
-    { from: wanted.offset, nextOffset: outcome.nextOffset, maxBytes: partitionBytesMax(wanted) })
+  const read = yield* decoder.decode(withoutAborted(outcome.parts, outcome.aborted), {
+    from: wanted.offset,
+    nextOffset: outcome.nextOffset,
+    maxBytes: partitionBytesMax(wanted)
+  })
   return {
-    ...emptyResult(wanted, outcome), status: statusOf(outcome.fault ?? read.fault), records: read.records,
-    nextOffset: read.nextOffset }
+    ...emptyResult(wanted, outcome),
+    status: statusOf(outcome.fault ?? read.fault),
+    records: read.records,
+    nextOffset: read.nextOffset
+  }
 }
 
 // ---- offsets and metadata ---------------------------------------------------------------------------------
 
 async function serveListOffsets(
-  needs: DataServiceNeeds, who: Principal, request: ListOffsetsRequest): Promise<ListOffsetsResponse> {
+  needs: DataServiceNeeds,
+  who: Principal,
+  request: ListOffsetsRequest
+): Promise<ListOffsetsResponse> {
   if (request.partitions.length > PARTITIONS_MAX) {
     throw weirError('INVALID_REQUEST', `${request.partitions.length} partitions: expected at most ${PARTITIONS_MAX}`)
   }
@@ -257,7 +347,8 @@ async function serveListOffsets(
     const found = findLeader(needs, who, 'findOffsets', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
     const answer = found.ok ? await offsetFor(found.value, wanted.timestamp, isolationOf(request.isolation)) : found
     partitions.push({
-      topic: wanted.topic, partition: wanted.partition,
+      topic: wanted.topic,
+      partition: wanted.partition,
       status: answer.ok ? okStatus : statusOf(answer.fault),
       offset: answer.ok ? answer.value.offset : -1,
       timestamp: answer.ok ? answer.value.timestamp : -1,
@@ -268,11 +359,20 @@ async function serveListOffsets(
 }
 
 function serveMetadata(
-  needs: DataServiceNeeds, who: Principal, request: GetMetadataRequest): Promise<GetMetadataResponse> {
+  needs: DataServiceNeeds,
+  who: Principal,
+  request: GetMetadataRequest
+): Promise<GetMetadataResponse> {
   const image = needs.image()
   if (image.offset < 0) {
     return Promise.reject(weirError('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry'))
   }
   return describeMetadata({
-    image, access: needs.access, timers: needs.timers, who, names: request.topics, controllerId: needs.controllerId() })
+    image,
+    access: needs.access,
+    timers: needs.timers,
+    who,
+    names: request.topics,
+    controllerId: needs.controllerId()
+  })
 }

@@ -35,12 +35,18 @@ interface Consumer {
 }
 
 export function serveFetchStream(
-  needs: FetchNeeds, scheduler: DecodeScheduler, caller: ConsumerCaller, incoming: ConsumerStream): void {
+  needs: FetchNeeds,
+  scheduler: DecodeScheduler,
+  caller: ConsumerCaller,
+  incoming: ConsumerStream
+): void {
   let consumer: Consumer | undefined
   const boundary = streamBoundary(needs, methods.data.fetchStream.path, incoming)
-  const unwatch = needs.access.watch(boundary.guard(() => {
-    if (consumer !== undefined) endForbidden(needs, consumer, incoming)
-  }))
+  const unwatch = needs.access.watch(
+    boundary.guard(() => {
+      if (consumer !== undefined) endForbidden(needs, consumer, incoming)
+    })
+  )
   incoming.handle({
     message: (message) => {
       if (consumer === undefined) consumer = open(needs, scheduler, caller, message, incoming, boundary)
@@ -50,7 +56,9 @@ export function serveFetchStream(
       incoming.resume()
       consumer?.session.drained()
     },
-    end: () => { incoming.end() },
+    end: () => {
+      incoming.end()
+    },
     close: () => {
       unwatch()
       consumer?.session.close()
@@ -60,7 +68,11 @@ export function serveFetchStream(
 
 /** The permissions have changed. */
 function endForbidden(needs: FetchNeeds, { caller, session }: Consumer, incoming: ConsumerStream): void {
-  for (const { id, offset, partition: { index, topic } } of [...session.subscriptions]) {
+  for (const {
+    id,
+    offset,
+    partition: { index, topic }
+  } of [...session.subscriptions]) {
     const refused = needs.access.fault(caller.principal, 'fetch', topic)
     if (refused === undefined) continue
     session.remove(id)
@@ -68,13 +80,24 @@ function endForbidden(needs: FetchNeeds, { caller, session }: Consumer, incoming
   }
 }
 
-function open(needs: FetchNeeds, scheduler: DecodeScheduler, caller: ConsumerCaller, message: FetchStreamRequest,
-  incoming: ConsumerStream, boundary: ErrorBoundary): Consumer | undefined {
+function open(
+  needs: FetchNeeds,
+  scheduler: DecodeScheduler,
+  caller: ConsumerCaller,
+  message: FetchStreamRequest,
+  incoming: ConsumerStream,
+  boundary: ErrorBoundary
+): Consumer | undefined {
   const hello = message.open
-  if (hello === null || hello === undefined
-    || hello.creditBytes < CREDIT_BYTES_MIN || hello.creditBytes > CREDIT_BYTES_MAX) {
+  if (
+    hello === null ||
+    hello === undefined ||
+    hello.creditBytes < CREDIT_BYTES_MIN ||
+    hello.creditBytes > CREDIT_BYTES_MAX
+  ) {
     incoming.destroy(
-      `the first message must open the stream with credit_bytes ${CREDIT_BYTES_MIN} to ${CREDIT_BYTES_MAX}`)
+      `the first message must open the stream with credit_bytes ${CREDIT_BYTES_MIN} to ${CREDIT_BYTES_MAX}`
+    )
     return undefined
   }
   const raw = hello.form === FORM_BATCHES
@@ -82,7 +105,11 @@ function open(needs: FetchNeeds, scheduler: DecodeScheduler, caller: ConsumerCal
   const credit = { bytes: hello.creditBytes }
   /** The client needs no credit for what it does not get. */
   const leaveOutAborted = (push: Push): Push => {
-    const { bytes, from, subscription: { offset, partition } } = push
+    const {
+      bytes,
+      from,
+      subscription: { offset, partition }
+    } = push
     if (bytes.length === 0) return push
     const parts = withoutAborted([bytes], partition.log.aborted.within(from, offset))
     const kept = parts.length === 1 ? parts[0]! : Buffer.concat(parts)
@@ -94,8 +121,13 @@ function open(needs: FetchNeeds, scheduler: DecodeScheduler, caller: ConsumerCal
   const decode: PushPolicy['decode'] = ({ offset: from, partition }, { bytes, nextOffset }) => {
     const aborted = isolation === 'committed' ? partition.log.aborted.within(from, nextOffset) : []
     const roomBytes = Math.min(Math.max(credit.bytes - bytes.length, 0), quotaBytesMax(needs, caller))
-    return scheduler.run(new RecordDecoder(FIRST_BATCH_BYTES, needs.replicas.recompress).decode(
-      withoutAborted([bytes], aborted), { from, nextOffset, maxBytes: roomBytes + bytes.length }))
+    return scheduler.run(
+      new RecordDecoder(FIRST_BATCH_BYTES, needs.replicas.recompress).decode(withoutAborted([bytes], aborted), {
+        from,
+        nextOffset,
+        maxBytes: roomBytes + bytes.length
+      })
+    )
   }
   /** The push has spent its stored size. In its place, the decoded records count against the credit. */
   const chargeDecoded = (push: Push): Push => {
@@ -113,7 +145,9 @@ function open(needs: FetchNeeds, scheduler: DecodeScheduler, caller: ConsumerCal
     return incoming.send({ partitions }, whenSent)
   }
   const session = new PushStream(
-    { ...consumerPolicy(needs, caller, credit, isolation, emit), decode: raw ? undefined : decode }, boundary)
+    { ...consumerPolicy(needs, caller, credit, isolation, emit), decode: raw ? undefined : decode },
+    boundary
+  )
   return { caller, session, credit, raw }
 }
 
@@ -146,22 +180,42 @@ function take(needs: FetchNeeds, message: FetchStreamRequest, consumer: Consumer
 }
 
 function subscribe(
-  needs: FetchNeeds, id: number, wanted: FetchPartition, { caller, session }: Consumer): Fault | undefined {
+  needs: FetchNeeds,
+  id: number,
+  wanted: FetchPartition,
+  { caller, session }: Consumer
+): Fault | undefined {
   const found = findLeader(needs, caller.principal, 'fetch', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
   if (!found.ok) return found.fault
   const partition = found.value
   const range = checkRange(partition, wanted.offset)
   if (range !== undefined) return range
   session.add({
-    id, partition, leaderEpoch: partition.leaderEpoch, offset: wanted.offset, sentHighWatermark: -1, sentLogStart: -1 })
+    id,
+    partition,
+    leaderEpoch: partition.leaderEpoch,
+    offset: wanted.offset,
+    sentHighWatermark: -1,
+    sentLogStart: -1
+  })
   return undefined
 }
 
 function refusal(
-  id: number, wanted: Pick<FetchPartition, 'topic' | 'partition' | 'offset'>, refused: Fault): FetchResult {
+  id: number,
+  wanted: Pick<FetchPartition, 'topic' | 'partition' | 'offset'>,
+  refused: Fault
+): FetchResult {
   return {
-    topic: wanted.topic, partition: wanted.partition, subscription: id, status: statusOf(refused),
-    highWatermark: -1, logStartOffset: -1, records: [], batches: NOTHING, nextOffset: wanted.offset
+    topic: wanted.topic,
+    partition: wanted.partition,
+    subscription: id,
+    status: statusOf(refused),
+    highWatermark: -1,
+    logStartOffset: -1,
+    records: [],
+    batches: NOTHING,
+    nextOffset: wanted.offset
   }
 }
 
@@ -171,14 +225,26 @@ function pushed(needs: FetchNeeds, push: Push): FetchResult {
   const { partition } = subscription
   const read = decoded ?? { records: [], nextOffset: subscription.offset, fault: undefined }
   return {
-    topic: partition.topic, partition: partition.index, subscription: subscription.id,
-    status: statusOf(code === 0 ? read.fault : push.damage ?? endedBy(needs, subscription, code)),
-    highWatermark: partition.log.highWatermark, logStartOffset: partition.log.logStartOffset,
-    records: read.records, batches: decoded === undefined ? bytes : NOTHING, nextOffset: read.nextOffset
+    topic: partition.topic,
+    partition: partition.index,
+    subscription: subscription.id,
+    status: statusOf(code === 0 ? read.fault : (push.damage ?? endedBy(needs, subscription, code))),
+    highWatermark: partition.log.highWatermark,
+    logStartOffset: partition.log.logStartOffset,
+    records: read.records,
+    batches: decoded === undefined ? bytes : NOTHING,
+    nextOffset: read.nextOffset
   }
 }
 
 function endedBy(needs: FetchNeeds, { partition, offset, leaderEpoch }: Subscription, code: number): Fault {
-  return checkRange(partition, offset) ?? leadershipFault(needs.image(), partition.topicId,
-    { topic: partition.topic, partition: partition.index, leaderEpoch }, code)
+  return (
+    checkRange(partition, offset) ??
+    leadershipFault(
+      needs.image(),
+      partition.topicId,
+      { topic: partition.topic, partition: partition.index, leaderEpoch },
+      code
+    )
+  )
 }

@@ -3,7 +3,11 @@
 import { valueOf, type Fault } from '../../../src/base/error-code.ts'
 import type { Clock } from '../../../src/ports.ts'
 import type {
-  GroupDescription as WireDescription, GroupLag, GroupListing as WireListing, GroupMember, PartitionLag
+  GroupDescription as WireDescription,
+  GroupLag,
+  GroupListing as WireListing,
+  GroupMember,
+  PartitionLag
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
@@ -19,36 +23,59 @@ export interface GroupDescriptionNeeds {
 }
 
 export const NO_DESCRIPTION: Omit<WireDescription, 'status' | 'listing'> = {
-  assignor: '', members: [], partitions: [], rebalances: [] }
+  assignor: '',
+  members: [],
+  partitions: [],
+  rebalances: []
+}
 
 /** Asks for offsets as an admin does. */
 export const NOT_A_MEMBER = { memberId: null, memberEpoch: -1 } as const
 
 /** Throws WeirError when there is no such group here. */
 export async function describeGroup(
-  needs: GroupDescriptionNeeds, groupId: string, callFor: CallFor): Promise<WireDescription> {
+  needs: GroupDescriptionNeeds,
+  groupId: string,
+  callFor: CallFor
+): Promise<WireDescription> {
   const group = valueOf(needs.groups.describe(groupId, callFor.principal))
-  const committed = valueOf(await needs.groups.fetchOffsets(
-    { groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal))
+  const committed = valueOf(
+    await needs.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal)
+  )
   const { assignor, members, rebalances } = group
   return {
-    status: okStatus, listing: wireListing(group, needs.brokerId), assignor, members: members.map(wireMember),
+    status: okStatus,
+    listing: wireListing(group, needs.brokerId),
+    assignor,
+    members: members.map(wireMember),
     partitions: await lagsOf(needs, committed, members, callFor),
-    rebalances: rebalances.map(({ cause, durationMs, memberId, members: count, startedMs }) => (
-      { started: startedMs, durationMs, cause, memberId, members: count }))
+    rebalances: rebalances.map(({ cause, durationMs, memberId, members: count, startedMs }) => ({
+      started: startedMs,
+      durationMs,
+      cause,
+      memberId,
+      members: count
+    }))
   }
 }
 
 export function wireListing(
-  { groupId, groupState, groupType, protocolType }: GroupListing, coordinator: number): WireListing {
+  { groupId, groupState, groupType, protocolType }: GroupListing,
+  coordinator: number
+): WireListing {
   return { group: groupId, state: groupState, type: groupType, protocolType, coordinator }
 }
 
 export function wireMember(member: MemberDescription): GroupMember {
   const { assignment, clientHost, clientId, instanceId, memberId, subscribedTopicNames } = member
   return {
-    memberId, instanceId: instanceId ?? '', clientId, host: clientHost, topics: subscribedTopicNames,
-    partitions: assignment.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition }))) }
+    memberId,
+    instanceId: instanceId ?? '',
+    clientId,
+    host: clientHost,
+    topics: subscribedTopicNames,
+    partitions: assignment.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
+  }
 }
 
 // ---- lag --------------------------------------------------------------------------------------------------
@@ -61,10 +88,18 @@ interface Read {
 }
 
 /** Of all partitions that are committed or assigned, by topic and number. */
-export async function lagsOf(needs: GroupDescriptionNeeds, committed: readonly FetchedOffset[],
-  members: readonly MemberDescription[], callFor: CallFor): Promise<readonly GroupLag[]> {
-  const read = new Map<string, Read>(committed.map(({ offset, partition, topic }) => (
-    [`${topic}-${partition}`, { topic, partition, offset, memberId: '' }])))
+export async function lagsOf(
+  needs: GroupDescriptionNeeds,
+  committed: readonly FetchedOffset[],
+  members: readonly MemberDescription[],
+  callFor: CallFor
+): Promise<readonly GroupLag[]> {
+  const read = new Map<string, Read>(
+    committed.map(({ offset, partition, topic }) => [
+      `${topic}-${partition}`,
+      { topic, partition, offset, memberId: '' }
+    ])
+  )
   for (const { assignment, memberId } of members) {
     for (const { topic, partitions } of assignment) {
       for (const partition of partitions) {
@@ -73,8 +108,9 @@ export async function lagsOf(needs: GroupDescriptionNeeds, committed: readonly F
       }
     }
   }
-  const partitions = [...read.values()]
-    .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+  const partitions = [...read.values()].sort((a, b) =>
+    a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
+  )
   const lags = await needs.brokerCalls.askLeaders(methods.data.describeLag, partitions, callFor)
   return partitions.map((one, index) => wireLag(one, lags[index]!, needs.clock.wallMs()))
 }

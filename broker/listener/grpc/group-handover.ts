@@ -38,7 +38,7 @@ export class GroupHandover {
   /** The client still reads these partitions, from before it lost its stream. */
   resume(partitions: readonly GroupPartition[], image: MetadataImage): void {
     for (const { partition, topic, topicId: heldId = '' } of partitions) {
-      const topicId = heldId === '' ? topicByName(image, topic)?.id ?? '' : heldId
+      const topicId = heldId === '' ? (topicByName(image, topic)?.id ?? '') : heldId
       this.#owned.set(keyOf(topicId, partition), { topicId, topic, partition, revokedIn: undefined })
     }
   }
@@ -50,25 +50,33 @@ export class GroupHandover {
   }
 
   /** True until the client has confirmed that it gave up what `loseAll` took. */
-  get hasLost(): boolean { return this.#lost.size > 0 }
+  get hasLost(): boolean {
+    return this.#lost.size > 0
+  }
 
   /** The coordinator wants the client to read these, and no others. */
   assign(partitions: readonly TopicPartitions[], image: MetadataImage): void {
-    this.#target = new Map(partitions.flatMap((one) => one.partitions.map((partition) => {
-      const { topicId } = one
-      const topic = image.topics.get(topicId)?.name ?? ''
-      return [keyOf(topicId, partition), { topicId, topic, partition, revokedIn: undefined }] as const
-    })))
+    this.#target = new Map(
+      partitions.flatMap((one) =>
+        one.partitions.map((partition) => {
+          const { topicId } = one
+          const topic = image.topics.get(topicId)?.name ?? ''
+          return [keyOf(topicId, partition), { topicId, topic, partition, revokedIn: undefined }] as const
+        })
+      )
+    )
   }
 
   /** What the client has to be told. Undefined when it knows all; the first step is never undefined. */
   next(): HandoverStep | undefined {
     const revoked = [
-      ...this.#lost.values(), ...[...this.#owned].flatMap(([key, one]) => (this.#target.has(key) ? [] : [one]))
+      ...this.#lost.values(),
+      ...[...this.#owned].flatMap(([key, one]) => (this.#target.has(key) ? [] : [one]))
     ].filter(({ revokedIn }) => revokedIn === undefined)
     // A topic that this broker does not know yet has no name. The next heartbeat brings it again.
-    const assigned = [...this.#target].filter(([key, { topic }]) => (
-      !this.#owned.has(key) && !this.#lost.has(key) && topic !== ''))
+    const assigned = [...this.#target].filter(
+      ([key, { topic }]) => !this.#owned.has(key) && !this.#lost.has(key) && topic !== ''
+    )
     if (this.#number > 0 && revoked.length + assigned.length === 0) return undefined
     const number = ++this.#number
     for (const one of revoked) one.revokedIn = number
@@ -93,8 +101,9 @@ export class GroupHandover {
     let byName: ReadonlyMap<string, string> | undefined
     return partitions.map(({ partition, topic, topicId = '' }) => {
       if (topicId !== '') return this.#owned.has(keyOf(topicId, partition)) ? topicId : undefined
-      byName ??= new Map([...this.#owned.values()].toReversed()
-        .map((one) => [keyOf(one.topic, one.partition), one.topicId]))
+      byName ??= new Map(
+        [...this.#owned.values()].toReversed().map((one) => [keyOf(one.topic, one.partition), one.topicId])
+      )
       return byName.get(keyOf(topic, partition))
     })
   }
@@ -110,6 +119,10 @@ export class GroupHandover {
   }
 }
 
-function keyOf(topicId: string, partition: number): string { return `${topicId}-${partition}` }
+function keyOf(topicId: string, partition: number): string {
+  return `${topicId}-${partition}`
+}
 
-function nameOf({ partition, topic, topicId }: Owned): GroupPartition { return { topic, topicId, partition } }
+function nameOf({ partition, topic, topicId }: Owned): GroupPartition {
+  return { topic, topicId, partition }
+}

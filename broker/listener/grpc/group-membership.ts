@@ -4,7 +4,14 @@
 import type { Access } from '../../../src/access/authorizer.ts'
 import { deferred, nextTurn, sleep } from '../../../src/base/async.ts'
 import {
-  ErrorCode, fault, isRetriable, ok, refuse, refuseWith, type Fault, type Result
+  ErrorCode,
+  fault,
+  isRetriable,
+  ok,
+  refuse,
+  refuseWith,
+  type Fault,
+  type Result
 } from '../../../src/base/error-code.ts'
 import { pacer, sortedNames } from '../../../src/base/pacer.ts'
 import { hostOf, type Principal } from '../../../src/base/principal.ts'
@@ -15,7 +22,11 @@ import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../../group/consumer/consumer-checks.ts'
 import type { CommitTransaction, GroupCoordinator } from '../../group/group-coordinator.ts'
 import type {
-  CommitAnswer, ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient, OffsetToCommit
+  CommitAnswer,
+  ConsumerHeartbeat,
+  ConsumerHeartbeatAnswer,
+  GroupClient,
+  OffsetToCommit
 } from '../../group/requests.ts'
 import { GroupHandover, type GroupPartition } from './group-handover.ts'
 import { checkSessionTimeout, StreamSession } from './group-stream-session.ts'
@@ -31,8 +42,11 @@ const PARTITIONS_PER_STEP = 10_000
 const SORTED_TOPICS_MIN = 1_000
 /** More distinct names do not fit into the record of a member. */
 const TOPICS_MAX = 200_000
-const LOST = fault('STALE_MEMBER_EPOCH', 'this client was no member for a while, and has not given up its partitions',
-  'another one may read them')
+const LOST = fault(
+  'STALE_MEMBER_EPOCH',
+  'this client was no member for a while, and has not given up its partitions',
+  'another one may read them'
+)
 
 export type JoinStream = MessageStream<JoinResponse, JoinRequest>
 
@@ -93,8 +107,13 @@ export class GroupMembership {
     this.#topics = join.topics
     this.#commitSequence = join.nextCommitSequence ?? 0
     this.#client = {
-      principal: caller.principal, clientId: join.clientId, host: hostOf(caller.peer), signal: caller.signal,
-      protocol: 'grpc', hasReturned: () => this.#isDetached || options.hasReturned() }
+      principal: caller.principal,
+      clientId: join.clientId,
+      host: hostOf(caller.peer),
+      signal: caller.signal,
+      protocol: 'grpc',
+      hasReturned: () => this.#isDetached || options.hasReturned()
+    }
   }
 
   // ---- events of the stream ---------------------------------------------------------------------------------
@@ -153,15 +172,22 @@ export class GroupMembership {
         this.leave()
       })
     }
-    const failure = await this.#serve().finally(() => { this.#session?.stop() })
+    const failure = await this.#serve().finally(() => {
+      this.#session?.stop()
+    })
     this.#end(failure ?? this.#expired)
   }
 
   async #serve(): Promise<Fault | undefined> {
-    const { join: { group, instanceId }, memberId } = this.#options
+    const {
+      join: { group, instanceId },
+      memberId
+    } = this.#options
     let failure = await this.#join()
     this.#session?.renew()
-    const wakeUp = () => { this.#wakeUp.resolve() }
+    const wakeUp = () => {
+      this.#wakeUp.resolve()
+    }
     const unwatch = this.#needs.groups.watchMember(group, memberId, wakeUp)
     // The next heartbeat says whether it may still be a member.
     const unwatchAccess = this.#needs.access.watch(wakeUp)
@@ -186,33 +212,61 @@ export class GroupMembership {
   }
 
   /** Only what the member reads: a late commit must not take back what the next reader has committed. */
-  async commit({ offsets, sequence, transaction }: MemberCommit, who: Principal):
-    Promise<Result<readonly CommitAnswer[]>> {
+  async commit(
+    { offsets, sequence, transaction }: MemberCommit,
+    who: Principal
+  ): Promise<Result<readonly CommitAnswer[]>> {
     // It may change the member's epoch, which the commit has to name.
     while (this.#heartbeat !== undefined) await this.#heartbeat
     if (sequence !== undefined && sequence < this.#commitSequence) {
-      return refuse('REQUEST_TIMED_OUT',
+      return refuse(
+        'REQUEST_TIMED_OUT',
         `commit ${sequence} arrived too late: expected a sequence of at least ${this.#commitSequence}`,
-        'commit the current offsets with a new sequence')
+        'commit the current offsets with a new sequence'
+      )
     }
     // Another user must not be able to block the commits of this member.
     if (who.name === this.#client.principal.name) this.#commitSequence = sequence ?? this.#commitSequence
     if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
-    const { join: { group: groupId, instanceId }, memberId } = this.#options
+    const {
+      join: { group: groupId, instanceId },
+      memberId
+    } = this.#options
     const topicIds = this.#handover.ownedTopicIds(offsets)
-    const committed = await this.#needs.groups.commit({
-      groupId, memberId, groupInstanceId: orNull(instanceId), generationIdOrMemberEpoch: this.#memberEpoch,
-      retentionTimeMs: -1, offsets: offsets.map((one, index) => ({ ...one, topicId: topicIds[index] }))
-        .filter(({ topicId }) => topicId !== undefined) }, who, transaction)
+    const committed = await this.#needs.groups.commit(
+      {
+        groupId,
+        memberId,
+        groupInstanceId: orNull(instanceId),
+        generationIdOrMemberEpoch: this.#memberEpoch,
+        retentionTimeMs: -1,
+        offsets: offsets
+          .map((one, index) => ({ ...one, topicId: topicIds[index] }))
+          .filter(({ topicId }) => topicId !== undefined)
+      },
+      who,
+      transaction
+    )
     if (!committed.ok) return committed
     let next = 0
-    return ok(offsets.map(({ partition, topic, topicId = '' }, index) => {
-      const answer = topicIds[index] === undefined ? undefined : committed.value[next++]!
-      // A client that sends no topic id would retry UNKNOWN_TOPIC_ID in vain.
-      const isDeleted = topicId === '' && answer?.fault?.code === ErrorCode.UNKNOWN_TOPIC_ID
-      return answer !== undefined && !isDeleted ? answer : { topic, partition, fault: fault('STALE_MEMBER_EPOCH',
-        `${topic.slice(0, 249)}-${partition} is not assigned to this member`, 'another one may read it') }
-    }))
+    return ok(
+      offsets.map(({ partition, topic, topicId = '' }, index) => {
+        const answer = topicIds[index] === undefined ? undefined : committed.value[next++]!
+        // A client that sends no topic id would retry UNKNOWN_TOPIC_ID in vain.
+        const isDeleted = topicId === '' && answer?.fault?.code === ErrorCode.UNKNOWN_TOPIC_ID
+        return answer !== undefined && !isDeleted
+          ? answer
+          : {
+              topic,
+              partition,
+              fault: fault(
+                'STALE_MEMBER_EPOCH',
+                `${topic.slice(0, 249)}-${partition} is not assigned to this member`,
+                'another one may read it'
+              )
+            }
+      })
+    )
   }
 
   /**
@@ -229,8 +283,11 @@ export class GroupMembership {
       this.#heartbeat = undefined
     }
     if (this.#topics.length > TOPICS_MAX) {
-      return fault('INVALID_REQUEST', `${this.#topics.length} topics in a subscription: at most ${TOPICS_MAX}`,
-        'use topic_regex')
+      return fault(
+        'INVALID_REQUEST',
+        `${this.#topics.length} topics in a subscription: at most ${TOPICS_MAX}`,
+        'use topic_regex'
+      )
     }
     if (held.length > PARTITIONS_PER_STEP && held.length > partitionCount(this.#needs.image())) {
       // More than exist, so they are out of date. Revoking them all at once would hold the event loop.
@@ -252,7 +309,9 @@ export class GroupMembership {
   async #revokeLost(): Promise<void> {
     await this.#tell()
     const { timers } = this.#needs
-    const timer = timers.after(Math.max(this.#rebalanceTimeoutMs, 0), () => { this.#end(LOST) })
+    const timer = timers.after(Math.max(this.#rebalanceTimeoutMs, 0), () => {
+      this.#end(LOST)
+    })
     while (this.#handover.hasLost && this.#state === 'joined') {
       await this.#wakeUp.promise
       this.#wakeUp = deferred<void>()
@@ -279,18 +338,36 @@ export class GroupMembership {
       this.#memberEpoch = Math.max(known?.memberEpoch ?? JOIN_EPOCH, JOIN_EPOCH)
       if (this.#memberEpoch === JOIN_EPOCH) this.#handover.loseAll()
       if (this.#handover.hasLost) return Promise.resolve(refuseWith(LOST))
-      return this.#needs.groups.consumerHeartbeat({
-        ...this.#regularHeartbeat(), rackId: orNull(join.rack), rebalanceTimeoutMs: this.#rebalanceTimeoutMs,
-        subscribedTopicNames: this.#topics, subscribedTopicRegex: orNull(join.topicRegex) }, this.#client)
+      return this.#needs.groups.consumerHeartbeat(
+        {
+          ...this.#regularHeartbeat(),
+          rackId: orNull(join.rack),
+          rebalanceTimeoutMs: this.#rebalanceTimeoutMs,
+          subscribedTopicNames: this.#topics,
+          subscribedTopicRegex: orNull(join.topicRegex)
+        },
+        this.#client
+      )
     })
   }
 
   #regularHeartbeat(): ConsumerHeartbeat {
-    const { join: { group: groupId, instanceId }, memberId } = this.#options
+    const {
+      join: { group: groupId, instanceId },
+      memberId
+    } = this.#options
     return {
-      groupId, memberId, memberEpoch: this.#memberEpoch, instanceId: orNull(instanceId), rackId: null,
-      rebalanceTimeoutMs: -1, subscribedTopicNames: null, subscribedTopicRegex: null, serverAssignor: null,
-      topicPartitions: this.#handover.owned }
+      groupId,
+      memberId,
+      memberEpoch: this.#memberEpoch,
+      instanceId: orNull(instanceId),
+      rackId: null,
+      rebalanceTimeoutMs: -1,
+      subscribedTopicNames: null,
+      subscribedTopicRegex: null,
+      serverAssignor: null,
+      topicPartitions: this.#handover.owned
+    }
   }
 
   #beat(request: () => ConsumerHeartbeat): Promise<Fault | undefined> {
@@ -311,14 +388,20 @@ export class GroupMembership {
     this.#memberEpoch = memberEpoch
     this.#heartbeatIntervalMs = heartbeatIntervalMs
     if (assignment === null) return
-    this.#handover.assign(assignment.filter(({ topicId }) => this.#mayKnow(topicId)), this.#needs.image())
+    this.#handover.assign(
+      assignment.filter(({ topicId }) => this.#mayKnow(topicId)),
+      this.#needs.image()
+    )
   }
 
   /** A large group is reassigned with a delay. Until then a member may have the assignment of another user. */
   #mayKnow(topicId: string): boolean {
     const topic = this.#needs.image().topics.get(topicId)?.name
-    return topic === undefined || this.#needs.access.may(this.#client.principal, 'describeTopic', topic)
-      || this.#options.join.topics.includes(topic)
+    return (
+      topic === undefined ||
+      this.#needs.access.may(this.#client.principal, 'describeTopic', topic) ||
+      this.#options.join.topics.includes(topic)
+    )
   }
 
   async #tell(): Promise<Fault | undefined> {
@@ -335,11 +418,17 @@ export class GroupMembership {
   async #offsetsOf(partitions: readonly GroupPartition[]): Promise<Result<readonly AssignedPartition[]>> {
     if (partitions.length === 0) return ok([])
     const { clock, groups, timers } = this.#needs
-    const { join: { group: groupId }, memberId } = this.#options
-    for (let heardMs = clock.monotonicMs(); ;) {
-      const found = await this.#atCoordinator(() => groups.fetchOffsets(
-        { groupId, memberId, memberEpoch: this.#memberEpoch, requireStable: true, partitions },
-        this.#client.principal))
+    const {
+      join: { group: groupId },
+      memberId
+    } = this.#options
+    for (let heardMs = clock.monotonicMs(); ; ) {
+      const found = await this.#atCoordinator(() =>
+        groups.fetchOffsets(
+          { groupId, memberId, memberEpoch: this.#memberEpoch, requireStable: true, partitions },
+          this.#client.principal
+        )
+      )
       const isStable = !found.ok || found.value.every((one) => one.fault?.code !== ErrorCode.UNSTABLE_OFFSET_COMMIT)
       if (isStable || this.#state !== 'joined') return found
       await sleep(timers, UNSTABLE_RETRY_MS)
@@ -368,14 +457,17 @@ export class GroupMembership {
     const address = this.#needs.image().brokers.get(id)?.address ?? ''
     return {
       ...fault('NOT_COORDINATOR', `broker ${id} coordinates the group`, `join at ${address}`),
-      leader: { id, address, leaderEpoch: -1 } }
+      leader: { id, address, leaderEpoch: -1 }
+    }
   }
 
   /** A client that does not read its responses gets no more heartbeats, and so loses its place in time. */
   async #untilNextHeartbeat(): Promise<void> {
     const { timers } = this.#needs
     do {
-      const timer = timers.after(this.#heartbeatIntervalMs, () => { this.#wakeUp.resolve() })
+      const timer = timers.after(this.#heartbeatIntervalMs, () => {
+        this.#wakeUp.resolve()
+      })
       await this.#wakeUp.promise
       timers.cancel(timer)
       this.#wakeUp = deferred<void>()
@@ -397,7 +489,9 @@ export class GroupMembership {
   }
 }
 
-function orNull(text: string): string | null { return text === '' ? null : text }
+function orNull(text: string): string | null {
+  return text === '' ? null : text
+}
 
 function partitionCount({ topics }: MetadataImage): number {
   return [...topics.values()].reduce((sum, { partitions }) => sum + partitions.length, 0)

@@ -6,12 +6,12 @@ import { streamBoundary, type BoundaryNeeds } from '../../../src/error-boundary.
 import type { Caller, Random } from '../../../src/ports.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { CommitAnswer } from '../../group/requests.ts'
-import {
-  GroupMembership, type GroupMembershipNeeds, type JoinStream, type MemberCommit
-} from './group-membership.ts'
+import { GroupMembership, type GroupMembershipNeeds, type JoinStream, type MemberCommit } from './group-membership.ts'
 import type { CoordinatorRouting } from './coordinator-routing.ts'
 
-export interface GroupMembershipsNeeds extends GroupMembershipNeeds, BoundaryNeeds { readonly random: Random }
+export interface GroupMembershipsNeeds extends GroupMembershipNeeds, BoundaryNeeds {
+  readonly random: Random
+}
 
 export class GroupMemberships {
   readonly #needs: GroupMembershipsNeeds
@@ -33,17 +33,23 @@ export class GroupMemberships {
           const memberId = join.memberId === '' ? this.#needs.random.id() : join.memberId
           const name = nameOf(join.group, memberId)
           const joined: GroupMembership = new GroupMembership({ ...this.#needs, timers: boundary }, this.#routing, {
-            memberId, join, incoming, caller,
-            hasReturned: () => this.#members.has(name) && this.#members.get(name) !== joined })
+            memberId,
+            join,
+            incoming,
+            caller,
+            hasReturned: () => this.#members.has(name) && this.#members.get(name) !== joined
+          })
           member = joined
           // An unauthorized join is rejected by `run`, and must not displace the member whose id it gives.
           if (this.#needs.access.may(caller.principal, 'joinGroup', join.group)) {
             this.#members.get(name)?.replaced()
             this.#members.set(name, joined)
           }
-          boundary.spawn(joined.run().finally(() => {
-            if (this.#members.get(name) === joined) this.#members.delete(name)
-          }))
+          boundary.spawn(
+            joined.run().finally(() => {
+              if (this.#members.get(name) === joined) this.#members.delete(name)
+            })
+          )
         } else if (member !== undefined && typeof confirm === 'number') {
           member.confirm(confirm)
         } else if (member !== undefined && typeof heartbeat === 'number') {
@@ -52,22 +58,34 @@ export class GroupMemberships {
           incoming.destroy('the first message must be `join`, every other one `confirm` or `heartbeat`')
         }
       },
-      drain: () => { member?.drained() },
+      drain: () => {
+        member?.drained()
+      },
       end: () => {
         if (member === undefined) incoming.end()
         else member.leave()
       },
-      close: () => { member?.closed() }
+      close: () => {
+        member?.closed()
+      }
     })
   }
 
-  async commit(groupId: string, memberId: string, wanted: MemberCommit, who: Principal):
-    Promise<Result<readonly CommitAnswer[]>> {
+  async commit(
+    groupId: string,
+    memberId: string,
+    wanted: MemberCommit,
+    who: Principal
+  ): Promise<Result<readonly CommitAnswer[]>> {
     const refused = this.#needs.access.fault(who, 'commitOffsets', groupId)
     if (refused !== undefined) return refuseWith(refused)
-    return this.#members.get(nameOf(groupId, memberId))?.commit(wanted, who)
-      ?? refuse('UNKNOWN_MEMBER_ID', `no client is connected as member ${memberId} of group ${groupId}`, 'join again')
+    return (
+      this.#members.get(nameOf(groupId, memberId))?.commit(wanted, who) ??
+      refuse('UNKNOWN_MEMBER_ID', `no client is connected as member ${memberId} of group ${groupId}`, 'join again')
+    )
   }
 }
 
-function nameOf(groupId: string, memberId: string): string { return JSON.stringify([groupId, memberId]) }
+function nameOf(groupId: string, memberId: string): string {
+  return JSON.stringify([groupId, memberId])
+}

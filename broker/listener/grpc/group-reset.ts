@@ -24,45 +24,67 @@ export interface GroupResetNeeds extends GroupDescriptionNeeds {
   image(): MetadataImage
 }
 
-interface Place { readonly topic: string; readonly partition: number; readonly oldOffset: number }
+interface Place {
+  readonly topic: string
+  readonly partition: number
+  readonly oldOffset: number
+}
 
 /** To be called on the coordinator. Throws WeirError when the group as a whole cannot be changed. */
 export async function resetOffsets(
-  needs: GroupResetNeeds, request: ResetOffsetsRequest, callFor: CallFor): Promise<ResetOffsetsResponse> {
+  needs: GroupResetNeeds,
+  request: ResetOffsetsRequest,
+  callFor: CallFor
+): Promise<ResetOffsetsResponse> {
   const { execute, group: groupId } = request
   const found = needs.groups.describe(groupId, callFor.principal)
   // A group may begin with a reset: then its first members start there.
   const members = found.ok ? found.value.members : []
   if (execute && members.length > 0) {
     const error = nonEmpty(groupId, members)
-    needs.access.audit(
-      callFor.principal, { method: 'ResetOffsets', resource: `GROUP:${groupId}`, request, fault: error.fault() })
+    needs.access.audit(callFor.principal, {
+      method: 'ResetOffsets',
+      resource: `GROUP:${groupId}`,
+      request,
+      fault: error.fault()
+    })
     throw error
   }
-  const committed = valueOf(await needs.groups.fetchOffsets(
-    { groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal))
+  const committed = valueOf(
+    await needs.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal)
+  )
   const image = needs.image()
   const { access } = needs
-  const places = selected(request, committed, (topic) => (
-    access.may(callFor.principal, 'describeTopic', topic) ? topicByName(image, topic)?.partitions.length ?? 0 : 0))
+  const places = selected(request, committed, (topic) =>
+    access.may(callFor.principal, 'describeTopic', topic) ? (topicByName(image, topic)?.partitions.length ?? 0) : 0
+  )
   const planned = await forAllowed(places, {
     faultOf: ({ topic }) => access.fault(callFor.principal, 'describeTopic', topic),
     refused: (place, why): ResetPartition => ({ ...place, status: statusOf(why), newOffset: -1 }),
-    run: (allowed) => plan(needs, allowed, request, callFor) })
+    run: (allowed) => plan(needs, allowed, request, callFor)
+  })
   const partitions = execute ? await carryOut(needs, { groupId, image }, planned, callFor) : planned
   return { partitions, members: members.map(wireMember) }
 }
 
 function nonEmpty(groupId: string, members: readonly MemberDescription[]): WeirError {
-  const names = members.slice(0, NAMED_MAX).map(({ clientHost, clientId, memberId }) => (
-    `${clientId === '' ? memberId : clientId} at ${clientHost}`))
+  const names = members
+    .slice(0, NAMED_MAX)
+    .map(({ clientHost, clientId, memberId }) => `${clientId === '' ? memberId : clientId} at ${clientHost}`)
   const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : ''
-  return weirError('NON_EMPTY_GROUP', `group ${groupId} has ${members.length} members, which would go on from where `
-    + `they are: ${names.join(', ')}${more}`, 'stop them first')
+  return weirError(
+    'NON_EMPTY_GROUP',
+    `group ${groupId} has ${members.length} members, which would go on from where ` +
+      `they are: ${names.join(', ')}${more}`,
+    'stop them first'
+  )
 }
 
-function selected({ partitions }: ResetOffsetsRequest, committed: readonly FetchedOffset[],
-  partitionCount: (topic: string) => number): readonly Place[] {
+function selected(
+  { partitions }: ResetOffsetsRequest,
+  committed: readonly FetchedOffset[],
+  partitionCount: (topic: string) => number
+): readonly Place[] {
   if (partitions.length === 0) {
     return committed.map(({ offset, partition, topic }) => ({ topic, partition, oldOffset: offset }))
   }
@@ -70,18 +92,28 @@ function selected({ partitions }: ResetOffsetsRequest, committed: readonly Fetch
   return partitions.flatMap(({ partition, topic }) => {
     const length = partitionCount(topic)
     const indices = partition !== ALL || length === 0 ? [partition] : Array.from({ length }, (_, index) => index)
-    return indices.map((index) => (
-      { topic, partition: index, oldOffset: offsets.get(`${topic}-${index}`) ?? -1 }))
+    return indices.map((index) => ({ topic, partition: index, oldOffset: offsets.get(`${topic}-${index}`) ?? -1 }))
   })
 }
 
-async function plan(needs: GroupResetNeeds, places: readonly Place[], request: ResetOffsetsRequest, callFor: CallFor
+async function plan(
+  needs: GroupResetNeeds,
+  places: readonly Place[],
+  request: ResetOffsetsRequest,
+  callFor: CallFor
 ): Promise<readonly ResetPartition[]> {
-  const asked = (timestamp: number) => needs.brokerCalls.askLeaders(methods.data.listOffsets,
-    places.map(({ partition, topic }) => ({ topic, partition, timestamp })), callFor)
+  const asked = (timestamp: number) =>
+    needs.brokerCalls.askLeaders(
+      methods.data.listOffsets,
+      places.map(({ partition, topic }) => ({ topic, partition, timestamp })),
+      callFor
+    )
   const { timestamp } = request
   const [starts, ends, found] = await Promise.all([
-    asked(START), asked(END), typeof timestamp === 'number' && timestamp >= 0 ? asked(timestamp) : undefined])
+    asked(START),
+    asked(END),
+    typeof timestamp === 'number' && timestamp >= 0 ? asked(timestamp) : undefined
+  ])
   return places.map((place, index) => {
     const start = offsetIn(starts[index]!)
     const end = offsetIn(ends[index]!)
@@ -97,14 +129,18 @@ async function plan(needs: GroupResetNeeds, places: readonly Place[], request: R
 type Listed = { readonly offset: number; readonly status: Parameters<typeof faultOf>[0] } | Fault
 
 function offsetIn(listed: Listed): number | Fault {
-  return 'status' in listed ? faultOf(listed.status) ?? listed.offset : listed
+  return 'status' in listed ? (faultOf(listed.status) ?? listed.offset) : listed
 }
 
-function target({ offset, shift, timestamp }: ResetOffsetsRequest, { oldOffset, partition, topic }: Place,
-  { end, found, start }: { readonly start: number; readonly end: number; readonly found: number }): number | Fault {
+function target(
+  { offset, shift, timestamp }: ResetOffsetsRequest,
+  { oldOffset, partition, topic }: Place,
+  { end, found, start }: { readonly start: number; readonly end: number; readonly found: number }
+): number | Fault {
   if (typeof offset === 'number') return offset
   if (typeof shift === 'number') {
-    return oldOffset >= 0 ? oldOffset + shift
+    return oldOffset >= 0
+      ? oldOffset + shift
       : fault('INVALID_REQUEST', `${topic}-${partition} has no committed offset to count from`, 'name a position')
   }
   if (timestamp === START) return start
@@ -115,16 +151,33 @@ function target({ offset, shift, timestamp }: ResetOffsetsRequest, { oldOffset, 
 
 /** `image` is the one that the plan was based on: a topic that was re-created since then gets no offsets. */
 async function carryOut(
-  needs: GroupResetNeeds, { groupId, image }: { readonly groupId: string; readonly image: MetadataImage },
-  planned: readonly ResetPartition[], { principal }: CallFor
+  needs: GroupResetNeeds,
+  { groupId, image }: { readonly groupId: string; readonly image: MetadataImage },
+  planned: readonly ResetPartition[],
+  { principal }: CallFor
 ): Promise<readonly ResetPartition[]> {
   const ready = planned.filter(({ status }) => status?.code === 0)
   if (ready.length === 0) return planned
-  const committed = valueOf(await needs.groups.reset({
-    groupId, memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-    offsets: ready.map(({ newOffset, partition, topic }) => ({
-      topic, topicId: image.topicIdByName.get(topic), partition, offset: newOffset, leaderEpoch: -1, metadata: '' }))
-  }, principal))
+  const committed = valueOf(
+    await needs.groups.reset(
+      {
+        groupId,
+        memberId: '',
+        groupInstanceId: null,
+        generationIdOrMemberEpoch: -1,
+        retentionTimeMs: -1,
+        offsets: ready.map(({ newOffset, partition, topic }) => ({
+          topic,
+          topicId: image.topicIdByName.get(topic),
+          partition,
+          offset: newOffset,
+          leaderEpoch: -1,
+          metadata: ''
+        }))
+      },
+      principal
+    )
+  )
   let next = 0
   return planned.map((one) => {
     const refused = one.status?.code === 0 ? committed[next++]!.fault : undefined

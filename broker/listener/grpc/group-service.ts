@@ -5,14 +5,22 @@ import type { Principal } from '../../../src/base/principal.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { stream, unary, type Caller, type Handler } from '../../../src/ports.ts'
 import type {
-  CommitOffsetsRequest, CommitOffsetsResponse, FetchOffsetsRequest, FetchOffsetsResponse, GroupDescription,
+  CommitOffsetsRequest,
+  CommitOffsetsResponse,
+  FetchOffsetsRequest,
+  FetchOffsetsResponse,
+  GroupDescription,
   ListGroupsResponse
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import {
-  describeGroup, NO_DESCRIPTION, NOT_A_MEMBER, wireListing, type GroupDescriptionNeeds
+  describeGroup,
+  NO_DESCRIPTION,
+  NOT_A_MEMBER,
+  wireListing,
+  type GroupDescriptionNeeds
 } from './group-description.ts'
 import { GroupMemberships, type GroupMembershipsNeeds } from './group-memberships.ts'
 import { resetOffsets } from './group-reset.ts'
@@ -28,7 +36,9 @@ export function groupService(needs: GroupServiceNeeds): readonly Handler[] {
   const routing = new CoordinatorRouting(needs, OFFSETS_TOPIC)
   const memberships = new GroupMemberships(needs, routing)
   return [
-    stream(methods.groups.join, (incoming, caller) => { memberships.serve(incoming, caller) }),
+    stream(methods.groups.join, (incoming, caller) => {
+      memberships.serve(incoming, caller)
+    }),
     unary(methods.groups.commitOffsets, (request, caller) => {
       checkCount('partitions', request.partitions, PARTITIONS_MAX)
       const local = () => commit(needs, memberships, request, caller.principal)
@@ -41,13 +51,31 @@ export function groupService(needs: GroupServiceNeeds): readonly Handler[] {
     }),
     unary(methods.groups.listGroups, (_request, caller) => listGroups(needs, routing, caller)),
     unary(methods.groups.describeGroups, async ({ groups }, caller) => ({
-      groups: await forEach(groups, caller, (group) => {
-        const local = async () => ({ groups: [await describeGroup(needs, group, caller)] })
-        return routing.atCoordinator(
-          group, { method: methods.groups.describeGroups, request: { groups: [group] }, local }, caller)
-          .then((answer) => answer.groups[0]!)
-      }, (refused, group): GroupDescription => ({ ...NO_DESCRIPTION, status: statusOf(refused), listing: {
-        group, state: '', type: '', protocolType: '', coordinator: -1 } }))
+      groups: await forEach(
+        groups,
+        caller,
+        (group) => {
+          const local = async () => ({ groups: [await describeGroup(needs, group, caller)] })
+          return routing
+            .atCoordinator(
+              group,
+              { method: methods.groups.describeGroups, request: { groups: [group] }, local },
+              caller
+            )
+            .then((answer) => answer.groups[0]!)
+        },
+        (refused, group): GroupDescription => ({
+          ...NO_DESCRIPTION,
+          status: statusOf(refused),
+          listing: {
+            group,
+            state: '',
+            type: '',
+            protocolType: '',
+            coordinator: -1
+          }
+        })
+      )
     })),
     unary(methods.groups.resetOffsets, (request, caller) => {
       checkCount('partitions', request.partitions, PARTITIONS_MAX)
@@ -55,16 +83,21 @@ export function groupService(needs: GroupServiceNeeds): readonly Handler[] {
       return routing.atCoordinator(request.group, { method: methods.groups.resetOffsets, request, local }, caller)
     }),
     unary(methods.groups.deleteGroups, async ({ groups }, caller) => ({
-      groups: await forEach(groups, caller, (group) => {
-        const local = async () => {
-          const refused = await needs.groups.delete(group, caller.principal)
-          if (refused !== undefined) throw new WeirError(refused)
-          return { groups: [{ group, status: statusOf(undefined) }] }
-        }
-        return routing.atCoordinator(
-          group, { method: methods.groups.deleteGroups, request: { groups: [group] }, local }, caller)
-          .then((answer) => answer.groups[0]!)
-      }, (refused, group) => ({ group, status: statusOf(refused) }))
+      groups: await forEach(
+        groups,
+        caller,
+        (group) => {
+          const local = async () => {
+            const refused = await needs.groups.delete(group, caller.principal)
+            if (refused !== undefined) throw new WeirError(refused)
+            return { groups: [{ group, status: statusOf(undefined) }] }
+          }
+          return routing
+            .atCoordinator(group, { method: methods.groups.deleteGroups, request: { groups: [group] }, local }, caller)
+            .then((answer) => answer.groups[0]!)
+        },
+        (refused, group) => ({ group, status: statusOf(refused) })
+      )
     }))
   ]
 }
@@ -77,56 +110,105 @@ function checkCount(what: string, items: readonly unknown[], max: number): void 
  * One answer for each group; a refusal of one does not concern the others. A call that another broker has passed on is
  * about one group, and fails as a whole: that broker may try again.
  */
-function forEach<T>(groups: readonly string[], { forwarded }: Caller, ask: (group: string) => Promise<T>,
-  refusal: (refused: Fault, group: string) => T): Promise<readonly T[]> {
+function forEach<T>(
+  groups: readonly string[],
+  { forwarded }: Caller,
+  ask: (group: string) => Promise<T>,
+  refusal: (refused: Fault, group: string) => T
+): Promise<readonly T[]> {
   checkCount('groups', groups, GROUPS_MAX)
   checkRepeatedIds(groups)
-  return Promise.all(groups.map(async (group) => {
-    try {
-      return await ask(group)
-    } catch (error) {
-      if (!(error instanceof WeirError) || forwarded !== undefined) throw error
-      return refusal(error.fault(), group)
-    }
-  }))
+  return Promise.all(
+    groups.map(async (group) => {
+      try {
+        return await ask(group)
+      } catch (error) {
+        if (!(error instanceof WeirError) || forwarded !== undefined) throw error
+        return refusal(error.fault(), group)
+      }
+    })
+  )
 }
 
 async function commit(
-  { groups }: GroupServiceNeeds, memberships: GroupMemberships, request: CommitOffsetsRequest, who: Principal
+  { groups }: GroupServiceNeeds,
+  memberships: GroupMemberships,
+  request: CommitOffsetsRequest,
+  who: Principal
 ): Promise<CommitOffsetsResponse> {
   const offsets = request.partitions.map((one) => ({ ...one, leaderEpoch: -1 }))
   const transaction = request.transaction ? { ...request.transaction, joins: true } : undefined
-  const committed = valueOf(request.memberId === '' ? await groups.commit({
-    groupId: request.group, memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1, retentionTimeMs: -1,
-    offsets }, who, transaction)
-    : await memberships.commit(
-      request.group, request.memberId, { offsets, transaction, sequence: request.sequence }, who))
+  const committed = valueOf(
+    request.memberId === ''
+      ? await groups.commit(
+          {
+            groupId: request.group,
+            memberId: '',
+            groupInstanceId: null,
+            generationIdOrMemberEpoch: -1,
+            retentionTimeMs: -1,
+            offsets
+          },
+          who,
+          transaction
+        )
+      : await memberships.commit(
+          request.group,
+          request.memberId,
+          { offsets, transaction, sequence: request.sequence },
+          who
+        )
+  )
   return {
-    partitions: committed.map(({ fault: refused, partition, topic }) => (
-      { topic, partition, status: statusOf(refused) })) }
+    partitions: committed.map(({ fault: refused, partition, topic }) => ({
+      topic,
+      partition,
+      status: statusOf(refused)
+    }))
+  }
 }
 
 async function fetchOffsets(
-  { groups }: GroupServiceNeeds, { group, partitions }: FetchOffsetsRequest, who: Principal
+  { groups }: GroupServiceNeeds,
+  { group, partitions }: FetchOffsetsRequest,
+  who: Principal
 ): Promise<FetchOffsetsResponse> {
-  const found = valueOf(await groups.fetchOffsets({
-    groupId: group, ...NOT_A_MEMBER, requireStable: true,
-    partitions: partitions.length === 0 ? null : partitions }, who))
+  const found = valueOf(
+    await groups.fetchOffsets(
+      {
+        groupId: group,
+        ...NOT_A_MEMBER,
+        requireStable: true,
+        partitions: partitions.length === 0 ? null : partitions
+      },
+      who
+    )
+  )
   const refused = found.find((one) => one.fault !== undefined)?.fault
   if (refused !== undefined) throw new WeirError(refused)
   return {
-    partitions: found.map(({ metadata, offset, partition, topic }) => ({ topic, partition, offset, metadata })) }
+    partitions: found.map(({ metadata, offset, partition, topic }) => ({ topic, partition, offset, metadata }))
+  }
 }
 
 async function listGroups(
-  needs: GroupServiceNeeds, routing: CoordinatorRouting, caller: Caller): Promise<ListGroupsResponse> {
+  needs: GroupServiceNeeds,
+  routing: CoordinatorRouting,
+  caller: Caller
+): Promise<ListGroupsResponse> {
   const local = () => {
     const found = needs.groups.list(caller.principal)
-    return found.ok ? Promise.resolve({ groups: found.value.map((one) => wireListing(one, needs.brokerId)) })
+    return found.ok
+      ? Promise.resolve({ groups: found.value.map((one) => wireListing(one, needs.brokerId)) })
       : Promise.reject(new WeirError(found.fault))
   }
   if (caller.forwarded !== undefined) return local()
-  const lists = await routing.retry(caller, (callFor) => Promise.all(routing.coordinators().map((id) => (
-    routing.at(id, { method: methods.groups.listGroups, request: {}, local }, callFor)))))
+  const lists = await routing.retry(caller, (callFor) =>
+    Promise.all(
+      routing
+        .coordinators()
+        .map((id) => routing.at(id, { method: methods.groups.listGroups, request: {}, local }, callFor))
+    )
+  )
   return { groups: lists.flatMap(({ groups }) => groups).sort((a, b) => (a.group < b.group ? -1 : 1)) }
 }

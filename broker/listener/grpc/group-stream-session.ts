@@ -9,12 +9,17 @@ const TIMEOUT_MS_MAX = 1_800_000
 /** Just below the time after which an unanswered HTTP/2 ping closes a connection, ms. */
 const UNRESPONSIVE_MS = 9_000
 
-export interface StreamSessionNeeds { readonly clock: Clock; readonly timers: Timers }
+export interface StreamSessionNeeds {
+  readonly clock: Clock
+  readonly timers: Timers
+}
 
 export function checkSessionTimeout(timeoutMs: number): Fault | undefined {
   if (timeoutMs >= TIMEOUT_MS_MIN && timeoutMs <= TIMEOUT_MS_MAX) return undefined
-  return fault('INVALID_SESSION_TIMEOUT',
-    `session_timeout_ms=${timeoutMs}: expected ${TIMEOUT_MS_MIN} to ${TIMEOUT_MS_MAX}`)
+  return fault(
+    'INVALID_SESSION_TIMEOUT',
+    `session_timeout_ms=${timeoutMs}: expected ${TIMEOUT_MS_MIN} to ${TIMEOUT_MS_MAX}`
+  )
 }
 
 export class StreamSession {
@@ -35,16 +40,22 @@ export class StreamSession {
   }
 
   /** True when the client has been silent for so long that a ping timeout may have closed its connection. */
-  get isUnresponsive(): boolean { return this.#silentMs >= UNRESPONSIVE_MS }
+  get isUnresponsive(): boolean {
+    return this.#silentMs >= UNRESPONSIVE_MS
+  }
 
   renew(heartbeat = this.lastHeartbeat): void {
     this.lastHeartbeat = heartbeat
     this.#renewedMs = this.#needs.clock.monotonicMs()
   }
 
-  stop(): void { this.#needs.timers.cancel(this.#timer) }
+  stop(): void {
+    this.#needs.timers.cancel(this.#timer)
+  }
 
-  get #silentMs(): number { return this.#needs.clock.monotonicMs() - this.#renewedMs }
+  get #silentMs(): number {
+    return this.#needs.clock.monotonicMs() - this.#renewedMs
+  }
 
   #checkAfter(delayMs: number): Timer {
     return this.#needs.timers.after(delayMs, () => {
@@ -52,7 +63,8 @@ export class StreamSession {
       if (leftMs > 0) this.#timer = this.#checkAfter(leftMs)
       else {
         this.#onExpired(
-          fault('UNKNOWN_MEMBER_ID', `no heartbeat within session_timeout_ms=${this.#timeoutMs}`, 'join again'))
+          fault('UNKNOWN_MEMBER_ID', `no heartbeat within session_timeout_ms=${this.#timeoutMs}`, 'join again')
+        )
       }
     })
   }

@@ -30,23 +30,35 @@ export class HeldRequests {
     this.#options = options
   }
 
-  get length(): number { return this.#held.length }
+  get length(): number {
+    return this.#held.length
+  }
 
   add(request: ProduceRequest, report: Report): void {
     if (this.#held.push([request, report]) === 1) this.#start()
   }
 
   /** Requests that are still held never start. */
-  close(): void { this.#isClosed = true }
+  close(): void {
+    this.#isClosed = true
+  }
 
   #start(): void {
     if (this.#isClosed) return
-    const { boundary, caller, intake, needs: { clock, quotas }, onChange } = this.#options
+    const {
+      boundary,
+      caller,
+      intake,
+      needs: { clock, quotas },
+      onChange
+    } = this.#options
     while (this.#held.length > 0 && !this.#isConverting) {
       const pauseMs = quotas.pauseMs(caller, 'producer_byte_rate', this.#heldSinceMs)
       if (pauseMs > 0) {
         this.#heldSinceMs ??= clock.monotonicMs()
-        boundary.after(pauseMs, () => { this.#start() })
+        boundary.after(pauseMs, () => {
+          this.#start()
+        })
         break
       }
       this.#heldSinceMs = undefined

@@ -28,15 +28,23 @@ export function logService(needs: BrokerServiceNeeds): readonly Handler[] {
       const timeoutMs = Math.max(caller.timeoutMs - MARGIN_MS, MARGIN_MS)
       const wanted = { ...request, leaderEpoch: request.leaderEpoch ?? -1 }
       const deleted = await deleteRecordsBefore(needs, wanted, { principal: caller.principal, timeoutMs })
-      return deleted.ok ? { status: okStatus, logStartOffset: deleted.value.logStartOffset }
+      return deleted.ok
+        ? { status: okStatus, logStartOffset: deleted.value.logStartOffset }
         : { status: statusOf(deleted.fault), logStartOffset: -1 }
     }),
     unary(methods.data.describeProducers, (wanted, { principal }) => {
       const found = findReplica(needs, principal, 'describeProducers', wanted)
-      return Promise.resolve(found.ok ? { status: okStatus, producers: found.value.log.activeProducers.map(
-        ({ currentTxnStartOffset: transactionOffset, ...producer }) => (
-          transactionOffset < 0 ? producer : { ...producer, transactionOffset })) }
-        : { status: statusOf(found.fault), producers: [] })
+      return Promise.resolve(
+        found.ok
+          ? {
+              status: okStatus,
+              producers: found.value.log.activeProducers.map(
+                ({ currentTxnStartOffset: transactionOffset, ...producer }) =>
+                  transactionOffset < 0 ? producer : { ...producer, transactionOffset }
+              )
+            }
+          : { status: statusOf(found.fault), producers: [] }
+      )
     }),
     unary(methods.data.describeLag, async ({ partitions }, { principal }) => {
       if (partitions.length > PARTITIONS_MAX) {
@@ -47,16 +55,31 @@ export function logService(needs: BrokerServiceNeeds): readonly Handler[] {
     unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(needs, principal)),
     unary(methods.data.describeStaticConfig, (_request, { principal }) => {
       const refused = needs.access.fault(principal, 'describeClusterConfigs')
-      return refused !== undefined ? Promise.reject(new WeirError(refused)) : Promise.resolve({
-        configs: [...needs.staticConfig].map(([key, value]) => ({ key, value })) })
+      return refused !== undefined
+        ? Promise.reject(new WeirError(refused))
+        : Promise.resolve({
+            configs: [...needs.staticConfig].map(([key, value]) => ({ key, value }))
+          })
     })
   ]
 }
 
 async function describeLag(
-  needs: LookupNeeds, who: Principal, { offset, partition, topic }: LagPartition): Promise<PartitionLag> {
+  needs: LookupNeeds,
+  who: Principal,
+  { offset, partition, topic }: LagPartition
+): Promise<PartitionLag> {
   const found = findLeader(needs, who, 'findOffsets', { topic, partition, leaderEpoch: -1 })
   const lag = found.ok ? await lagAt(found.value, offset) : found
-  return lag.ok ? { topic, partition, status: okStatus, ...lag.value } : {
-    topic, partition, status: statusOf(lag.fault), logStartOffset: -1, highWatermark: -1, records: -1, timestamp: -1 }
+  return lag.ok
+    ? { topic, partition, status: okStatus, ...lag.value }
+    : {
+        topic,
+        partition,
+        status: statusOf(lag.fault),
+        logStartOffset: -1,
+        highWatermark: -1,
+        records: -1,
+        timestamp: -1
+      }
 }

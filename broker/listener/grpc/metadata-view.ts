@@ -23,8 +23,14 @@ export interface WantedMetadata {
   readonly controllerId: number
 }
 
-export async function describeMetadata(
-  { access, controllerId, image, names, timers, who }: WantedMetadata): Promise<GetMetadataResponse> {
+export async function describeMetadata({
+  access,
+  controllerId,
+  image,
+  names,
+  timers,
+  who
+}: WantedMetadata): Promise<GetMetadataResponse> {
   checkRepeatedTopics(image, names)
   const topics = names.length === 0 ? visibleTopics(access, who, image).map(describe) : []
   await forEachYielding(timers, names, 1, (name) => {
@@ -32,13 +38,17 @@ export async function describeMetadata(
     topics.push(topic.ok ? describe(topic.value) : withoutTopic(name, topic.fault))
   })
   return {
-    clusterId: image.clusterId, metadataOffset: image.offset, controllerId,
+    clusterId: image.clusterId,
+    metadataOffset: image.offset,
+    controllerId,
     brokers: [...image.brokers.values()].map(({ id, address, rack, fenced }) => ({ id, address, rack, fenced })),
     topics
   }
 }
 
-function describe(topic: TopicImage): TopicMetadata { return topicMetadata(topic, isInternalTopic(topic.name)) }
+function describe(topic: TopicImage): TopicMetadata {
+  return topicMetadata(topic, isInternalTopic(topic.name))
+}
 
 function withoutTopic(name: string, why: Fault): TopicMetadata {
   return { status: statusOf(why), name, topicId: '', partitions: [], internal: isInternalTopic(name) }

@@ -13,7 +13,9 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 /** Work that makes no progress for this long is reported as stalled, ms. */
 const STALL_MS = 3_000
 
-interface Shards { countUnavailable(loadingMs: number): number }
+interface Shards {
+  countUnavailable(loadingMs: number): number
+}
 
 export interface NodeServiceNeeds {
   readonly access: Access
@@ -28,10 +30,12 @@ export interface NodeServiceNeeds {
 }
 
 export function nodeService(needs: NodeServiceNeeds): readonly Handler[] {
-  return [unary(methods.node.describeNode, (_request, { principal }) => {
-    const refused = needs.access.fault(principal, 'describeCluster')
-    return refused === undefined ? Promise.resolve(describeNode(needs)) : Promise.reject(new WeirError(refused))
-  })]
+  return [
+    unary(methods.node.describeNode, (_request, { principal }) => {
+      const refused = needs.access.fault(principal, 'describeCluster')
+      return refused === undefined ? Promise.resolve(describeNode(needs)) : Promise.reject(new WeirError(refused))
+    })
+  ]
 }
 
 function describeNode(needs: NodeServiceNeeds): DescribeNodeResponse {
@@ -39,9 +43,14 @@ function describeNode(needs: NodeServiceNeeds): DescribeNodeResponse {
   let stalledPartitions = 0
   for (const { leader } of replicas.partitions()) if ((leader?.stalledMs ?? 0) >= STALL_MS) stalledPartitions++
   return {
-    kind: 'broker', id: brokerId, ...readiness.current, controllers: controllers(),
+    kind: 'broker',
+    id: brokerId,
+    ...readiness.current,
+    controllers: controllers(),
     brokers: [...metadata.image.brokers.values()].map(({ id, address }) => ({ id, address })),
-    disconnectedBrokers: [...peers.disconnected], stalledPartitions,
+    disconnectedBrokers: [...peers.disconnected],
+    stalledPartitions,
     metadataStalled: metadata.publishingMs >= STALL_MS,
-    unavailableCoordinators: groupShards.countUnavailable(STALL_MS) + transactionShards.countUnavailable(STALL_MS) }
+    unavailableCoordinators: groupShards.countUnavailable(STALL_MS) + transactionShards.countUnavailable(STALL_MS)
+  }
 }

@@ -9,7 +9,10 @@ import type { Caller, Timers } from '../../../src/ports.ts'
 import type { ProducePartition as WirePartition, ProduceRequest, WireRecord } from '../../../src/rpc/messages.ts'
 import { produce, type ProduceNeeds, type ProduceOutcome, type ProducePartition } from '../../replica/produce.ts'
 import {
-  batchFromManyRecords, batchFromRecords, COMPRESSED_HERE_BYTES_MAX, type RecordsToConvert
+  batchFromManyRecords,
+  batchFromRecords,
+  COMPRESSED_HERE_BYTES_MAX,
+  type RecordsToConvert
 } from '../../replica/record-conversion.ts'
 
 const DEFAULT_TIMEOUT_MS = 30_000
@@ -56,18 +59,28 @@ export class ProduceIntake {
    * Calls `report` as `produce` does. Returns true if the request is left to later turns: that work runs in `boundary`,
    * and calls `whenAppended` at its end.
    */
-  start(caller: Caller, request: ProduceRequest, boundary: Pick<ErrorBoundary, 'spawn'>, report: Done,
-    whenAppended = noop): boolean {
+  start(
+    caller: Caller,
+    request: ProduceRequest,
+    boundary: Pick<ErrorBoundary, 'spawn'>,
+    report: Done,
+    whenAppended = noop
+  ): boolean {
     const { peer } = caller
     const earlier = this.#backlogByPeer.get(peer)
     const nowMs = this.#needs.clock.wallMs()
     const work = workOf(request)
     const isLarge = work > WORK_PER_TURN
     if (earlier === undefined && !isLarge) {
-      this.#append(caller, request, request.partitions.map((wire) => {
-        const content = contentOf(wire, request, nowMs)
-        return withBatch(wire, isRecords(content) ? batchFromRecords(content) : content)
-      }), report)
+      this.#append(
+        caller,
+        request,
+        request.partitions.map((wire) => {
+          const content = contentOf(wire, request, nowMs)
+          return withBatch(wire, isRecords(content) ? batchFromRecords(content) : content)
+        }),
+        report
+      )
       return false
     }
     // `produce` charges the quota only at the append. Until then an estimate holds back the client's other requests.
@@ -79,8 +92,9 @@ export class ProduceIntake {
     const ownWork = work + bytes / COMPRESSED_BYTES_PER_WORK
     const sharedWork = (earlier?.turnWork ?? 0) + ownWork
     const startsTurn = sharedWork > WORK_PER_TURN
-    const appended = (earlier?.last ?? Promise.resolve())
-      .then(() => this.#appendInTurns(caller, request, { nowMs, isLarge, startsTurn }))
+    const appended = (earlier?.last ?? Promise.resolve()).then(() =>
+      this.#appendInTurns(caller, request, { nowMs, isLarge, startsTurn })
+    )
     const last = appended.then(noop, noop).then(() => {
       quotas.use(caller, 'producer_byte_rate', -reservedBytes)
       if (this.#backlogByPeer.get(peer)?.last === last) this.#backlogByPeer.delete(peer)
@@ -92,17 +106,34 @@ export class ProduceIntake {
   }
 
   /** Resolves once all is appended, with the outcomes of each part, which may still wait for replicas. */
-  async #appendInTurns(caller: Caller, request: ProduceRequest, { isLarge, nowMs, startsTurn }: {
-    readonly nowMs: number; readonly isLarge: boolean; readonly startsTurn: boolean
-  }): Promise<Promise<ProduceOutcome[]>[]> {
+  async #appendInTurns(
+    caller: Caller,
+    request: ProduceRequest,
+    {
+      isLarge,
+      nowMs,
+      startsTurn
+    }: {
+      readonly nowMs: number
+      readonly isLarge: boolean
+      readonly startsTurn: boolean
+    }
+  ): Promise<Promise<ProduceOutcome[]>[]> {
     // Otherwise a client could queue any number of requests by cancelling them.
     if (caller.signal.aborted) return []
-    const { replicas: { recompress }, timers } = this.#needs
+    const {
+      replicas: { recompress },
+      timers
+    } = this.#needs
     const parts: Promise<ProduceOutcome[]>[] = []
     let converted: ProducePartition[] = []
     const appendConverted = () => {
       if (converted.length === 0) return
-      parts.push(new Promise((resolve) => { this.#append(caller, request, converted, resolve) }))
+      parts.push(
+        new Promise((resolve) => {
+          this.#append(caller, request, converted, resolve)
+        })
+      )
       // A rejection is rethrown by `start`.
       parts.at(-1)!.catch(noop)
       converted = []
@@ -113,7 +144,8 @@ export class ProduceIntake {
       const content = contentOf(wire, request, nowMs)
       const isCompressed = wantsCompression(wire)
       await pace(partitionWork(wire))
-      const batch = !isRecords(content) ? content
+      const batch = !isRecords(content)
+        ? content
         : await batchFromManyRecords(content, recompress, (record) => pace(recordWork(record, isCompressed)))
       converted.push(withBatch(wire, batch))
     }
@@ -124,10 +156,17 @@ export class ProduceIntake {
 
   #append({ principal }: Caller, request: ProduceRequest, partitions: readonly ProducePartition[], done: Done): void {
     const { transactionalId } = request.transaction ?? {}
-    produce(this.#needs, {
-      principal, acks: request.acks, partitions, timeoutMs: timeoutOf(request),
-      transaction: transactionalId === undefined ? undefined : { transactionalId, joins: true }
-    }, done)
+    produce(
+      this.#needs,
+      {
+        principal,
+        acks: request.acks,
+        partitions,
+        timeoutMs: timeoutOf(request),
+        transaction: transactionalId === undefined ? undefined : { transactionalId, joins: true }
+      },
+      done
+    )
   }
 }
 
@@ -181,7 +220,9 @@ function withBatch({ leaderEpoch, partition, topic }: WirePartition, batch: Uint
 
 type Content = Uint8Array | RecordsToConvert | Fault
 
-function isRecords(content: Content): content is RecordsToConvert { return 'nowMs' in content }
+function isRecords(content: Content): content is RecordsToConvert {
+  return 'nowMs' in content
+}
 
 function contentOf(wire: WirePartition, { transaction }: ProduceRequest, nowMs: number): Content {
   if (wire.batch !== undefined && wire.batch !== null) return wire.batch
@@ -191,7 +232,11 @@ function contentOf(wire: WirePartition, { transaction }: ProduceRequest, nowMs: 
   const { compression, records } = wire.records
   if (transaction === undefined || transaction === null) return { records, compression, nowMs }
   const { baseSequence = -1 } = wire
-  return baseSequence >= 0 ? { records, compression, nowMs, producer: { ...transaction, baseSequence } }
-    : fault('INVALID_REQUEST', `${wire.topic}-${wire.partition}: records in a transaction need a base_sequence`,
-      'count what was sent to the partition in this epoch, from 0')
+  return baseSequence >= 0
+    ? { records, compression, nowMs, producer: { ...transaction, baseSequence } }
+    : fault(
+        'INVALID_REQUEST',
+        `${wire.topic}-${wire.partition}: records in a transaction need a base_sequence`,
+        'count what was sent to the partition in this epoch, from 0'
+      )
 }

@@ -34,11 +34,15 @@ type Incoming = MessageStream<ReplicaResponse, ReplicaRequest>
 
 export function replicaService(needs: ReplicaServiceNeeds): readonly Handler[] {
   return [
-    stream(methods.replica.fetchStream, (incoming) => { serve(incoming, needs) }),
-    unary(methods.replica.readCopy, (request) => (
-      readCopy(needs.partition(request.topicId, request.partition)?.log, request))),
-    unary(methods.replica.knownEpoch, ({ partition, topicId }) => (
-      Promise.resolve({ leaderEpoch: needs.partition(topicId, partition)?.leaderEpoch ?? -1 })))
+    stream(methods.replica.fetchStream, (incoming) => {
+      serve(incoming, needs)
+    }),
+    unary(methods.replica.readCopy, (request) =>
+      readCopy(needs.partition(request.topicId, request.partition)?.log, request)
+    ),
+    unary(methods.replica.knownEpoch, ({ partition, topicId }) =>
+      Promise.resolve({ leaderEpoch: needs.partition(topicId, partition)?.leaderEpoch ?? -1 })
+    )
   ]
 }
 
@@ -66,7 +70,9 @@ function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
     if (!subscribeAll(wanted.slice(start, end), follower!, partitions, incoming, needs)) return
     if (end < wanted.length) {
       incoming.pause()
-      boundary.soon(() => { subscribeFrom(end, wanted) })
+      boundary.soon(() => {
+        subscribeFrom(end, wanted)
+      })
     } else if (start > 0) {
       incoming.resume()
     }
@@ -79,8 +85,12 @@ function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
       for (const ack of request.acks) follower.acknowledge(ack.subscription, ack)
       if (request.subscribe.length > 0) subscribeFrom(0, request.subscribe)
     },
-    drain: () => { follower?.drained() },
-    end: () => { incoming.end() },
+    drain: () => {
+      follower?.drained()
+    },
+    end: () => {
+      incoming.end()
+    },
     close: (error) => {
       isClosed = true
       if (follower === undefined) return
@@ -90,21 +100,34 @@ function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
   })
 }
 
-function open(request: ReplicaRequest, incoming: Incoming, boundary: ErrorBoundary, needs: ReplicaServiceNeeds):
-  FollowerStream | undefined {
+function open(
+  request: ReplicaRequest,
+  incoming: Incoming,
+  boundary: ErrorBoundary,
+  needs: ReplicaServiceNeeds
+): FollowerStream | undefined {
   const hello = request.open
   if (hello?.leaderId !== needs.brokerId) {
     incoming.destroy(`the first message must open a stream to broker ${needs.brokerId}`)
     return undefined
   }
   return new FollowerStream({
-    replicaId: hello.replicaId, brokerEpoch: hello.brokerEpoch, windowBytes: needs.windowBytes, boundary,
-    emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent) })
+    replicaId: hello.replicaId,
+    brokerEpoch: hello.brokerEpoch,
+    windowBytes: needs.windowBytes,
+    boundary,
+    emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent)
+  })
 }
 
 /** Returns false when it has ended the stream. */
-function subscribeAll(all: readonly ReplicaSubscribe[], follower: FollowerStream, partitions: PartitionCount,
-  incoming: Incoming, needs: ReplicaServiceNeeds): boolean {
+function subscribeAll(
+  all: readonly ReplicaSubscribe[],
+  follower: FollowerStream,
+  partitions: PartitionCount,
+  incoming: Incoming,
+  needs: ReplicaServiceNeeds
+): boolean {
   const refusals: ReplicaPush[] = []
   for (const wanted of all) {
     partitions.add(needs.partition(wanted.topicId, wanted.partition))
@@ -121,7 +144,10 @@ function subscribeAll(all: readonly ReplicaSubscribe[], follower: FollowerStream
 }
 
 function subscribe(
-  wanted: ReplicaSubscribe, follower: FollowerStream, needs: ReplicaServiceNeeds): ReplicaPush | undefined {
+  wanted: ReplicaSubscribe,
+  follower: FollowerStream,
+  needs: ReplicaServiceNeeds
+): ReplicaPush | undefined {
   const partition = needs.partition(wanted.topicId, wanted.partition)
   // Metadata may reach this broker later than the follower, which retries.
   if (partition === undefined) return refusal(wanted, subscriptionFault(ErrorCode.UNKNOWN_TOPIC_ID), undefined)
@@ -144,7 +170,8 @@ function refusal(wanted: ReplicaSubscribe, reason: Fault | undefined, partition:
     leaderEpoch: partition?.leaderEpoch ?? -1,
     highWatermark: partition?.log.highWatermark ?? -1,
     logStartOffset: partition?.log.logStartOffset ?? -1,
-    batches: NOTHING, diverging: null
+    batches: NOTHING,
+    diverging: null
   }
 }
 
@@ -156,6 +183,7 @@ function toWire({ subscription, code, bytes }: Push): ReplicaPush {
     leaderEpoch: subscription.leaderEpoch,
     highWatermark: partition.log.highWatermark,
     logStartOffset: partition.log.logStartOffset,
-    batches: bytes, diverging: null
+    batches: bytes,
+    diverging: null
   }
 }

@@ -12,7 +12,9 @@ import type { TransactionCoordinator } from '../../transaction/transaction-coord
 /** Subtracted from the caller's deadline, so that the answer arrives before it, ms. */
 const MARGIN_MS = 50
 
-export interface TransactionLinkNeeds extends MarkerNeeds { readonly transactions: TransactionCoordinator }
+export interface TransactionLinkNeeds extends MarkerNeeds {
+  readonly transactions: TransactionCoordinator
+}
 
 export function transactionLinks(needs: TransactionLinkNeeds): readonly Handler[] {
   return [
@@ -32,6 +34,7 @@ export function transactionLinks(needs: TransactionLinkNeeds): readonly Handler[
       return { partitions: results }
     }),
     unary(methods.replica.joinTransaction, async ({ joins, partition, topic, transactionalId, ...producer }) => ({
-      status: statusOf(await needs.transactions.admit(transactionalId, producer, { topic, partition }, joins)) }))
+      status: statusOf(await needs.transactions.admit(transactionalId, producer, { topic, partition }, joins))
+    }))
   ]
 }

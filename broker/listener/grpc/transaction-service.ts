@@ -6,7 +6,10 @@ import { NODE } from '../../../src/base/principal.ts'
 import { TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { unary, type Caller, type Handler } from '../../../src/ports.ts'
 import type {
-  InitProducerIdRequest, ListTransactionsResponse, TransactionDescription, TransactionListing
+  InitProducerIdRequest,
+  ListTransactionsResponse,
+  TransactionDescription,
+  TransactionListing
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
@@ -37,18 +40,34 @@ export function transactionService(needs: TransactionServiceNeeds): readonly Han
         return { producerId: await producerIds.next(caller.principal, caller.timeoutMs), producerEpoch: 0 }
       }
       const timeoutMs = request.timeoutMs === 0 ? TIMEOUT_MS : request.timeoutMs
-      const local = async () => valueOf(
-        await transactions.initialize(transactionalId, timeoutMs, formerOf(request), caller.principal))
+      const local = async () =>
+        valueOf(await transactions.initialize(transactionalId, timeoutMs, formerOf(request), caller.principal))
       return routing.atCoordinator(
-        transactionalId, { method: methods.transactions.initProducerId, request, local }, caller)
+        transactionalId,
+        { method: methods.transactions.initProducerId, request, local },
+        caller
+      )
     }),
     unary(methods.transactions.endTransaction, ({ commit, transaction }, caller) => {
       if (transaction === null) throw weirError('INVALID_REQUEST', 'no `transaction` to end', 'name it')
       const { transactionalId, ...producer } = transaction
-      const local = async () => valueOf(await transactions.end(
-        transactionalId, { ...producer, isCommitted: commit, raisesEpoch: true }, caller.principal))
-      return routing.atCoordinator(transactionalId, {
-        method: methods.transactions.endTransaction, request: { commit, transaction }, local }, caller)
+      const local = async () =>
+        valueOf(
+          await transactions.end(
+            transactionalId,
+            { ...producer, isCommitted: commit, raisesEpoch: true },
+            caller.principal
+          )
+        )
+      return routing.atCoordinator(
+        transactionalId,
+        {
+          method: methods.transactions.endTransaction,
+          request: { commit, transaction },
+          local
+        },
+        caller
+      )
     }),
     unary(methods.transactions.listTransactions, (_request, caller) => listTransactions(needs, routing, caller)),
     unary(methods.transactions.describeTransactions, async ({ transactionalIds }, caller) => {
@@ -64,19 +83,37 @@ export function transactionService(needs: TransactionServiceNeeds): readonly Han
         if (refused !== undefined) throw new WeirError(refused)
         return {}
       }
-      return routing.atCoordinator(transactionalId, {
-        method: methods.transactions.abortTransaction, request: { transactionalId }, local }, caller)
+      return routing.atCoordinator(
+        transactionalId,
+        {
+          method: methods.transactions.abortTransaction,
+          request: { transactionalId },
+          local
+        },
+        caller
+      )
     }),
     unary(methods.transactions.abortHangingTransaction, async (request, caller) => ({
-      status: statusOf(await abortHangingTransaction({
-        ...needs, isKnownToCoordinator: (transaction) => isKnownToCoordinator(needs, routing, transaction, caller)
-      }, request, caller)) }))
+      status: statusOf(
+        await abortHangingTransaction(
+          {
+            ...needs,
+            isKnownToCoordinator: (transaction) => isKnownToCoordinator(needs, routing, transaction, caller)
+          },
+          request,
+          caller
+        )
+      )
+    }))
   ]
 }
 
 /** Asks as this node, because ACLs may hide the transactional id from the caller. */
-async function isKnownToCoordinator(needs: TransactionServiceNeeds, routing: CoordinatorRouting,
-  { partition, producerId, topic }: HangingTransaction, { dialled, peer, signal, timeoutMs }: Caller
+async function isKnownToCoordinator(
+  needs: TransactionServiceNeeds,
+  routing: CoordinatorRouting,
+  { partition, producerId, topic }: HangingTransaction,
+  { dialled, peer, signal, timeoutMs }: Caller
 ): Promise<boolean> {
   const caller: Caller = { principal: NODE, dialled, peer, signal, timeoutMs }
   const { transactions } = await listTransactions(needs, routing, caller)
@@ -94,24 +131,41 @@ function formerOf({ producerEpoch, producerId }: InitProducerIdRequest) {
   throw weirError('INVALID_REQUEST', 'producer_id and producer_epoch go together', 'set both, or neither')
 }
 
-async function listTransactions({ transactions }: TransactionServiceNeeds, routing: CoordinatorRouting, caller: Caller):
-  Promise<ListTransactionsResponse> {
+async function listTransactions(
+  { transactions }: TransactionServiceNeeds,
+  routing: CoordinatorRouting,
+  caller: Caller
+): Promise<ListTransactionsResponse> {
   const local = () => {
     const found = transactions.list(caller.principal)
-    return found.ok ? Promise.resolve({
-      transactions: found.value.map(({ state, transactionalId }) => listingOf(transactionalId, state)) })
+    return found.ok
+      ? Promise.resolve({
+          transactions: found.value.map(({ state, transactionalId }) => listingOf(transactionalId, state))
+        })
       : Promise.reject(new WeirError(found.fault))
   }
   if (caller.forwarded !== undefined) return local()
-  const lists = await routing.retry(caller, (callFor) => Promise.all(routing.coordinators().map((id) => (
-    routing.at(id, { method: methods.transactions.listTransactions, request: {}, local }, callFor)))))
-  return { transactions: lists.flatMap((list) => list.transactions)
-    .sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1)) }
+  const lists = await routing.retry(caller, (callFor) =>
+    Promise.all(
+      routing
+        .coordinators()
+        .map((id) => routing.at(id, { method: methods.transactions.listTransactions, request: {}, local }, callFor))
+    )
+  )
+  return {
+    transactions: lists
+      .flatMap((list) => list.transactions)
+      .sort((a, b) => (a.transactionalId < b.transactionalId ? -1 : 1))
+  }
 }
 
 /** A refusal of one does not concern the others. */
-async function describe({ transactions }: TransactionServiceNeeds, routing: CoordinatorRouting, id: string,
-  caller: Caller): Promise<TransactionDescription> {
+async function describe(
+  { transactions }: TransactionServiceNeeds,
+  routing: CoordinatorRouting,
+  id: string,
+  caller: Caller
+): Promise<TransactionDescription> {
   const local = async () => {
     const state = valueOf(await transactions.describe(id, caller.principal))
     return { transactions: [descriptionOf(id, state)] }
@@ -119,7 +173,10 @@ async function describe({ transactions }: TransactionServiceNeeds, routing: Coor
   try {
     const request = { transactionalIds: [id] }
     const found = await routing.atCoordinator(
-      id, { method: methods.transactions.describeTransactions, request, local }, caller)
+      id,
+      { method: methods.transactions.describeTransactions, request, local },
+      caller
+    )
     return found.transactions[0]!
   } catch (error) {
     if (!(error instanceof WeirError) || caller.forwarded !== undefined) throw error
@@ -134,9 +191,12 @@ function listingOf(transactionalId: string, { producerId, startMs, status }: Tra
 
 function descriptionOf(id: string, state: TransactionState): TransactionDescription {
   return {
-    status: okStatus, listing: listingOf(id, state), producerEpoch: state.producerEpoch, timeoutMs: state.timeoutMs,
-    partitions: [...state.partitions].flatMap(([topic, ids]) => (
-      Array.from(ids, (partition) => ({ topic, partition })))) }
+    status: okStatus,
+    listing: listingOf(id, state),
+    producerEpoch: state.producerEpoch,
+    timeoutMs: state.timeoutMs,
+    partitions: [...state.partitions].flatMap(([topic, ids]) => Array.from(ids, (partition) => ({ topic, partition })))
+  }
 }
 
 function refusedDescription(refused: Fault): TransactionDescription {

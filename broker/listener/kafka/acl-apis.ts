@@ -4,7 +4,13 @@
 import { createAcls, deleteAcls, describeAcls } from '../../../src/kafka/messages/access-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
 import {
-  OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Operation, type PatternType, type Permission,
+  OPERATIONS,
+  PATTERN_TYPES,
+  PERMISSIONS,
+  RESOURCE_TYPES,
+  type Operation,
+  type PatternType,
+  type Permission,
   type ResourceType
 } from '../../../src/metadata/acl.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
@@ -25,26 +31,40 @@ export function aclHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
   return [
     handler(describeAcls, async (request, { client }) => {
       const found = await resultOf(calls.describeAcls({ filter: filterOf(request) }, adminCaller(client, TIMEOUT_MS)))
-      return found.ok ? { errorCode: 0, errorMessage: null, resources: byResource(found.value.acls) }
+      return found.ok
+        ? { errorCode: 0, errorMessage: null, resources: byResource(found.value.acls) }
         : { ...errorFields(found.fault), resources: [] }
     }),
     handler(createAcls, async ({ creations }, { client }) => {
       const acls = creations.map((one) => ({
-        resourceType: nameOf(RESOURCE_TYPES, one.resourceType), resourceName: one.resourceName,
-        patternType: nameOf(PATTERN_TYPES, one.resourcePatternType), principal: one.principal, host: one.host,
-        operation: nameOf(OPERATIONS, one.operation), permission: nameOf(PERMISSIONS, one.permissionType) }))
+        resourceType: nameOf(RESOURCE_TYPES, one.resourceType),
+        resourceName: one.resourceName,
+        patternType: nameOf(PATTERN_TYPES, one.resourcePatternType),
+        principal: one.principal,
+        host: one.host,
+        operation: nameOf(OPERATIONS, one.operation),
+        permission: nameOf(PERMISSIONS, one.permissionType)
+      }))
       const made = await resultOf(calls.createAcls({ acls, requestId: random.id() }, adminCaller(client, TIMEOUT_MS)))
       return { results: acls.map((_acl, index) => errorFields(made.ok ? made.value.acls[index] : made.fault)) }
     }),
     handler(deleteAcls, async ({ filters }, { client }) => {
-      const deleted = await resultOf(calls.deleteAcls(
-        { filters: filters.map(filterOf), requestId: random.id() }, adminCaller(client, TIMEOUT_MS)))
+      const deleted = await resultOf(
+        calls.deleteAcls({ filters: filters.map(filterOf), requestId: random.id() }, adminCaller(client, TIMEOUT_MS))
+      )
       return {
         filterResults: filters.map((_filter, index) => {
           const result = deleted.ok ? deleted.value.filters[index] : undefined
           const refused = deleted.ok ? result?.status : deleted.fault
-          return { ...errorFields(refused), matchingAcls: (result?.acls ?? []).map((acl) => (
-            { errorCode: 0, errorMessage: null, ...resourceOf(acl), ...entryOf(acl) })) }
+          return {
+            ...errorFields(refused),
+            matchingAcls: (result?.acls ?? []).map((acl) => ({
+              errorCode: 0,
+              errorMessage: null,
+              ...resourceOf(acl),
+              ...entryOf(acl)
+            }))
+          }
         })
       }
     })
@@ -57,26 +77,35 @@ function nameOf(names: Readonly<Record<string, number>>, number: number): string
 }
 
 function filterOf(filter: Filter): WireAcl {
-  const named = (names: Readonly<Record<string, number>>, number: number) => (
-    number === ANY ? '' : nameOf(names, number))
-  const text = (given: string | null) => (given === '' ? NO_NAME : given ?? '')
+  const named = (names: Readonly<Record<string, number>>, number: number) =>
+    number === ANY ? '' : nameOf(names, number)
+  const text = (given: string | null) => (given === '' ? NO_NAME : (given ?? ''))
   return {
-    resourceType: named(RESOURCE_TYPES, filter.resourceTypeFilter), resourceName: text(filter.resourceNameFilter),
-    patternType: named(PATTERN_FILTERS, filter.patternTypeFilter), principal: text(filter.principalFilter),
-    host: text(filter.hostFilter), operation: named(OPERATIONS, filter.operation),
-    permission: named(PERMISSIONS, filter.permissionType) }
+    resourceType: named(RESOURCE_TYPES, filter.resourceTypeFilter),
+    resourceName: text(filter.resourceNameFilter),
+    patternType: named(PATTERN_FILTERS, filter.patternTypeFilter),
+    principal: text(filter.principalFilter),
+    host: text(filter.hostFilter),
+    operation: named(OPERATIONS, filter.operation),
+    permission: named(PERMISSIONS, filter.permissionType)
+  }
 }
 
 function resourceOf({ patternType, resourceName, resourceType }: WireAcl) {
   return {
-    resourceType: RESOURCE_TYPES[resourceType as ResourceType], resourceName,
-    patternType: PATTERN_TYPES[patternType as PatternType] }
+    resourceType: RESOURCE_TYPES[resourceType as ResourceType],
+    resourceName,
+    patternType: PATTERN_TYPES[patternType as PatternType]
+  }
 }
 
 function entryOf({ host, operation, permission, principal }: WireAcl) {
   return {
-    principal, host, operation: OPERATIONS[operation as Operation],
-    permissionType: PERMISSIONS[permission as Permission] }
+    principal,
+    host,
+    operation: OPERATIONS[operation as Operation],
+    permissionType: PERMISSIONS[permission as Permission]
+  }
 }
 
 function byResource(acls: readonly WireAcl[]) {

@@ -16,7 +16,9 @@ export interface AdminNeeds {
 const TIMEOUT_MS_MIN = 1_000
 
 /** How long to wait for the controller, ms. Some clients send 0 and still expect the request to be carried out. */
-export function adminTimeoutMs(timeoutMs: number): number { return Math.max(timeoutMs, TIMEOUT_MS_MIN) }
+export function adminTimeoutMs(timeoutMs: number): number {
+  return Math.max(timeoutMs, TIMEOUT_MS_MIN)
+}
 
 /** For whom a request is forwarded, with the time-out that the request names. */
 export function adminCaller({ principal }: Pick<AdminCaller, 'principal'>, timeoutMs: number): AdminCaller {
@@ -33,7 +35,11 @@ export async function resultOf<T>(call: Promise<T>): Promise<Result<T>> {
   }
 }
 
-interface Status { readonly code: number; readonly message: string; readonly hint: string }
+interface Status {
+  readonly code: number
+  readonly message: string
+  readonly hint: string
+}
 
 /** The message and the hint in one text. */
 export function messageOf({ message, hint }: Fault): string {
@@ -42,14 +48,18 @@ export function messageOf({ message, hint }: Fault): string {
 
 /** The error fields of one item of a response. */
 export function errorFields(of: Fault | Status | null | undefined): {
-  readonly errorCode: number; readonly errorMessage: string | null } {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+} {
   if (of === null || of === undefined || of.code === 0) return { errorCode: 0, errorMessage: null }
   return { errorCode: of.code, errorMessage: messageOf(of) }
 }
 
 /** Groups responses about partitions by topic, as Kafka's messages do. */
 export function byTopic<T extends { readonly topic: string }, Out>(
-  partitions: readonly T[], answer: (partition: T) => Out): readonly (readonly [string, readonly Out[]])[] {
+  partitions: readonly T[],
+  answer: (partition: T) => Out
+): readonly (readonly [string, readonly Out[]])[] {
   const answers = new Map<string, Out[]>()
   for (const partition of partitions) {
     const known = answers.get(partition.topic)

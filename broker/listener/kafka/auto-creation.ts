@@ -33,12 +33,20 @@ export class AutoCreation {
    * coordinators.
    */
   async createMissing(names: readonly string[], principal: Principal, mapPaced: MapPaced): Promise<void> {
-    const isMissing = await mapPaced(names, (name) => (
-      !this.#needs.image().topicIdByName.has(name) && topicNameFault(name) === undefined && !isInternalTopic(name)
-      && this.#needs.access.may(principal, 'createTopic', name)))
+    const isMissing = await mapPaced(
+      names,
+      (name) =>
+        !this.#needs.image().topicIdByName.has(name) &&
+        topicNameFault(name) === undefined &&
+        !isInternalTopic(name) &&
+        this.#needs.access.may(principal, 'createTopic', name)
+    )
     const missing = names.filter((_name, index) => isMissing[index]!)
     if (!this.#needs.enabled || missing.length === 0) return
-    await createMissingTopics(this.#needs, missing.slice(0, TOPICS_MAX).map((name) => (
-      { name, partitions: 0, replicationFactor: 0 })), principal)
+    await createMissingTopics(
+      this.#needs,
+      missing.slice(0, TOPICS_MAX).map((name) => ({ name, partitions: 0, replicationFactor: 0 })),
+      principal
+    )
   }
 }

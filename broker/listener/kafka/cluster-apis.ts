@@ -5,9 +5,7 @@ import type { Access } from '../../../src/access/authorizer.ts'
 import { findTopic, visibleTopics } from '../../../src/access/visible-topics.ts'
 import { ErrorCode, fault, weirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
-import {
-  describeCluster, describeTopicPartitions, metadata
-} from '../../../src/kafka/messages/cluster-messages.ts'
+import { describeCluster, describeTopicPartitions, metadata } from '../../../src/kafka/messages/cluster-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
@@ -41,11 +39,14 @@ export function clusterHandlers(needs: ClusterNeeds): readonly Handler[] {
       const topics = await topicsOf(needs, request, version, client.principal, mapPaced)
       const image = needs.image()
       return {
-        brokers: brokerEndpoints(image, client), clusterId: image.clusterId,
+        brokers: brokerEndpoints(image, client),
+        clusterId: image.clusterId,
         // Clients send admin requests there. Every broker forwards them, and the client can reach this one.
-        controllerId: needs.brokerId, topics,
+        controllerId: needs.brokerId,
+        topics,
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-          ? needs.access.operations(client.principal, 'CLUSTER') : NOT_ASKED
+          ? needs.access.operations(client.principal, 'CLUSTER')
+          : NOT_ASKED
       }
     }),
     handler(describeCluster, (request, { client }) => {
@@ -54,15 +55,21 @@ export function clusterHandlers(needs: ClusterNeeds): readonly Handler[] {
       const wrong = endpointTypeFault(endpointType)
       if (wrong !== undefined) return faultResponse(describeCluster, request, wrong)
       return {
-        errorCode: 0, clusterId: image.clusterId, controllerId: needs.brokerId,
-        brokers: brokerEndpoints(image, client, includeFencedBrokers)
-          .map(({ nodeId, ...endpoint }) => ({ brokerId: nodeId, ...endpoint })),
+        errorCode: 0,
+        clusterId: image.clusterId,
+        controllerId: needs.brokerId,
+        brokers: brokerEndpoints(image, client, includeFencedBrokers).map(({ nodeId, ...endpoint }) => ({
+          brokerId: nodeId,
+          ...endpoint
+        })),
         clusterAuthorizedOperations: includeClusterAuthorizedOperations
-          ? needs.access.operations(client.principal, 'CLUSTER') : NOT_ASKED
+          ? needs.access.operations(client.principal, 'CLUSTER')
+          : NOT_ASKED
       }
     }),
-    pacedHandler(describeTopicPartitions, (request, { client }, mapPaced) => (
-      topicPartitions(needs, client.principal, request, mapPaced)))
+    pacedHandler(describeTopicPartitions, (request, { client }, mapPaced) =>
+      topicPartitions(needs, client.principal, request, mapPaced)
+    )
   ]
 }
 
@@ -76,19 +83,26 @@ function endpointTypeFault(endpointType: number): Fault | undefined {
 // ---- Metadata ---------------------------------------------------------------------------------------------
 
 async function topicsOf(
-  needs: ClusterNeeds, request: MetadataRequest, version: number, principal: Principal, mapPaced: MapPaced
+  needs: ClusterNeeds,
+  request: MetadataRequest,
+  version: number,
+  principal: Principal,
+  mapPaced: MapPaced
 ): Promise<TopicMetadata[]> {
   const { access, autoCreation } = needs
   const wanted = request.topics === null ? null : await distinctLookups(request.topics, version, mapPaced)
-  const operationsOn = (name: string) => (
-    request.includeTopicAuthorizedOperations ? access.operations(principal, 'TOPIC', name) : NOT_ASKED)
+  const operationsOn = (name: string) =>
+    request.includeTopicAuthorizedOperations ? access.operations(principal, 'TOPIC', name) : NOT_ASKED
   if (wanted === null || (version === 0 && wanted.length === 0)) {
     const image = needs.image()
     return visibleTopics(access, principal, image).map((topic) => topicMetadata(image, topic, operationsOn(topic.name)))
   }
   if (request.allowAutoTopicCreation) {
     await autoCreation.createMissing(
-      wanted.map(({ name }) => name).filter((name) => name !== null), principal, mapPaced)
+      wanted.map(({ name }) => name).filter((name) => name !== null),
+      principal,
+      mapPaced
+    )
   }
   const image = needs.image()
   return mapPaced(wanted, ({ name, topicId }) => {
@@ -103,8 +117,12 @@ async function topicsOf(
     }
     const notCreated = request.allowAutoTopicCreation ? autoCreation.fault(name, principal) : undefined
     return {
-      name, topicId, partitions: [], topicAuthorizedOperations: operationsOn(name),
-      errorCode: topicNameFault(name)?.code ?? notCreated?.code ?? found.fault.code }
+      name,
+      topicId,
+      partitions: [],
+      topicAuthorizedOperations: operationsOn(name),
+      errorCode: topicNameFault(name)?.code ?? notCreated?.code ?? found.fault.code
+    }
   })
 }
 
@@ -113,12 +131,15 @@ async function distinctLookups(topics: readonly Wanted[], version: number, mapPa
   const [names, ids] = [new Set<string>(), new Set<string>()]
   const distinct: Wanted[] = []
   let next = 0
-  await mapPaced(lookups.map(({ name, topicId }) => name ?? topicId), (key) => {
-    const lookup = lookups[next++]!
-    const seen = lookup.name === null ? ids : names
-    if (!seen.has(key)) distinct.push(lookup)
-    seen.add(key)
-  })
+  await mapPaced(
+    lookups.map(({ name, topicId }) => name ?? topicId),
+    (key) => {
+      const lookup = lookups[next++]!
+      const seen = lookup.name === null ? ids : names
+      if (!seen.has(key)) distinct.push(lookup)
+      seen.add(key)
+    }
+  )
   return distinct
 }
 
@@ -129,7 +150,11 @@ function toLookup({ name, topicId }: Wanted, version: number): Wanted {
 
 function topicMetadata(image: MetadataImage, { id, name, partitions }: TopicImage, operations: number): TopicMetadata {
   return {
-    errorCode: 0, name, topicId: id, isInternal: isInternalTopic(name), topicAuthorizedOperations: operations,
+    errorCode: 0,
+    name,
+    topicId: id,
+    isInternal: isInternalTopic(name),
+    topicAuthorizedOperations: operations,
     partitions: partitions.map((partition, index) => partitionMetadata(image, partition, index))
   }
 }
@@ -139,8 +164,13 @@ function partitionMetadata(image: MetadataImage, partition: PartitionImage, part
   const isAvailable = (id: number) => isActive(image.brokers.get(id))
   const leads = leader >= 0 && image.brokers.has(leader)
   return {
-    errorCode: leads ? 0 : ErrorCode.LEADER_NOT_AVAILABLE, partitionIndex, leaderId: leads ? leader : -1, leaderEpoch,
-    replicaNodes: replicas, isrNodes: isr, offlineReplicas: replicas.filter((id) => !isAvailable(id))
+    errorCode: leads ? 0 : ErrorCode.LEADER_NOT_AVAILABLE,
+    partitionIndex,
+    leaderId: leads ? leader : -1,
+    leaderEpoch,
+    replicaNodes: replicas,
+    isrNodes: isr,
+    offlineReplicas: replicas.filter((id) => !isAvailable(id))
   }
 }
 
@@ -154,17 +184,27 @@ const NO_ELIGIBLE_LEADERS = { eligibleLeaderReplicas: [], lastKnownElr: [] }
 
 /** The topics in order of their names, from the cursor on, up to the limit of partitions in one response. */
 async function topicPartitions(
-  needs: ClusterNeeds, who: Principal, request: Received<typeof describeTopicPartitions.request>, mapPaced: MapPaced
+  needs: ClusterNeeds,
+  who: Principal,
+  request: Received<typeof describeTopicPartitions.request>,
+  mapPaced: MapPaced
 ): Promise<Page> {
   const { access } = needs
   const image = needs.image()
   const { cursor } = request
   const names = (request.topics.length > 0 ? request.topics : visibleTopics(access, who, image)).map(({ name }) => name)
-  const wanted = await sortedNames(names.filter((name) => cursor === null || name >= cursor.topicName), mapPaced)
-  if (cursor !== null
-    && (cursor.partitionIndex < 0 || (request.topics.length > 0 && !names.includes(cursor.topicName)))) {
-    throw weirError('INVALID_REQUEST',
-      `the cursor ${cursor.topicName}-${cursor.partitionIndex} is not among the topics`)
+  const wanted = await sortedNames(
+    names.filter((name) => cursor === null || name >= cursor.topicName),
+    mapPaced
+  )
+  if (
+    cursor !== null &&
+    (cursor.partitionIndex < 0 || (request.topics.length > 0 && !names.includes(cursor.topicName)))
+  ) {
+    throw weirError(
+      'INVALID_REQUEST',
+      `the cursor ${cursor.topicName}-${cursor.partitionIndex} is not among the topics`
+    )
   }
   let left = Math.min(Math.max(request.responsePartitionLimit, 1), PARTITIONS_MAX)
   const topics: Page['topics'][number][] = []
@@ -188,11 +228,18 @@ async function topicPartitions(
     }
     const topic = found.value
     const from = cursor?.topicName === name ? cursor.partitionIndex : 0
-    const partitions = topic.partitions.slice(from, from + left)
+    const partitions = topic.partitions
+      .slice(from, from + left)
       .map((partition, index) => ({ ...partitionMetadata(image, partition, from + index), ...NO_ELIGIBLE_LEADERS }))
     left -= partitions.length
     topics.push({
-      errorCode: 0, name, topicId: topic.id, isInternal: isInternalTopic(name), partitions, topicAuthorizedOperations })
+      errorCode: 0,
+      name,
+      topicId: topic.id,
+      isInternal: isInternalTopic(name),
+      partitions,
+      topicAuthorizedOperations
+    })
     const next = from + partitions.length
     if (next < topic.partitions.length) nextCursor = { topicName: name, partitionIndex: next }
   })

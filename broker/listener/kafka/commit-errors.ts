@@ -15,15 +15,24 @@ export interface CommitErrorNeeds {
 }
 
 export function partitionError(
-  needs: CommitErrorNeeds, who: Principal, entry: Pick<OffsetToCommit, 'topic' | 'partition'>,
-  action: ActionName = 'fetch'): number | undefined {
-  return needs.access.may(who, action, entry.topic) ? checkPartitionExists(needs.image(), entry)?.code
+  needs: CommitErrorNeeds,
+  who: Principal,
+  entry: Pick<OffsetToCommit, 'topic' | 'partition'>,
+  action: ActionName = 'fetch'
+): number | undefined {
+  return needs.access.may(who, action, entry.topic)
+    ? checkPartitionExists(needs.image(), entry)?.code
     : ErrorCode.TOPIC_AUTHORIZATION_FAILED
 }
 
 /** One code for each offset. `who` must be allowed to commit for the group. */
-export function commitErrors(needs: CommitErrorNeeds, who: Principal, offsets: readonly OffsetToCommit[],
-  committed: Result<readonly CommitAnswer[]>): readonly number[] {
-  return committed.ok ? committed.value.map(({ fault }) => fault?.code ?? 0)
+export function commitErrors(
+  needs: CommitErrorNeeds,
+  who: Principal,
+  offsets: readonly OffsetToCommit[],
+  committed: Result<readonly CommitAnswer[]>
+): readonly number[] {
+  return committed.ok
+    ? committed.value.map(({ fault }) => fault?.code ?? 0)
     : offsets.map((offset) => partitionError(needs, who, offset) ?? committed.fault.code)
 }

@@ -20,7 +20,10 @@ type Alteration = Parameters<AdminCalls['alterConfigs']>[0]['resources'][number]
 
 /** Kafka's resource types -> scopes of the controller. */
 const TOPIC_RESOURCE = 2
-const SCOPES = new Map<number, 0 | 1>([[TOPIC_RESOURCE, 0], [4, 1]])
+const SCOPES = new Map<number, 0 | 1>([
+  [TOPIC_RESOURCE, 0],
+  [4, 1]
+])
 const TIMEOUT_MS = 10_000
 /** A resource with its settings takes as long as so many other items. */
 const RESOURCE_WEIGHT = 20
@@ -30,7 +33,15 @@ const DESCRIPTIONS_PER_CALL = 50
 /** Kafka's numbers for the source and the type of a value. */
 const SOURCES: Readonly<Record<string, number>> = { topic: 1, broker: 2, cluster: 3, static: 4, default: 5 }
 const TYPES: Readonly<Record<string, number>> = {
-  bool: 1, text: 2, enum: 2, int: 3, long: 5, double: 6, list: 7, nodes: 7 }
+  bool: 1,
+  text: 2,
+  enum: 2,
+  int: 3,
+  long: 5,
+  double: 6,
+  list: 7,
+  nodes: 7
+}
 /** "No limit" here, and in Kafka's tools. */
 const FOREVER = String(Number.MAX_SAFE_INTEGER)
 const KAFKA_FOREVER = '9223372036854775807'
@@ -38,24 +49,38 @@ const KAFKA_FOREVER = '9223372036854775807'
 export function configHandlers(needs: AdminNeeds): readonly Handler[] {
   return [
     pacedHandler(describeConfigs, async (request, { client }, mapPaced) => ({
-      results: await forEachResource(request.resources, mapPaced, (known) => describe(needs, client, known),
+      results: await forEachResource(
+        request.resources,
+        mapPaced,
+        (known) => describe(needs, client, known),
         (resource, described, refused) => {
           const configs = configEntries(wantedValues(resource, described?.values ?? []), {
-            documentation: request.includeDocumentation, synonyms: request.includeSynonyms,
-            isTopic: resource.resourceType === TOPIC_RESOURCE })
+            documentation: request.includeDocumentation,
+            synonyms: request.includeSynonyms,
+            isTopic: resource.resourceType === TOPIC_RESOURCE
+          })
           return { ...named(resource), ...errorFields(refused ?? described?.status), configs }
-        }, (resource) => descriptionFault(needs, client, resource))
+        },
+        (resource) => descriptionFault(needs, client, resource)
+      )
     })),
-    pacedHandler(alterConfigs, async (request, { client }, mapPaced) => (
-      { responses: await alter(needs, client, request, mapPaced, (one) => replacement(needs.image(), one)) })),
-    pacedHandler(incrementalAlterConfigs, async (request, { client }, mapPaced) => (
-      { responses: await alter(needs, client, request, mapPaced, (one) => increments(needs.image(), one)) }))
+    pacedHandler(alterConfigs, async (request, { client }, mapPaced) => ({
+      responses: await alter(needs, client, request, mapPaced, (one) => replacement(needs.image(), one))
+    })),
+    pacedHandler(incrementalAlterConfigs, async (request, { client }, mapPaced) => ({
+      responses: await alter(needs, client, request, mapPaced, (one) => increments(needs.image(), one))
+    }))
   ]
 }
 
-interface Resource { readonly resourceType: number; readonly resourceName: string }
+interface Resource {
+  readonly resourceType: number
+  readonly resourceName: string
+}
 
-function named({ resourceType, resourceName }: Resource): Resource { return { resourceType, resourceName } }
+function named({ resourceType, resourceName }: Resource): Resource {
+  return { resourceType, resourceName }
+}
 
 function toConfigResource({ resourceType, resourceName }: Resource) {
   return { scope: SCOPES.get(resourceType)!, name: resourceName }
@@ -63,18 +88,25 @@ function toConfigResource({ resourceType, resourceName }: Resource) {
 
 /** Asks the controller, in one call, for the resources that can exist, and answers for all, in order. */
 async function forEachResource<R extends Resource, A, Out>(
-  resources: readonly R[], mapPaced: MapPaced, ask: (known: readonly R[]) => Promise<readonly A[]>,
+  resources: readonly R[],
+  mapPaced: MapPaced,
+  ask: (known: readonly R[]) => Promise<readonly A[]>,
   answer: (resource: R, found: A | undefined, refused: Fault | undefined) => Out,
-  check: (resource: R) => Fault | undefined): Promise<Out[]> {
+  check: (resource: R) => Fault | undefined
+): Promise<Out[]> {
   const faults = await mapPaced(resources, check, RESOURCE_WEIGHT)
   const known = resources.filter((_, at) => faults[at] === undefined)
   const asked = await resultOf(ask(known))
   const indexes = new Map(known.map((resource, index) => [resource, index]))
-  return mapPaced(resources.entries(), ([at, resource]) => {
-    const index = indexes.get(resource)
-    if (index === undefined) return answer(resource, undefined, faults[at])
-    return asked.ok ? answer(resource, asked.value[index], undefined) : answer(resource, undefined, asked.fault)
-  }, RESOURCE_WEIGHT)
+  return mapPaced(
+    resources.entries(),
+    ([at, resource]) => {
+      const index = indexes.get(resource)
+      if (index === undefined) return answer(resource, undefined, faults[at])
+      return asked.ok ? answer(resource, asked.value[index], undefined) : answer(resource, undefined, asked.fault)
+    },
+    RESOURCE_WEIGHT
+  )
 }
 
 /** As in Kafka, a missing permission is reported before an invalid name. */
@@ -85,14 +117,18 @@ function descriptionFault({ access }: AdminNeeds, { principal }: Client, resourc
 }
 
 function typeFault({ resourceType }: Resource): Fault | undefined {
-  return SCOPES.has(resourceType) ? undefined
+  return SCOPES.has(resourceType)
+    ? undefined
     : fault('INVALID_REQUEST', `resource type ${resourceType}: there are topics (2) and brokers (4)`)
 }
 
 // ---- describe ---------------------------------------------------------------------------------------------
 
 async function describe(
-  { calls }: AdminNeeds, client: Client, resources: readonly Resource[]): Promise<readonly Described[]> {
+  { calls }: AdminNeeds,
+  client: Client,
+  resources: readonly Resource[]
+): Promise<readonly Described[]> {
   bounded(resources)
   const described: Described[] = []
   for (let at = 0; at < resources.length; at += DESCRIPTIONS_PER_CALL) {
@@ -104,7 +140,8 @@ async function describe(
 
 function wantedValues(
   { configurationKeys, resourceName }: Resource & { readonly configurationKeys: readonly string[] | null },
-  values: readonly ConfigValue[]): readonly ConfigValue[] {
+  values: readonly ConfigValue[]
+): readonly ConfigValue[] {
   // For all brokers together Kafka lists only what was set.
   const listed = values.filter(({ source }) => resourceName !== '' || source === 'cluster')
   if (configurationKeys === null || configurationKeys.length === 0) return listed
@@ -114,17 +151,25 @@ function wantedValues(
 }
 
 /** Configuration values in the form of Kafka's responses. */
-export function configEntries(values: readonly ConfigValue[],
-  wants: { readonly documentation?: boolean; readonly synonyms?: boolean; readonly isTopic?: boolean } = {}) {
+export function configEntries(
+  values: readonly ConfigValue[],
+  wants: { readonly documentation?: boolean; readonly synonyms?: boolean; readonly isTopic?: boolean } = {}
+) {
   return values.map(({ key: name, value, source, type, doc, defaultValue, readOnly }) => {
     const given = { name, value: asKafka(value, type), source: SOURCES[source] ?? 0 }
     const synonym = wants.isTopic === true ? defaultSynonymOf(name) : name
-    const byDefault = synonym === undefined ? []
-      : [{ name: synonym, value: asKafka(defaultValue, type), source: SOURCES['default']! }]
+    const byDefault =
+      synonym === undefined ? [] : [{ name: synonym, value: asKafka(defaultValue, type), source: SOURCES['default']! }]
     return {
-      name, value: given.value, readOnly, configSource: given.source, isSensitive: false,
+      name,
+      value: given.value,
+      readOnly,
+      configSource: given.source,
+      isSensitive: false,
       synonyms: wants.synonyms !== true ? [] : source === 'default' ? byDefault : [given, ...byDefault],
-      configType: TYPES[type] ?? 0, documentation: wants.documentation === true ? doc : null }
+      configType: TYPES[type] ?? 0,
+      documentation: wants.documentation === true ? doc : null
+    }
   })
 }
 
@@ -140,48 +185,68 @@ function asKafka(value: string, type: string): string {
 
 // ---- alter ------------------------------------------------------------------------------------------------
 
-async function alter<R extends Alterable>(needs: AdminNeeds, client: Client,
+async function alter<R extends Alterable>(
+  needs: AdminNeeds,
+  client: Client,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
-  mapPaced: MapPaced, alterationOf: (resource: R) => Alteration) {
+  mapPaced: MapPaced,
+  alterationOf: (resource: R) => Alteration
+) {
   const { calls, random } = needs
   const keyOf = ({ resourceType, resourceName }: Resource) => `${resourceType} ${resourceName}`
   const repeated = repeatedIn(resources.map(keyOf))
-  return forEachResource(resources, mapPaced, async (known) => {
-    if (known.length === 0) return []
-    const request = {
-      resources: await mapPaced(known, alterationOf, RESOURCE_WEIGHT), validateOnly, requestId: random.id() }
-    return (await calls.alterConfigs(request, adminCaller(client, TIMEOUT_MS))).resources
-  }, (resource, altered, refused) => {
-    const { errorCode, errorMessage } = errorFields(refused ?? altered?.status)
-    // Kafka has INVALID_CONFIG only for topics.
-    const isOfBroker = errorCode === ErrorCode.INVALID_CONFIG && resource.resourceType !== TOPIC_RESOURCE
-    return { ...named(resource), errorCode: isOfBroker ? ErrorCode.INVALID_REQUEST : errorCode, errorMessage }
-  },
-  (resource) => (repeated.has(keyOf(resource)) ? fault('INVALID_REQUEST', `${resource.resourceName} is named twice`)
-    : alterationFault(needs, client, resource)))
+  return forEachResource(
+    resources,
+    mapPaced,
+    async (known) => {
+      if (known.length === 0) return []
+      const request = {
+        resources: await mapPaced(known, alterationOf, RESOURCE_WEIGHT),
+        validateOnly,
+        requestId: random.id()
+      }
+      return (await calls.alterConfigs(request, adminCaller(client, TIMEOUT_MS))).resources
+    },
+    (resource, altered, refused) => {
+      const { errorCode, errorMessage } = errorFields(refused ?? altered?.status)
+      // Kafka has INVALID_CONFIG only for topics.
+      const isOfBroker = errorCode === ErrorCode.INVALID_CONFIG && resource.resourceType !== TOPIC_RESOURCE
+      return { ...named(resource), errorCode: isOfBroker ? ErrorCode.INVALID_REQUEST : errorCode, errorMessage }
+    },
+    (resource) =>
+      repeated.has(keyOf(resource))
+        ? fault('INVALID_REQUEST', `${resource.resourceName} is named twice`)
+        : alterationFault(needs, client, resource)
+  )
 }
 
 interface Alterable extends Resource {
   readonly configs: readonly {
-    readonly name: string; readonly value: string | null; readonly configOperation?: number }[]
+    readonly name: string
+    readonly value: string | null
+    readonly configOperation?: number
+  }[]
 }
 
 function alterationFault(needs: AdminNeeds, client: Client, resource: Alterable): Fault | undefined {
   const [twice] = repeatedIn(resource.configs.map(({ name }) => name))
   if (twice !== undefined) return fault('INVALID_REQUEST', `${twice} is named twice`)
   // kafka-go sends an empty list as null.
-  const missing = resource.configs.find(({ configOperation, name, value }) => (
-    value === null && configOperation !== DELETE && !mayBeEmpty(resource, name)))
+  const missing = resource.configs.find(
+    ({ configOperation, name, value }) => value === null && configOperation !== DELETE && !mayBeEmpty(resource, name)
+  )
   if (missing !== undefined) return fault('INVALID_REQUEST', `${missing.name} is null: give it a value, or delete it`)
   if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
-  const noList = resource.configs.find(({ configOperation, name }) => (
-    (configOperation === APPEND || configOperation === SUBTRACT) && !isList(name)))
+  const noList = resource.configs.find(
+    ({ configOperation, name }) => (configOperation === APPEND || configOperation === SUBTRACT) && !isList(name)
+  )
   // An empty name means all brokers. Kafka refuses it for topics with this code.
-  const invalid = resource.resourceName === ''
-    ? fault('INVALID_REQUEST', 'there is no configuration for all topics', 'name a topic')
-    : topicNameFault(resource.resourceName)
-  const wrong = noList === undefined ? invalid
-    : fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
+  const invalid =
+    resource.resourceName === ''
+      ? fault('INVALID_REQUEST', 'there is no configuration for all topics', 'name a topic')
+      : topicNameFault(resource.resourceName)
+  const wrong =
+    noList === undefined ? invalid : fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
   return wrong && (needs.access.fault(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
 }
 
@@ -198,7 +263,7 @@ function isList(name: string): boolean {
 function setFor(image: MetadataImage, { resourceType, resourceName }: Resource): ConfigEntries {
   const { topics, brokers, cluster } = image.configs
   if (resourceType === TOPIC_RESOURCE) return topics.get(image.topicIdByName.get(resourceName) ?? '') ?? NO_CONFIGS
-  return resourceName === '' ? cluster : brokers.get(Number(resourceName)) ?? NO_CONFIGS
+  return resourceName === '' ? cluster : (brokers.get(Number(resourceName)) ?? NO_CONFIGS)
 }
 
 /** AlterConfigs unsets every value that it does not name. */
@@ -214,8 +279,14 @@ const DELETE = 1
 const APPEND = 2
 const SUBTRACT = 3
 
-interface Increment { readonly name: string; readonly configOperation: number; readonly value: string | null }
-interface Increments extends Resource { readonly configs: readonly Increment[] }
+interface Increment {
+  readonly name: string
+  readonly configOperation: number
+  readonly value: string | null
+}
+interface Increments extends Resource {
+  readonly configs: readonly Increment[]
+}
 
 function defaultOf(name: string): string {
   const key = lookup(ADMIN_KEYS.topic, name)
@@ -229,7 +300,10 @@ function canBeSet({ resourceType }: Resource, name: string): boolean {
 }
 
 function itemsOf(list: string): string[] {
-  return list.split(',').map((item) => item.trim()).filter((item) => item !== '')
+  return list
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '')
 }
 
 /** Appends to lists, and subtracts from them, as this broker knows them: its image may be a moment old. */

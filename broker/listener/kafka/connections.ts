@@ -11,7 +11,16 @@ import { ErrorBoundary, type BoundaryNeeds } from '../../../src/error-boundary.t
 import type { Login } from '../../../src/authentication/authenticator.ts'
 import type { SaslExchange } from '../../../src/authentication/sasl.ts'
 import type {
-  Clock, Connection, ConnectionHandlers, LogFields, Logger, Metrics, Protection, Tcp, TcpListener, Timer
+  Clock,
+  Connection,
+  ConnectionHandlers,
+  LogFields,
+  Logger,
+  Metrics,
+  Protection,
+  Tcp,
+  TcpListener,
+  Timer
 } from '../../../src/ports.ts'
 import { CloseConnection, NO_RESPONSE, type DispatchResult, type Client, type Dispatch } from './dispatch.ts'
 import { Frames } from './frames.ts'
@@ -98,14 +107,21 @@ export class KafkaListener {
     return listener.address
   }
 
-  get serving(): boolean { return this.#serving }
-  get nowMs(): number { return this.needs.clock.monotonicMs() }
+  get serving(): boolean {
+    return this.#serving
+  }
+  get nowMs(): number {
+    return this.needs.clock.monotonicMs()
+  }
 
   /** Starts to read and answer requests: this broker is active. */
   serve(): void {
     if (this.#serving) return
     this.#serving = true
-    for (const client of this.#clients) client.boundary.run(() => { client.processPending() })
+    for (const client of this.#clients)
+      client.boundary.run(() => {
+        client.processPending()
+      })
   }
 
   /** Starts no more requests. Those in progress are answered within `graceMs`, or their connections are destroyed. */
@@ -129,20 +145,32 @@ export class KafkaListener {
   #accept(connection: Connection, place: ListenerPlace): ConnectionHandlers {
     const client = new ClientConnection(this, connection, place)
     const { boundary } = client
-    boundary.run(() => { this.#admit(client) })
+    boundary.run(() => {
+      this.#admit(client)
+    })
     return {
-      data: boundary.guard((bytes) => { client.data(bytes) }),
-      drain: boundary.guard(() => { client.drain() }),
-      close: boundary.guard(() => { client.close() })
+      data: boundary.guard((bytes) => {
+        client.data(bytes)
+      }),
+      drain: boundary.guard(() => {
+        client.drain()
+      }),
+      close: boundary.guard(() => {
+        client.close()
+      })
     }
   }
 
   #admit(client: ClientConnection): void {
     const { limits, metrics, quotas } = this.needs
-    const reason = this.#closing !== undefined ? 'this broker stops'
-      : this.#clients.size >= limits.connections ? `max.connections=${limits.connections} reached`
-        : this.#connectionsFrom(client.peer) >= limits.connectionsPerAddress
-          ? `max.connections.per.ip=${limits.connectionsPerAddress} reached` : undefined
+    const reason =
+      this.#closing !== undefined
+        ? 'this broker stops'
+        : this.#clients.size >= limits.connections
+          ? `max.connections=${limits.connections} reached`
+          : this.#connectionsFrom(client.peer) >= limits.connectionsPerAddress
+            ? `max.connections.per.ip=${limits.connectionsPerAddress} reached`
+            : undefined
     if (reason === undefined && quotas.delayMs(client, 'connection_creation_rate') >= CONNECT_DELAY_MS_MAX) {
       client.abort('connection_creation_rate exceeded')
     } else if (reason === undefined) {
@@ -185,13 +213,19 @@ export class KafkaListener {
 
   #scheduleTimeoutCheck(): void {
     this.#timeoutCheck = this.needs.timers.after(TIMEOUT_CHECK_MS, () => {
-      for (const client of this.#clients) client.boundary.run(() => { client.enforceTimeouts(this.nowMs) })
+      for (const client of this.#clients)
+        client.boundary.run(() => {
+          client.enforceTimeouts(this.nowMs)
+        })
       this.#scheduleTimeoutCheck()
     })
   }
 }
 
-interface Slot { readonly bytes: number; answer: DispatchResult | undefined }
+interface Slot {
+  readonly bytes: number
+  answer: DispatchResult | undefined
+}
 
 class ClientConnection implements ConnectionHandlers, Client {
   /** An error in it closes this connection. */
@@ -232,7 +266,9 @@ class ClientConnection implements ConnectionHandlers, Client {
   #frameSinceMs: number
 
   constructor(listener: KafkaListener, connection: Connection, { name, needsLogin }: ListenerPlace) {
-    this.boundary = new ErrorBoundary(listener.needs, { peer: connection.peer }, () => { this.abort('internal error') })
+    this.boundary = new ErrorBoundary(listener.needs, { peer: connection.peer }, () => {
+      this.abort('internal error')
+    })
     this.listener = name
     this.needsLogin = needsLogin
     this.#listener = listener
@@ -243,17 +279,31 @@ class ClientConnection implements ConnectionHandlers, Client {
     this.#frameSinceMs = this.openedMs
   }
 
-  get principal(): Principal { return this.#principal }
-  get login(): Login | undefined { return this.#login }
+  get principal(): Principal {
+    return this.#principal
+  }
+  get login(): Login | undefined {
+    return this.#login
+  }
   set login(login: Login | undefined) {
     this.#login = login
     if (login !== undefined) this.#principal = userPrincipal(login.user, this.peer)
   }
-  get peer(): string { return this.#connection.peer }
-  get isCertified(): boolean { return this.#connection.isCertified === true }
-  get dialled(): string { return this.#connection.dialled }
-  get signal(): AbortSignal { return this.#gone.signal }
-  hasReturned(): boolean { return this.#listener.hasReturned(this) }
+  get peer(): string {
+    return this.#connection.peer
+  }
+  get isCertified(): boolean {
+    return this.#connection.isCertified === true
+  }
+  get dialled(): string {
+    return this.#connection.dialled
+  }
+  get signal(): AbortSignal {
+    return this.#gone.signal
+  }
+  hasReturned(): boolean {
+    return this.#listener.hasReturned(this)
+  }
 
   // ---- events of the connection -----------------------------------------------------------------------------
 
@@ -318,8 +368,13 @@ class ClientConnection implements ConnectionHandlers, Client {
   }
 
   get #open(): boolean {
-    return this.#listener.serving && !this.#closed && (!this.#writeBlocked || this.#isDraining) && !this.#finishing
-      && this.#throttledUntilMs <= this.#listener.nowMs
+    return (
+      this.#listener.serving &&
+      !this.#closed &&
+      (!this.#writeBlocked || this.#isDraining) &&
+      !this.#finishing &&
+      this.#throttledUntilMs <= this.#listener.nowMs
+    )
   }
 
   throttle(delayMs: number): void {
@@ -333,12 +388,16 @@ class ClientConnection implements ConnectionHandlers, Client {
     })
   }
 
-  get #mustAuthenticate(): boolean { return this.needsLogin && !this.isCertified && this.login === undefined }
+  get #mustAuthenticate(): boolean {
+    return this.needsLogin && !this.isCertified && this.login === undefined
+  }
 
   /** Whether the next frame is too large for a client that has yet to authenticate, or is re-authenticating. */
   get #exceedsSaslLimit(): boolean {
-    return (this.exchange !== undefined || this.#mustAuthenticate)
-      && (this.#frames.length ?? 0) > this.#listener.needs.limits.saslBytes
+    return (
+      (this.exchange !== undefined || this.#mustAuthenticate) &&
+      (this.#frames.length ?? 0) > this.#listener.needs.limits.saslBytes
+    )
   }
 
   #takeFrame(): Uint8Array | undefined {
@@ -361,11 +420,15 @@ class ClientConnection implements ConnectionHandlers, Client {
   }
 
   #mayStart(frame: Uint8Array): boolean {
-    return this.#slots.length === 0
-      || (this.#overlapping && this.#hasRoomFor(frame) && this.#listener.needs.dispatch.mayOverlap(frame))
+    return (
+      this.#slots.length === 0 ||
+      (this.#overlapping && this.#hasRoomFor(frame) && this.#listener.needs.dispatch.mayOverlap(frame))
+    )
   }
 
-  preventOverlap(): void { this.#overlapping = false }
+  preventOverlap(): void {
+    this.#overlapping = false
+  }
 
   #hasRoomFor(frame: Uint8Array): boolean {
     if (this.#slots.length < PIPELINE_OF_ANY_SIZE) return true
@@ -379,7 +442,11 @@ class ClientConnection implements ConnectionHandlers, Client {
     this.#slots.push(slot)
     this.#slotBytes += slot.bytes
     this.#frameSinceMs = this.#listener.nowMs
-    this.boundary.spawn(dispatch.serve(frame, this).then((answer) => { this.#finish(slot, answer) }))
+    this.boundary.spawn(
+      dispatch.serve(frame, this).then((answer) => {
+        this.#finish(slot, answer)
+      })
+    )
   }
 
   #finish(finished: Slot, answer: DispatchResult): void {
@@ -408,7 +475,9 @@ class ClientConnection implements ConnectionHandlers, Client {
     else if (this.#slots.length === 0) this.#end()
   }
 
-  endAuthentication(): void { this.#gone.abort(AUTHENTICATION_ENDED) }
+  endAuthentication(): void {
+    this.#gone.abort(AUTHENTICATION_ENDED)
+  }
 
   #closeAfter({ reason }: CloseConnection): void {
     this.#end()
@@ -450,8 +519,12 @@ class ClientConnection implements ConnectionHandlers, Client {
       return this.abort('no login in time', { afterMs: LOGIN_MS })
     }
     const frameMs = nowMs - this.#frameSinceMs
-    if (this.#frames.bytes > 0 && !this.#paused && frameMs > FRAME_GRACE_MS
-      && this.#frames.bytes < frameMs * FRAME_BYTES_PER_MS_MIN) {
+    if (
+      this.#frames.bytes > 0 &&
+      !this.#paused &&
+      frameMs > FRAME_GRACE_MS &&
+      this.#frames.bytes < frameMs * FRAME_BYTES_PER_MS_MIN
+    ) {
       this.abort('a request that comes too slowly', { bytes: this.#frames.bytes, afterMs: Math.round(frameMs) })
     } else if (nowMs - this.#idleSinceMs > this.#listener.needs.limits.idleMs) {
       this.#closed = true

@@ -29,33 +29,52 @@ export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handl
   return [
     pacedHandler(consumerGroupHeartbeat, async (received, call, mapPaced) => {
       // The coordinator sorts the names in one turn, which is fast if they are in order.
-      const request = !call.isLarge || received.subscribedTopicNames === null ? received
-        : { ...received, subscribedTopicNames: await sortedNames(received.subscribedTopicNames, mapPaced) }
-      const answered = request.memberId === '' && call.version >= OWN_IDS_FROM
-        ? refuseWith(fault('INVALID_REQUEST', 'memberId is empty: from version 1 on the client chooses it'))
-        : await groups.consumerHeartbeat(request, groupClient(call))
+      const request =
+        !call.isLarge || received.subscribedTopicNames === null
+          ? received
+          : { ...received, subscribedTopicNames: await sortedNames(received.subscribedTopicNames, mapPaced) }
+      const answered =
+        request.memberId === '' && call.version >= OWN_IDS_FROM
+          ? refuseWith(fault('INVALID_REQUEST', 'memberId is empty: from version 1 on the client chooses it'))
+          : await groups.consumerHeartbeat(request, groupClient(call))
       if (!answered.ok) {
         return {
-          ...errorFields(answered.fault), memberId: null, memberEpoch: 0, heartbeatIntervalMs: 0, assignment: null }
+          ...errorFields(answered.fault),
+          memberId: null,
+          memberEpoch: 0,
+          heartbeatIntervalMs: 0,
+          assignment: null
+        }
       }
       const { assignment } = answered.value
       return {
-        ...answered.value, errorCode: 0, errorMessage: null,
-        assignment: assignment === null ? null : { topicPartitions: assignment } }
+        ...answered.value,
+        errorCode: 0,
+        errorMessage: null,
+        assignment: assignment === null ? null : { topicPartitions: assignment }
+      }
     }),
     pacedHandler(consumerGroupDescribe, async (request, { client: { principal } }, mapPaced) => ({
       groups: await mapPaced(await distinctNames(request.groupIds, mapPaced), (groupId) => {
         const group = describe(groups.describe(groupId, principal), groupId, needs.image())
-        return { groupId, ...group, authorizedOperations: request.includeAuthorizedOperations && group.errorCode === 0
-          ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED }
+        return {
+          groupId,
+          ...group,
+          authorizedOperations:
+            request.includeAuthorizedOperations && group.errorCode === 0
+              ? access.operations(principal, 'GROUP', groupId)
+              : NOT_ASKED
+        }
       })
     }))
   ]
 }
 
 const NOTHING = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
-const HIDDEN_TOPICS = fault('TOPIC_AUTHORIZATION_FAILED',
-  'the group is assigned topics that this user may not describe')
+const HIDDEN_TOPICS = fault(
+  'TOPIC_AUTHORIZATION_FAILED',
+  'the group is assigned topics that this user may not describe'
+)
 
 function describe(found: Result<VisibleDescription>, groupId: string, image: MetadataImage) {
   if (!found.ok) return { ...errorFields(found.fault), ...NOTHING }
@@ -65,17 +84,29 @@ function describe(found: Result<VisibleDescription>, groupId: string, image: Met
   if (found.value.hasHiddenAssignments) return { ...errorFields(HIDDEN_TOPICS), ...NOTHING }
   const { assignmentEpoch, assignor, epoch, groupState, members } = found.value
   return {
-    errorCode: 0, errorMessage: null, groupState, groupEpoch: epoch, assignmentEpoch, assignorName: assignor,
+    errorCode: 0,
+    errorMessage: null,
+    groupState,
+    groupEpoch: epoch,
+    assignmentEpoch,
+    assignorName: assignor,
     members: members.map((member) => ({
-      ...member, clientHost: `/${member.clientHost}`, memberType: member.isClassic ? 0 : 1,
+      ...member,
+      clientHost: `/${member.clientHost}`,
+      memberType: member.isClassic ? 0 : 1,
       subscribedTopicRegex: member.subscribedTopicRegex ?? '',
-      assignment: withIds(member.assignment, image), targetAssignment: withIds(member.targetAssignment, image) }))
+      assignment: withIds(member.assignment, image),
+      targetAssignment: withIds(member.targetAssignment, image)
+    }))
   }
 }
 
 function withIds(assignment: MemberDescription['assignment'], image: MetadataImage) {
   return {
-    topicPartitions: assignment.map(({ partitions, topic }) => (
-      { topicId: image.topicIdByName.get(topic)!, topicName: topic, partitions }))
+    topicPartitions: assignment.map(({ partitions, topic }) => ({
+      topicId: image.topicIdByName.get(topic)!,
+      topicName: topic,
+      partitions
+    }))
   }
 }

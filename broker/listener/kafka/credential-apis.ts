@@ -2,9 +2,7 @@
 // controller.
 
 import { fault } from '../../../src/base/error-code.ts'
-import {
-  alterUserScramCredentials, describeUserScramCredentials
-} from '../../../src/kafka/messages/access-messages.ts'
+import { alterUserScramCredentials, describeUserScramCredentials } from '../../../src/kafka/messages/access-messages.ts'
 import { scramKeys } from '../../../src/authentication/scram-keys.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
@@ -33,15 +31,24 @@ export function credentialHandlers({ calls, random }: AdminNeeds): readonly Hand
       const isRepeated = new Map<string, boolean>()
       await mapPaced(wanted, (user) => isRepeated.set(user, isRepeated.has(user)))
       return {
-        errorCode: 0, errorMessage: null,
+        errorCode: 0,
+        errorMessage: null,
         results: await mapPaced(isRepeated, ([user, repeated]) => {
           const wrong = repeated
             ? fault('DUPLICATE_RESOURCE', `user ${user} is named twice`)
-            : known.has(user) ? undefined : fault('RESOURCE_NOT_FOUND', `there is no user ${user} with a password`)
+            : known.has(user)
+              ? undefined
+              : fault('RESOURCE_NOT_FOUND', `there is no user ${user} with a password`)
           return {
-            user, ...errorFields(wrong), credentialInfos: wrong !== undefined ? []
-              : known.get(user)!.map(({ iterations, mechanism }) => (
-                { mechanism: MECHANISMS.indexOf(mechanism), iterations })) }
+            user,
+            ...errorFields(wrong),
+            credentialInfos:
+              wrong !== undefined
+                ? []
+                : known
+                    .get(user)!
+                    .map(({ iterations, mechanism }) => ({ mechanism: MECHANISMS.indexOf(mechanism), iterations }))
+          }
         })
       }
     }),
@@ -49,8 +56,12 @@ export function credentialHandlers({ calls, random }: AdminNeeds): readonly Hand
       const count = deletions.length + upsertions.length
       if (count > CREDENTIALS_MAX) {
         const error = errorFields(
-          fault('INVALID_REQUEST', `${count} credentials: at most ${CREDENTIALS_MAX}`, 'split it'))
-        const names = await distinctNames([...deletions, ...upsertions].map(({ name }) => name), mapPaced)
+          fault('INVALID_REQUEST', `${count} credentials: at most ${CREDENTIALS_MAX}`, 'split it')
+        )
+        const names = await distinctNames(
+          [...deletions, ...upsertions].map(({ name }) => name),
+          mapPaced
+        )
         return { results: await mapPaced(names, (user) => ({ user, ...error })) }
       }
       const users = new Map<string, { readonly set: UserAlteration['set'][number][]; readonly remove: string[] }>()
@@ -59,19 +70,33 @@ export function credentialHandlers({ calls, random }: AdminNeeds): readonly Hand
         return users.get(name)!
       }
       for (const { mechanism, name } of deletions) of(name).remove.push(nameOf(mechanism))
-      await mapPaced(upsertions, ({ iterations, mechanism, name, salt, saltedPassword }) => {
-        const known = nameOf(mechanism)
-        of(name).set.push({ mechanism: known, iterations, salt, ...scramKeys(known, saltedPassword) })
-      }, HASH_WEIGHT)
-      const altered = await resultOf(calls.alterUsers({
-        users: [...users].map(([user, { remove, set }]) => ({ user, remove, set })), requestId: random.id()
-      }, adminCaller(client, TIMEOUT_MS)))
+      await mapPaced(
+        upsertions,
+        ({ iterations, mechanism, name, salt, saltedPassword }) => {
+          const known = nameOf(mechanism)
+          of(name).set.push({ mechanism: known, iterations, salt, ...scramKeys(known, saltedPassword) })
+        },
+        HASH_WEIGHT
+      )
+      const altered = await resultOf(
+        calls.alterUsers(
+          {
+            users: [...users].map(([user, { remove, set }]) => ({ user, remove, set })),
+            requestId: random.id()
+          },
+          adminCaller(client, TIMEOUT_MS)
+        )
+      )
       return {
-        results: [...users.keys()].map((user, index) => (
-          { user, ...errorFields(altered.ok ? altered.value.users[index]?.status : altered.fault) }))
+        results: [...users.keys()].map((user, index) => ({
+          user,
+          ...errorFields(altered.ok ? altered.value.users[index]?.status : altered.fault)
+        }))
       }
     })
   ]
 }
 
-function nameOf(mechanism: number): string { return MECHANISMS[mechanism] ?? MECHANISMS[0]! }
+function nameOf(mechanism: number): string {
+  return MECHANISMS[mechanism] ?? MECHANISMS[0]!
+}

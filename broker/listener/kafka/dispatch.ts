@@ -6,8 +6,15 @@ import { ByteReader } from '../../../src/base/bytes.ts'
 import { ErrorCode, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import {
-  readLargeRequest, readRequest, readRequestHeader, readSmallRequest, serves, writeLargeResponse, writeResponse,
-  type Api, type RequestHeader
+  readLargeRequest,
+  readRequest,
+  readRequestHeader,
+  readSmallRequest,
+  serves,
+  writeLargeResponse,
+  writeResponse,
+  type Api,
+  type RequestHeader
 } from '../../../src/kafka/api.ts'
 import { apiVersions } from '../../../src/kafka/messages/cluster-messages.ts'
 import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
@@ -82,7 +89,10 @@ export class CloseConnection {
 
 export type DispatchResult = Frame | typeof NO_RESPONSE | CloseConnection
 
-export interface Frame { readonly parts: readonly Uint8Array[]; readonly whenSent: (() => void) | undefined }
+export interface Frame {
+  readonly parts: readonly Uint8Array[]
+  readonly whenSent: (() => void) | undefined
+}
 
 type HandlerResult<Res extends Shape> = Sent<Res> | typeof NO_RESPONSE | CloseConnection
 
@@ -96,7 +106,8 @@ export interface Handler {
  * it throws, the response has that error for the whole request: the code of a WeirError, or UNKNOWN_SERVER_ERROR.
  */
 export function handler<Req extends Shape, Res extends Shape>(
-  api: Api<Req, Res>, run: (request: Received<Req>, call: Call) => HandlerResult<Res> | Promise<HandlerResult<Res>>
+  api: Api<Req, Res>,
+  run: (request: Received<Req>, call: Call) => HandlerResult<Res> | Promise<HandlerResult<Res>>
 ): Handler {
   return { api, run }
 }
@@ -151,8 +162,7 @@ export class Dispatch {
     if (onSaslToken !== undefined || !this.mayOverlap(frame)) return false
     const reader = new ByteReader(frame)
     const { version } = readRequestHeader(reader)
-    return serves(produce, version) && readRequest(produce, version, reader).acks === 0
-      && reader.fault === undefined
+    return serves(produce, version) && readRequest(produce, version, reader).acks === 0 && reader.fault === undefined
   }
 
   /** `frame` comes without its length prefix, and belongs to the handler from then on. */
@@ -194,7 +204,11 @@ export class Dispatch {
   }
 
   async #run(
-    { api, run }: Handler, header: RequestHeader, request: Received<Shape>, malformed: string | undefined, call: Call
+    { api, run }: Handler,
+    header: RequestHeader,
+    request: Received<Shape>,
+    malformed: string | undefined,
+    call: Call
   ): Promise<DispatchResult> {
     if (malformed !== undefined) return closeAfter(header, `malformed ${api.name}: ${malformed}`)
     const { client, timers } = call
@@ -224,9 +238,12 @@ export class Dispatch {
     const { quotas } = this.#needs
     if (quotas.isEmpty) return result
     // A producer that knows the whole delay sends nothing that would time out meanwhile.
-    const bytes = api.key === produce.key ? Math.min(quotas.delayMs(client, 'producer_byte_rate'), INT32_MAX)
-      : api.key !== fetch.key ? 0
-        : Math.min(quotas.delayMs(client, 'consumer_byte_rate', client.throttledSinceMs), MUTE_MS_MAX)
+    const bytes =
+      api.key === produce.key
+        ? Math.min(quotas.delayMs(client, 'producer_byte_rate'), INT32_MAX)
+        : api.key !== fetch.key
+          ? 0
+          : Math.min(quotas.delayMs(client, 'consumer_byte_rate', client.throttledSinceMs), MUTE_MS_MAX)
     const delayMs = Math.max(bytes, Math.min(quotas.delayMs(client, 'request_percentage'), REQUEST_DELAY_MS_MAX))
     if (delayMs === 0) return result
     client.throttle(Math.min(delayMs, MUTE_MS_MAX))
@@ -242,18 +259,25 @@ export class Dispatch {
 }
 
 /** Small requests of these APIs are the hot path: they take no extra turn, and their responses are not sliced. */
-function carriesRecords({ key }: Api): boolean { return key === produce.key || key === fetch.key }
+function carriesRecords({ key }: Api): boolean {
+  return key === produce.key || key === fetch.key
+}
 
 function encode(
-  api: Api, { version, correlationId }: RequestHeader, result: HandlerResult<Shape>, { isLarge, timers }: Call,
-  whenSent?: () => void): DispatchResult | Promise<DispatchResult> {
+  api: Api,
+  { version, correlationId }: RequestHeader,
+  result: HandlerResult<Shape>,
+  { isLarge, timers }: Call,
+  whenSent?: () => void
+): DispatchResult | Promise<DispatchResult> {
   if (result === NO_RESPONSE || result instanceof CloseConnection) return result
   translateErrors(api, version, result)
   if (!isLarge && carriesRecords(api)) return { parts: writeResponse(api, version, correlationId, result), whenSent }
   // A small request may have a large response, too.
   const slices = writeLargeResponse(api, version, correlationId, result)
   const first = isLarge ? undefined : slices.next()
-  return first?.done === true ? { parts: first.value, whenSent }
+  return first?.done === true
+    ? { parts: first.value, whenSent }
     : inTurns(timers, slices).then((parts) => ({ parts, whenSent }))
 }
 
@@ -283,21 +307,28 @@ const FEATURES = {
 /** Java clients 3.3 to 3.7 cannot connect if a supported feature has minimum version 0 (KAFKA-17011). */
 const ZERO_MINIMUM_FROM = 4
 const FEATURES_WITHOUT_ZERO_MINIMUM = {
-  ...FEATURES, supportedFeatures: FEATURES.supportedFeatures.filter(({ minVersion }) => minVersion > 0) }
+  ...FEATURES,
+  supportedFeatures: FEATURES.supportedFeatures.filter(({ minVersion }) => minVersion > 0)
+}
 
 /** ApiVersions lists exactly the APIs that have a handler. */
 function versionsHandler(handlers: readonly Handler[]): Handler {
   const apiKeys = [...handlers.map(({ api }) => api), apiVersions as unknown as Api]
     .sort((a, b) => a.key - b.key)
     .map(({ key, listedFrom, last }) => ({ apiKey: key, minVersion: listedFrom, maxVersion: last }))
-  return handler(apiVersions, (_request, { version }) => (
-    { errorCode: 0, apiKeys, ...version >= ZERO_MINIMUM_FROM ? FEATURES : FEATURES_WITHOUT_ZERO_MINIMUM }))
+  return handler(apiVersions, (_request, { version }) => ({
+    errorCode: 0,
+    apiKeys,
+    ...(version >= ZERO_MINIMUM_FROM ? FEATURES : FEATURES_WITHOUT_ZERO_MINIMUM)
+  }))
 }
 
 /** KIP-511: answers an unknown version in the oldest layout, which every client reads, with the versions served. */
 function unsupportedApiVersions({ correlationId }: RequestHeader): Frame {
   const { key, first, last } = apiVersions
   const parts = writeResponse(apiVersions as unknown as Api, 0, correlationId, {
-    errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: [{ apiKey: key, minVersion: first, maxVersion: last }] })
+    errorCode: ErrorCode.UNSUPPORTED_VERSION,
+    apiKeys: [{ apiKey: key, minVersion: first, maxVersion: last }]
+  })
   return { parts, whenSent: undefined }
 }

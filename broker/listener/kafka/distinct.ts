@@ -6,8 +6,10 @@ import type { MapPaced } from './paced-handler.ts'
 
 /** The partitions that a request names, by topic, however many entries a topic has. */
 export async function partitionsByTopic<T>(
-  entries: readonly T[], split: (entry: T) => readonly [topic: string, partitions: readonly number[]],
-  mapPaced: MapPaced): Promise<ReadonlyMap<string, Set<number>>> {
+  entries: readonly T[],
+  split: (entry: T) => readonly [topic: string, partitions: readonly number[]],
+  mapPaced: MapPaced
+): Promise<ReadonlyMap<string, Set<number>>> {
   const topics = new Map<string, Set<number>>()
   await mapPaced(entries, (entry) => {
     const [topic, partitions] = split(entry)

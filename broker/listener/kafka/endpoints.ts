@@ -6,8 +6,13 @@ import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import { isActive, type BrokerImage, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { Client } from './dispatch.ts'
 
-export interface Endpoint { readonly nodeId: number; readonly host: string; readonly port: number
-  readonly rack: string | null; readonly isFenced: boolean }
+export interface Endpoint {
+  readonly nodeId: number
+  readonly host: string
+  readonly port: number
+  readonly rack: string | null
+  readonly isFenced: boolean
+}
 
 /** Where a client has connected. */
 export type ClientPlace = Pick<Client, 'dialled' | 'listener'>
@@ -18,7 +23,10 @@ export type ClientPlace = Pick<Client, 'dialled' | 'listener'>
  * client reached this broker (`dialled`): the client may be on a network that has no route to the gRPC host.
  */
 export function brokerEndpoints(
-  image: MetadataImage, { dialled, listener }: ClientPlace, includeFenced = false): Endpoint[] {
+  image: MetadataImage,
+  { dialled, listener }: ClientPlace,
+  includeFenced = false
+): Endpoint[] {
   const endpoints: Endpoint[] = []
   const isOneMachine = new Set([...image.brokers.values()].map(machineOf)).size === 1
   for (const broker of image.brokers.values()) {
@@ -27,9 +35,14 @@ export function brokerEndpoints(
     const isFenced = !isActive(broker)
     if (address === undefined || (isFenced && !includeFenced)) continue
     let host = bareHost(address.host)
-    if (isWildcard(registered)) host = isOneMachine ? dialled : machineOf(broker) ?? dialled
+    if (isWildcard(registered)) host = isOneMachine ? dialled : (machineOf(broker) ?? dialled)
     endpoints.push({
-      nodeId: broker.id, host, port: address.port, rack: broker.rack === '' ? null : broker.rack, isFenced })
+      nodeId: broker.id,
+      host,
+      port: address.port,
+      rack: broker.rack === '' ? null : broker.rack,
+      isFenced
+    })
   }
   return endpoints
 }
@@ -50,7 +63,9 @@ export function newLeaderOf(fault: Fault | undefined): Fault['leader'] {
  * (KIP-951). Undefined when it names none.
  */
 export function leaderEndpoints(
-  outcomes: readonly { readonly fault: Fault | undefined }[], image: MetadataImage, client: ClientPlace
+  outcomes: readonly { readonly fault: Fault | undefined }[],
+  image: MetadataImage,
+  client: ClientPlace
 ): Endpoint[] | undefined {
   const ids = outcomes.flatMap(({ fault }) => newLeaderOf(fault)?.id ?? [])
   return ids.length === 0 ? undefined : brokerEndpoints(image, client).filter(({ nodeId }) => ids.includes(nodeId))

@@ -4,22 +4,47 @@
 import { ErrorCode, type ErrorName } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import {
-  alterClientQuotas, alterUserScramCredentials, createAcls, deleteAcls, describeAcls, describeClientQuotas,
+  alterClientQuotas,
+  alterUserScramCredentials,
+  createAcls,
+  deleteAcls,
+  describeAcls,
+  describeClientQuotas,
   describeUserScramCredentials
 } from '../../../src/kafka/messages/access-messages.ts'
 import { describeConfigs, alterConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
 import {
-  consumerGroupHeartbeat, deleteGroups, heartbeat, joinGroup, offsetCommit, offsetDelete, syncGroup
+  consumerGroupHeartbeat,
+  deleteGroups,
+  heartbeat,
+  joinGroup,
+  offsetCommit,
+  offsetDelete,
+  syncGroup
 } from '../../../src/kafka/messages/group-messages.ts'
 import {
-  deleteRecords, describeProducers, fetch, initProducerId, listOffsets, offsetForLeaderEpoch, produce
+  deleteRecords,
+  describeProducers,
+  fetch,
+  initProducerId,
+  listOffsets,
+  offsetForLeaderEpoch,
+  produce
 } from '../../../src/kafka/messages/record-messages.ts'
 import {
-  alterPartitionReassignments, createPartitions, createTopics, deleteTopics, electLeaders, listPartitionReassignments
+  alterPartitionReassignments,
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  electLeaders,
+  listPartitionReassignments
 } from '../../../src/kafka/messages/topic-messages.ts'
 import {
-  addOffsetsToTxn, addPartitionsToTxn, endTxn, txnOffsetCommit
+  addOffsetsToTxn,
+  addPartitionsToTxn,
+  endTxn,
+  txnOffsetCommit
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import type { Shape } from '../../../src/kafka/schema.ts'
 
@@ -35,16 +60,29 @@ interface Rule {
 
 /** APIs that are forwarded to the active controller. */
 const BY_CONTROLLER = [
-  electLeaders, alterPartitionReassignments, listPartitionReassignments,
-  describeConfigs, alterConfigs, incrementalAlterConfigs, describeQuorum, describeAcls, createAcls,
-  deleteAcls, describeUserScramCredentials, alterUserScramCredentials, describeClientQuotas, alterClientQuotas]
+  electLeaders,
+  alterPartitionReassignments,
+  listPartitionReassignments,
+  describeConfigs,
+  alterConfigs,
+  incrementalAlterConfigs,
+  describeQuorum,
+  describeAcls,
+  createAcls,
+  deleteAcls,
+  describeUserScramCredentials,
+  alterUserScramCredentials,
+  describeClientQuotas,
+  alterClientQuotas
+]
 
 /** An error without a rule is sent as it is. No two rules may name the same error of one version. */
 const RULES: readonly Rule[] = [
   // In Kafka only Metadata answers LEADER_NOT_AVAILABLE. Java's DescribeProducers retries NOT_LEADER_OR_FOLLOWER alone.
   {
     apis: [produce, fetch, listOffsets, offsetForLeaderEpoch, deleteRecords, describeProducers],
-    errors: ['LEADER_NOT_AVAILABLE'], told: 'NOT_LEADER_OR_FOLLOWER'
+    errors: ['LEADER_NOT_AVAILABLE'],
+    told: 'NOT_LEADER_OR_FOLLOWER'
   },
   // Clients of these versions may not know KAFKA_STORAGE_ERROR, and do not retry after an unknown code.
   { apis: [produce], upTo: 3, errors: ['KAFKA_STORAGE_ERROR'], told: 'NOT_LEADER_OR_FOLLOWER' },
@@ -60,14 +98,22 @@ const RULES: readonly Rule[] = [
   { apis: [listOffsets], errors: ['UNKNOWN_SERVER_ERROR'], told: 'LEADER_NOT_AVAILABLE' },
   // Java 2.8 to 3.3.1 and kafkajs do not retry after any other code.
   {
-    apis: [initProducerId], told: 'COORDINATOR_LOAD_IN_PROGRESS',
-    errors: ['REQUEST_TIMED_OUT', 'NETWORK_EXCEPTION', 'BROKER_ID_NOT_REGISTERED', 'THROTTLING_QUOTA_EXCEEDED',
-      'UNKNOWN_SERVER_ERROR']
+    apis: [initProducerId],
+    told: 'COORDINATOR_LOAD_IN_PROGRESS',
+    errors: [
+      'REQUEST_TIMED_OUT',
+      'NETWORK_EXCEPTION',
+      'BROKER_ID_NOT_REGISTERED',
+      'THROTTLING_QUOTA_EXCEEDED',
+      'UNKNOWN_SERVER_ERROR'
+    ]
   },
   // Clients of these versions know no other code for a producer that was replaced.
   { apis: [initProducerId], upTo: 3, errors: ['PRODUCER_FENCED'], told: 'INVALID_PRODUCER_EPOCH' },
   {
-    apis: [addPartitionsToTxn, addOffsetsToTxn, endTxn], upTo: 1, errors: ['PRODUCER_FENCED'],
+    apis: [addPartitionsToTxn, addOffsetsToTxn, endTxn],
+    upTo: 1,
+    errors: ['PRODUCER_FENCED'],
     told: 'INVALID_PRODUCER_EPOCH'
   },
   // The partition is not in the transaction. Clients of these versions recover by aborting it.
@@ -85,20 +131,33 @@ const RULES: readonly Rule[] = [
   { apis: [syncGroup], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'REBALANCE_IN_PROGRESS' },
   // Clients expect these only after Produce.
   {
-    apis: [joinGroup, syncGroup, consumerGroupHeartbeat, offsetCommit, txnOffsetCommit, offsetDelete, deleteGroups,
-      addPartitionsToTxn, addOffsetsToTxn, endTxn],
-    errors: ['RECORD_LIST_TOO_LARGE', 'MESSAGE_TOO_LARGE'], told: 'UNKNOWN_SERVER_ERROR'
+    apis: [
+      joinGroup,
+      syncGroup,
+      consumerGroupHeartbeat,
+      offsetCommit,
+      txnOffsetCommit,
+      offsetDelete,
+      deleteGroups,
+      addPartitionsToTxn,
+      addOffsetsToTxn,
+      endTxn
+    ],
+    errors: ['RECORD_LIST_TOO_LARGE', 'MESSAGE_TOO_LARGE'],
+    told: 'UNKNOWN_SERVER_ERROR'
   },
   { apis: [consumerGroupHeartbeat], errors: ['INVALID_GROUP_ID'], told: 'INVALID_REQUEST' },
   // Clients older than Kafka 2.8 do not know BROKER_ID_NOT_REGISTERED.
   {
-    apis: [describeConfigs, alterConfigs, incrementalAlterConfigs], errors: ['BROKER_ID_NOT_REGISTERED'],
+    apis: [describeConfigs, alterConfigs, incrementalAlterConfigs],
+    errors: ['BROKER_ID_NOT_REGISTERED'],
     told: 'INVALID_REQUEST'
   },
   // Clients expect NETWORK_EXCEPTION only from themselves, and THROTTLING_QUOTA_EXCEEDED only after changes of topics,
   // in versions that tell them how long to wait (KIP-599).
   {
-    apis: [...BY_CONTROLLER, deleteRecords], errors: ['THROTTLING_QUOTA_EXCEEDED', 'NETWORK_EXCEPTION'],
+    apis: [...BY_CONTROLLER, deleteRecords],
+    errors: ['THROTTLING_QUOTA_EXCEEDED', 'NETWORK_EXCEPTION'],
     told: 'REQUEST_TIMED_OUT'
   },
   { apis: [createTopics, deleteTopics, createPartitions], errors: ['NETWORK_EXCEPTION'], told: 'REQUEST_TIMED_OUT' },
@@ -116,8 +175,9 @@ function translationsOf({ key }: Api, version: number): Codes {
   const id = (key << 16) | version
   let codes = known.get(id)
   if (codes === undefined) {
-    const rules = RULES.filter(({ apis, from = 0, upTo = Infinity }) => (
-      version >= from && version <= upTo && apis.some((api) => api.key === key)))
+    const rules = RULES.filter(
+      ({ apis, from = 0, upTo = Infinity }) => version >= from && version <= upTo && apis.some((api) => api.key === key)
+    )
     codes = new Map(rules.flatMap(({ errors, told }) => errors.map((error) => [ErrorCode[error], ErrorCode[told]])))
     known.set(id, codes)
   }
@@ -141,16 +201,24 @@ export function translateErrors(api: Api, version: number, response: unknown): v
   const codes = translationsOf(api, version)
   if (codes.size === 0) return
   let visitor = visitors.get(api.key)
-  if (visitor === undefined) visitors.set(api.key, visitor = visitorOf(api.response))
+  if (visitor === undefined) visitors.set(api.key, (visitor = visitorOf(api.response)))
   visitor(response as Struct, codes)
 }
 
 /** Made once for each API: it visits only the lists that can hold error codes. */
 function visitorOf(shape: Shape): Visitor {
   const code = codeField(shape)
-  const lists = Object.entries(shape).flatMap(([name, { traits: { type } }]) => (
-    type.kind === 'list' && type.of.kind === 'struct' && holdsCodes(type.of.shape)
-      ? [{ name, visit: visitorOf(type.of.shape) }] : []))
+  const lists = Object.entries(shape).flatMap(
+    ([
+      name,
+      {
+        traits: { type }
+      }
+    ]) =>
+      type.kind === 'list' && type.of.kind === 'struct' && holdsCodes(type.of.shape)
+        ? [{ name, visit: visitorOf(type.of.shape) }]
+        : []
+  )
   return (struct, codes) => {
     if (code !== undefined && struct[code] !== 0) struct[code] = codes.get(struct[code] as number) ?? struct[code]
     for (const { name, visit } of lists) {
@@ -164,6 +232,10 @@ function codeField(shape: Shape): string | undefined {
 }
 
 function holdsCodes(shape: Shape): boolean {
-  return codeField(shape) !== undefined || Object.values(shape).some(({ traits: { type } }) => (
-    type.kind === 'list' && type.of.kind === 'struct' && holdsCodes(type.of.shape)))
+  return (
+    codeField(shape) !== undefined ||
+    Object.values(shape).some(
+      ({ traits: { type } }) => type.kind === 'list' && type.of.kind === 'struct' && holdsCodes(type.of.shape)
+    )
+  )
 }

@@ -3,26 +3,65 @@
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import {
-  alterClientQuotas, alterUserScramCredentials, createAcls, deleteAcls, describeAcls, describeClientQuotas,
+  alterClientQuotas,
+  alterUserScramCredentials,
+  createAcls,
+  deleteAcls,
+  describeAcls,
+  describeClientQuotas,
   describeUserScramCredentials
 } from '../../../src/kafka/messages/access-messages.ts'
 import {
-  apiVersions, describeCluster, describeLogDirs, describeQuorum, describeTopicPartitions, metadata, saslAuthenticate,
+  apiVersions,
+  describeCluster,
+  describeLogDirs,
+  describeQuorum,
+  describeTopicPartitions,
+  metadata,
+  saslAuthenticate,
   saslHandshake
 } from '../../../src/kafka/messages/cluster-messages.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import {
-  consumerGroupDescribe, consumerGroupHeartbeat, deleteGroups, describeGroups, findCoordinator, heartbeat, joinGroup,
-  leaveGroup, listGroups, offsetCommit, offsetDelete, offsetFetch, syncGroup
+  consumerGroupDescribe,
+  consumerGroupHeartbeat,
+  deleteGroups,
+  describeGroups,
+  findCoordinator,
+  heartbeat,
+  joinGroup,
+  leaveGroup,
+  listGroups,
+  offsetCommit,
+  offsetDelete,
+  offsetFetch,
+  syncGroup
 } from '../../../src/kafka/messages/group-messages.ts'
 import {
-  deleteRecords, describeProducers, fetch, initProducerId, listOffsets, offsetForLeaderEpoch, produce
+  deleteRecords,
+  describeProducers,
+  fetch,
+  initProducerId,
+  listOffsets,
+  offsetForLeaderEpoch,
+  produce
 } from '../../../src/kafka/messages/record-messages.ts'
 import {
-  alterPartitionReassignments, createPartitions, createTopics, deleteTopics, electLeaders, listPartitionReassignments
+  alterPartitionReassignments,
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  electLeaders,
+  listPartitionReassignments
 } from '../../../src/kafka/messages/topic-messages.ts'
 import {
-  addOffsetsToTxn, addPartitionsToTxn, describeTransactions, endTxn, listTransactions, txnOffsetCommit, writeTxnMarkers
+  addOffsetsToTxn,
+  addPartitionsToTxn,
+  describeTransactions,
+  endTxn,
+  listTransactions,
+  txnOffsetCommit,
+  writeTxnMarkers
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import { NO_UUID, type Received, type Sent, type Shape } from '../../../src/kafka/schema.ts'
 import { errorFields } from './admin-requests.ts'
@@ -33,11 +72,16 @@ type Respond<Req, Res> = (request: Req, errorCode: number, errorMessage: string 
 type Row = readonly [key: number, response: Respond<never, Sent<Shape>>]
 
 function row<Req extends Shape, Res extends Shape>(
-  { key }: Api<Req, Res>, response: Respond<Received<Req>, Sent<Res>>): Row {
+  { key }: Api<Req, Res>,
+  response: Respond<Received<Req>, Sent<Res>>
+): Row {
   return [key, response]
 }
 
-interface Resource { readonly resourceType: number; readonly resourceName: string }
+interface Resource {
+  readonly resourceType: number
+  readonly resourceName: string
+}
 
 function forResources(resources: readonly Resource[], errorCode: number, errorMessage: string | null) {
   return resources.map(({ resourceType, resourceName }) => ({ resourceType, resourceName, errorCode, errorMessage }))
@@ -45,55 +89,85 @@ function forResources(resources: readonly Resource[], errorCode: number, errorMe
 
 const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
   // With acks=0 the client expects no response.
-  row(produce, ({ acks, topicData }, errorCode) => (acks === 0 ? undefined : {
-    responses: topicData.map(({ name, partitionData }) => ({
-      name, partitionResponses: partitionData.map(({ index }) => ({ index, errorCode, baseOffset: -1 })) }))
-  })),
+  row(produce, ({ acks, topicData }, errorCode) =>
+    acks === 0
+      ? undefined
+      : {
+          responses: topicData.map(({ name, partitionData }) => ({
+            name,
+            partitionResponses: partitionData.map(({ index }) => ({ index, errorCode, baseOffset: -1 }))
+          }))
+        }
+  ),
   row(fetch, ({ topics }, errorCode) => ({
-    errorCode, sessionId: 0,
+    errorCode,
+    sessionId: 0,
     responses: topics.map(({ topic, topicId, partitions }) => ({
-      topic, topicId,
-      partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, errorCode, highWatermark: -1 })) }))
+      topic,
+      topicId,
+      partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, errorCode, highWatermark: -1 }))
+    }))
   })),
   row(listOffsets, ({ topics }, errorCode) => ({
-    topics: topics.map(({ name, partitions }) => (
-      { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) }))
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode }))
+    }))
   })),
   row(offsetForLeaderEpoch, ({ topics }, errorCode) => ({
-    topics: topics.map(({ topic, partitions }) => (
-      { topic, partitions: partitions.map(({ partition }) => ({ partition, errorCode })) }))
+    topics: topics.map(({ topic, partitions }) => ({
+      topic,
+      partitions: partitions.map(({ partition }) => ({ partition, errorCode }))
+    }))
   })),
   row(initProducerId, (_request, errorCode) => ({ errorCode, producerEpoch: -1 })),
   row(deleteRecords, ({ topics }, errorCode) => ({
-    topics: topics.map(({ name, partitions }) => (
-      { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, lowWatermark: -1 })) }))
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, lowWatermark: -1 }))
+    }))
   })),
   row(describeProducers, ({ topics }, errorCode) => ({
     topics: topics.map(({ name, partitionIndexes }) => ({
-      name, partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode, activeProducers: [] }))
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode, activeProducers: [] }))
     }))
   })),
 
   row(addPartitionsToTxn, ({ v3AndBelowTopics }, errorCode) => ({
     resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name, partitions }) => ({
-      name, resultsByPartition: partitions.map((partitionIndex) => (
-        { partitionIndex, partitionErrorCode: errorCode })) }))
+      name,
+      resultsByPartition: partitions.map((partitionIndex) => ({ partitionIndex, partitionErrorCode: errorCode }))
+    }))
   })),
   row(addOffsetsToTxn, (_request, errorCode) => ({ errorCode })),
   row(endTxn, (_request, errorCode) => ({ errorCode })),
   row(txnOffsetCommit, ({ topics }, errorCode) => ({
-    topics: topics.map(({ name, partitions }) => (
-      { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) }))
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode }))
+    }))
   })),
   row(writeTxnMarkers, ({ markers }, errorCode) => ({
     markers: markers.map(({ producerId, topics }) => ({
-      producerId, topics: topics.map(({ name, partitionIndexes }) => (
-        { name, partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode })) })) }))
+      producerId,
+      topics: topics.map(({ name, partitionIndexes }) => ({
+        name,
+        partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, errorCode }))
+      }))
+    }))
   })),
   row(describeTransactions, ({ transactionalIds }, errorCode) => ({
     transactionStates: transactionalIds.map((transactionalId) => ({
-      errorCode, transactionalId, transactionState: '', transactionTimeoutMs: 0, transactionStartTimeMs: -1,
-      producerId: -1, producerEpoch: -1, topics: [] }))
+      errorCode,
+      transactionalId,
+      transactionState: '',
+      transactionTimeoutMs: 0,
+      transactionStartTimeMs: -1,
+      producerId: -1,
+      producerEpoch: -1,
+      topics: []
+    }))
   })),
   row(listTransactions, (_request, errorCode) => ({ errorCode, unknownStateFilters: [], transactionStates: [] })),
 
@@ -106,16 +180,21 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
   })),
   row(describeCluster, (_request, errorCode) => ({ errorCode, clusterId: '', brokers: [] })),
   row(describeTopicPartitions, ({ topics }, errorCode) => ({
-    topics: topics.map(({ name }) => ({ errorCode, name, topicId: NO_UUID, partitions: [] })), nextCursor: null
+    topics: topics.map(({ name }) => ({ errorCode, name, topicId: NO_UUID, partitions: [] })),
+    nextCursor: null
   })),
   row(describeQuorum, (_request, errorCode) => ({ errorCode, topics: [], nodes: [] })),
   // Versions below 3 have an error code for each directory only, and clients read an empty list as missing permission.
   row(describeLogDirs, (_request, errorCode) => ({
     errorCode,
-    results: errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED ? [] : [{ errorCode, logDir: '', topics: [] }] })),
+    results: errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED ? [] : [{ errorCode, logDir: '', topics: [] }]
+  })),
 
   row(findCoordinator, ({ coordinatorKeys }, errorCode) => ({
-    errorCode, nodeId: -1, host: '', port: -1,
+    errorCode,
+    nodeId: -1,
+    host: '',
+    port: -1,
     coordinators: coordinatorKeys.map((key) => ({ key, errorCode, nodeId: -1, host: '', port: -1 }))
   })),
   row(joinGroup, ({ memberId }, errorCode) => ({ errorCode, memberId, leader: '', members: [] })),
@@ -125,83 +204,138 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
   row(consumerGroupHeartbeat, (_request, errorCode) => ({ errorCode, memberEpoch: 0, heartbeatIntervalMs: 0 })),
   row(consumerGroupDescribe, ({ groupIds }, errorCode) => ({
     groups: groupIds.map((groupId) => ({
-      errorCode, groupId, groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }))
+      errorCode,
+      groupId,
+      groupState: '',
+      groupEpoch: 0,
+      assignmentEpoch: 0,
+      assignorName: '',
+      members: []
+    }))
   })),
   row(offsetCommit, ({ topics }, errorCode) => ({
-    topics: topics.map(({ name, topicId, partitions }) => (
-      { name, topicId, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) }))
+    topics: topics.map(({ name, topicId, partitions }) => ({
+      name,
+      topicId,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode }))
+    }))
   })),
   // Version 1 has an error code for each partition only.
   row(offsetFetch, ({ groups, topics }, errorCode) => ({
     errorCode,
     topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
-      name, partitions: partitionIndexes.map((partitionIndex) => (
-        { partitionIndex, errorCode, committedOffset: -1, metadata: '' })) })),
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => ({
+        partitionIndex,
+        errorCode,
+        committedOffset: -1,
+        metadata: ''
+      }))
+    })),
     groups: groups.map(({ groupId }) => ({ groupId, errorCode, topics: [] }))
   })),
   row(offsetDelete, (_request, errorCode) => ({ errorCode, topics: [] })),
   row(listGroups, (_request, errorCode) => ({ errorCode, groups: [] })),
   row(describeGroups, ({ groups }, errorCode) => ({
-    groups: groups.map((groupId) => (
-      { errorCode, groupId, groupState: '', protocolType: '', protocolData: '', members: [] }))
+    groups: groups.map((groupId) => ({
+      errorCode,
+      groupId,
+      groupState: '',
+      protocolType: '',
+      protocolData: '',
+      members: []
+    }))
   })),
   row(deleteGroups, ({ groupsNames }, errorCode) => ({
     results: groupsNames.map((groupId) => ({ groupId, errorCode }))
   })),
 
   row(createTopics, ({ topics }, errorCode, errorMessage) => ({
-    topics: topics.map(({ name }) => ({ name, errorCode, errorMessage })) })),
+    topics: topics.map(({ name }) => ({ name, errorCode, errorMessage }))
+  })),
   row(deleteTopics, ({ topics, topicNames }, errorCode, errorMessage) => ({
-    responses: [...topicNames.map((name) => ({ name, errorCode, errorMessage })),
-      ...topics.map(({ name, topicId }) => ({ name, topicId, errorCode, errorMessage }))]
+    responses: [
+      ...topicNames.map((name) => ({ name, errorCode, errorMessage })),
+      ...topics.map(({ name, topicId }) => ({ name, topicId, errorCode, errorMessage }))
+    ]
   })),
   row(createPartitions, ({ topics }, errorCode, errorMessage) => ({
-    results: topics.map(({ name }) => ({ name, errorCode, errorMessage })) })),
+    results: topics.map(({ name }) => ({ name, errorCode, errorMessage }))
+  })),
   row(electLeaders, ({ topicPartitions }, errorCode, errorMessage) => ({
     errorCode,
-    replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => (
-      { topic, partitionResult: partitions.map((partitionId) => ({ partitionId, errorCode, errorMessage })) }))
+    replicaElectionResults: (topicPartitions ?? []).map(({ topic, partitions }) => ({
+      topic,
+      partitionResult: partitions.map((partitionId) => ({ partitionId, errorCode, errorMessage }))
+    }))
   })),
   row(alterPartitionReassignments, ({ topics }, errorCode, errorMessage) => ({
-    errorCode, errorMessage,
-    responses: topics.map(({ name, partitions }) => (
-      { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })) }))
+    errorCode,
+    errorMessage,
+    responses: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode }))
+    }))
   })),
   row(listPartitionReassignments, ({ topics }, errorCode) => ({
     errorCode,
     topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
-      name, partitions: partitionIndexes.map((partitionIndex) => (
-        { partitionIndex, replicas: [], addingReplicas: [], removingReplicas: [] })) }))
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => ({
+        partitionIndex,
+        replicas: [],
+        addingReplicas: [],
+        removingReplicas: []
+      }))
+    }))
   })),
   row(describeConfigs, ({ resources }, errorCode, errorMessage) => ({
-    results: resources.map(({ resourceType, resourceName }) => (
-      { resourceType, resourceName, errorCode, errorMessage, configs: [] })) })),
+    results: resources.map(({ resourceType, resourceName }) => ({
+      resourceType,
+      resourceName,
+      errorCode,
+      errorMessage,
+      configs: []
+    }))
+  })),
   row(alterConfigs, ({ resources }, ...error) => ({ responses: forResources(resources, ...error) })),
   row(incrementalAlterConfigs, ({ resources }, ...error) => ({ responses: forResources(resources, ...error) })),
 
   row(describeAcls, (_request, errorCode) => ({ errorCode, resources: [] })),
   row(createAcls, ({ creations }, errorCode, errorMessage) => ({
-    results: creations.map(() => ({ errorCode, errorMessage })) })),
+    results: creations.map(() => ({ errorCode, errorMessage }))
+  })),
   row(deleteAcls, ({ filters }, errorCode, errorMessage) => ({
-    filterResults: filters.map(() => ({ errorCode, errorMessage, matchingAcls: [] })) })),
+    filterResults: filters.map(() => ({ errorCode, errorMessage, matchingAcls: [] }))
+  })),
   row(describeUserScramCredentials, ({ users }, errorCode) => ({
-    errorCode, results: (users ?? []).map(() => ({ user: '', errorCode, credentialInfos: [] })) })),
+    errorCode,
+    results: (users ?? []).map(() => ({ user: '', errorCode, credentialInfos: [] }))
+  })),
   row(alterUserScramCredentials, ({ deletions, upsertions }, errorCode) => ({
     results: [...new Set([...deletions, ...upsertions].map(({ name }) => name))].map((user) => ({ user, errorCode }))
   })),
   row(describeClientQuotas, (_request, errorCode) => ({ errorCode, entries: null })),
   row(alterClientQuotas, ({ entries }, errorCode, errorMessage) => ({
-    entries: entries.map(({ entity }) => ({ errorCode, errorMessage, entity })) }))
+    entries: entries.map(({ entity }) => ({ errorCode, errorMessage, entity }))
+  }))
 ])
 
 /** Undefined when the response of this API has no place for an error. */
 export function errorResponse(
-  api: Api, request: unknown, errorCode: number, errorMessage: string | null = null): Sent<Shape> | undefined {
+  api: Api,
+  request: unknown,
+  errorCode: number,
+  errorMessage: string | null = null
+): Sent<Shape> | undefined {
   return RESPONSES.get(api.key)?.(request as never, errorCode, errorMessage)
 }
 
 /** As `errorResponse`, with the message, for an API whose response has an error of its own. */
 export function faultResponse<Req extends Shape, Res extends Shape>(
-  api: Api<Req, Res>, request: Received<Req>, fault: Fault): Sent<Res> {
+  api: Api<Req, Res>,
+  request: Received<Req>,
+  fault: Fault
+): Sent<Res> {
   return { ...errorResponse(api, request, fault.code), ...errorFields(fault) } as unknown as Sent<Res>
 }

@@ -15,7 +15,12 @@ import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { leaderEndpoints, newLeaderOf } from './endpoints.ts'
 import {
-  isFullRequest, neverSent, NOT_SENT, type FetchSessions, type SessionPartition, type SessionRequest,
+  isFullRequest,
+  neverSent,
+  NOT_SENT,
+  type FetchSessions,
+  type SessionPartition,
+  type SessionRequest,
   type WantedPartition
 } from './fetch-sessions.ts'
 import { pacer } from './paced-handler.ts'
@@ -50,8 +55,12 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     const byId = version >= IDS_FROM
     const wanted = wantedPartitions(request, byId)
     const sessionRequest = sessionPart(
-      request, byId, wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(timers, wanted))
-    const opened = isLarge ? await needs.sessions.openPaced(sessionRequest, pacer(timers))
+      request,
+      byId,
+      wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(timers, wanted)
+    )
+    const opened = isLarge
+      ? await needs.sessions.openPaced(sessionRequest, pacer(timers))
       : needs.sessions.open(sessionRequest)
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
@@ -62,15 +71,27 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
     // librdkafka rotates its partitions with every request. Those whose turn fell on an empty response would starve.
-    const first = session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
-      ? needs.random.below(reads.length) : 0
-    const outcomes = rotated(await fetch(isLarge ? { ...needs, timers } : needs, {
-      ...limitsOf(needs, request, reads), scope: scopeOf(request, version), partitions: rotated(reads, first),
-      releases: true, isolation
-    }, client), -first)
-    const isThrottled = needs.quotas.delayMs(client, 'consumer_byte_rate') > 0
-      && outcomes.every(({ bytes }) => bytes === 0)
-    client.throttledSinceMs = isThrottled ? client.throttledSinceMs ?? needs.clock.monotonicMs() : undefined
+    const first =
+      session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
+        ? needs.random.below(reads.length)
+        : 0
+    const outcomes = rotated(
+      await fetch(
+        isLarge ? { ...needs, timers } : needs,
+        {
+          ...limitsOf(needs, request, reads),
+          scope: scopeOf(request, version),
+          partitions: rotated(reads, first),
+          releases: true,
+          isolation
+        },
+        client
+      ),
+      -first
+    )
+    const isThrottled =
+      needs.quotas.delayMs(client, 'consumer_byte_rate') > 0 && outcomes.every(({ bytes }) => bytes === 0)
+    client.throttledSinceMs = isThrottled ? (client.throttledSinceMs ?? needs.clock.monotonicMs()) : undefined
     const builder = new FetchResponseBuilder(version, isolation === 'committed')
     for (const [index, outcome] of outcomes.entries()) {
       if (isLarge && index % SLICE_ELEMENTS === 0) await nextTurn(timers)
@@ -85,10 +106,15 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
       partition.previousFault = outcome.fault?.code ?? 0
       if (outcome.bytes > 0) session?.moveToEnd(partition)
     }
-    call.whenSent = () => { release(outcomes) }
+    call.whenSent = () => {
+      release(outcomes)
+    }
     return {
-      errorCode: 0, sessionId: session?.id ?? 0, responses: builder.responses,
-      nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client) }
+      errorCode: 0,
+      sessionId: session?.id ?? 0,
+      responses: builder.responses,
+      nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client)
+    }
   })
 }
 
@@ -107,37 +133,43 @@ interface Read extends FetchPartition {
   readonly betterReplica: number | undefined
 }
 
-function toRead(
-  needs: KafkaFetchNeeds, reader: Principal, from: SessionPartition, byId: boolean, rack: string): Read {
+function toRead(needs: KafkaFetchNeeds, reader: Principal, from: SessionPartition, byId: boolean, rack: string): Read {
   const { maxBytes, partition, offset, leaderEpoch, previousFault, topic } = from
   const wanted: Read = byId
     ? { topic, topicId: topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
     : { topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
   const found = rack === '' ? undefined : findReplica(needs, reader, 'fetch', wanted)
-  const betterReplica = found?.ok !== true ? undefined
-    : findPreferredReadReplica(needs.image(), found.value, needs.brokerId, rack, offset)
+  const betterReplica =
+    found?.ok !== true ? undefined : findPreferredReadReplica(needs.image(), found.value, needs.brokerId, rack, offset)
   return betterReplica === undefined ? wanted : { ...wanted, maxBytes: NO_BATCHES, betterReplica }
 }
 
 /** A request does not wait when it names no partitions, or when another replica is better for one of them. */
 function limitsOf(needs: KafkaFetchNeeds, request: FetchRequest, reads: readonly Read[]) {
-  const mayWait = request.minBytes > 0 && reads.length > 0
-    && reads.every(({ betterReplica }) => betterReplica === undefined)
+  const mayWait =
+    request.minBytes > 0 && reads.length > 0 && reads.every(({ betterReplica }) => betterReplica === undefined)
   return {
     maxWaitMs: mayWait ? clamp(request.maxWaitMs, needs.fetchWaitMsMax) : 0,
-    minBytes: clamp(request.minBytes, needs.fetchBytesMax), maxBytes: clamp(request.maxBytes, needs.fetchBytesMax)
+    minBytes: clamp(request.minBytes, needs.fetchBytesMax),
+    maxBytes: clamp(request.maxBytes, needs.fetchBytesMax)
   }
 }
 
-function clamp(value: number, max: number): number { return Math.min(Math.max(value, 0), max) }
+function clamp(value: number, max: number): number {
+  return Math.min(Math.max(value, 0), max)
+}
 
 function wantedPartitions(request: FetchRequest, byId: boolean): WantedPartition[] {
   const wanted: WantedPartition[] = []
   for (const { topic, topicId, partitions } of request.topics) {
     for (const { partition, fetchOffset, currentLeaderEpoch, partitionMaxBytes } of partitions) {
       wanted.push({
-        topic: byId ? topicId : topic, partition, offset: fetchOffset, leaderEpoch: currentLeaderEpoch,
-        maxBytes: Math.max(partitionMaxBytes, 0) })
+        topic: byId ? topicId : topic,
+        partition,
+        offset: fetchOffset,
+        leaderEpoch: currentLeaderEpoch,
+        maxBytes: Math.max(partitionMaxBytes, 0)
+      })
     }
   }
   return wanted
@@ -145,9 +177,14 @@ function wantedPartitions(request: FetchRequest, byId: boolean): WantedPartition
 
 function sessionPart(request: FetchRequest, byId: boolean, wanted: readonly WantedPartition[]): SessionRequest {
   return {
-    sessionId: request.sessionId, sessionEpoch: request.sessionEpoch, byId, wanted,
-    forgotten: request.forgottenTopicsData.map(({ topic, topicId, partitions }) => (
-      { topic: byId ? topicId : topic, partitions }))
+    sessionId: request.sessionId,
+    sessionEpoch: request.sessionEpoch,
+    byId,
+    wanted,
+    forgotten: request.forgottenTopicsData.map(({ topic, topicId, partitions }) => ({
+      topic: byId ? topicId : topic,
+      partitions
+    }))
   }
 }
 
@@ -163,9 +200,15 @@ async function withoutRepeats(timers: Timers, wanted: readonly WantedPartition[]
 }
 
 function hasChanged(
-  partition: SessionPartition, { fault, bytes, highWatermark, logStartOffset }: FetchOutcome): boolean {
-  return fault !== undefined || bytes > 0 || highWatermark !== partition.sentHighWatermark
-    || logStartOffset !== partition.sentLogStartOffset
+  partition: SessionPartition,
+  { fault, bytes, highWatermark, logStartOffset }: FetchOutcome
+): boolean {
+  return (
+    fault !== undefined ||
+    bytes > 0 ||
+    highWatermark !== partition.sentHighWatermark ||
+    logStartOffset !== partition.sentLogStartOffset
+  )
 }
 
 /** Collects the partitions in the order read. Consecutive ones of the same topic share an entry. */
@@ -185,17 +228,24 @@ class FetchResponseBuilder {
     if (topic !== this.#topic) {
       this.#topic = topic
       this.#partitions = []
-      this.responses.push({ ...(this.#version >= IDS_FROM ? { topicId: topic } : { topic }),
-        partitions: this.#partitions })
+      this.responses.push({
+        ...(this.#version >= IDS_FROM ? { topicId: topic } : { topic }),
+        partitions: this.#partitions
+      })
     }
     const { fault, parts } = outcome
     // As in Kafka, no offsets go with an error: clients would use them.
-    const { highWatermark, lastStableOffset, logStartOffset } = fault === undefined ? outcome
-      : { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 }
+    const { highWatermark, lastStableOffset, logStartOffset } =
+      fault === undefined ? outcome : { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 }
     const leader = newLeaderOf(fault)
     this.#partitions.push({
-      partitionIndex: partition, errorCode: fault?.code ?? 0,
-      highWatermark, lastStableOffset, logStartOffset, records: parts, preferredReadReplica,
+      partitionIndex: partition,
+      errorCode: fault?.code ?? 0,
+      highWatermark,
+      lastStableOffset,
+      logStartOffset,
+      records: parts,
+      preferredReadReplica,
       abortedTransactions: this.#committed ? abortedIn(parts, outcome.aborted) : null,
       ...(leader === undefined ? {} : { currentLeader: { leaderId: leader.id, leaderEpoch: leader.leaderEpoch } })
     })

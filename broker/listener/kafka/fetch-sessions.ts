@@ -26,8 +26,15 @@ export type WantedPartition = Omit<SessionPartition, 'sentHighWatermark' | 'sent
 /** Lists the fields, because spreading them takes microseconds for each partition of a request. */
 export function neverSent({ leaderEpoch, maxBytes, offset, partition, topic }: WantedPartition): SessionPartition {
   return {
-    topic, partition, offset, leaderEpoch, maxBytes, sentHighWatermark: NOT_SENT, sentLogStartOffset: NOT_SENT,
-    previousFault: 0 }
+    topic,
+    partition,
+    offset,
+    leaderEpoch,
+    maxBytes,
+    sentHighWatermark: NOT_SENT,
+    sentLogStartOffset: NOT_SENT,
+    previousFault: 0
+  }
 }
 
 /** The part of a Fetch request that concerns sessions. */
@@ -68,12 +75,16 @@ export class FetchSession {
     this.usedMs = usedMs
   }
 
-  get size(): number { return this.#order.size }
-  get partitions(): readonly SessionPartition[] { return [...this.#order] }
+  get size(): number {
+    return this.#order.size
+  }
+  get partitions(): readonly SessionPartition[] {
+    return [...this.#order]
+  }
 
   want(wanted: WantedPartition): void {
     let byIndex = this.#byTopic.get(wanted.topic)
-    if (byIndex === undefined) this.#byTopic.set(wanted.topic, byIndex = new Map<number, SessionPartition>())
+    if (byIndex === undefined) this.#byTopic.set(wanted.topic, (byIndex = new Map<number, SessionPartition>()))
     const known = byIndex.get(wanted.partition)
     if (known !== undefined) {
       Object.assign(known, wanted, { previousFault: 0 })
@@ -114,7 +125,9 @@ export class FetchSessions {
     this.#random = random
   }
 
-  get size(): number { return this.#sessions.size }
+  get size(): number {
+    return this.#sessions.size
+  }
 
   /** Undefined for a request outside of any session. */
   open(request: SessionRequest): Result<FetchSession | undefined> {
@@ -135,9 +148,14 @@ export class FetchSessions {
     if (!begun.ok || begun.value === undefined) return begun
     const session = begun.value
     const sizeBefore = session.size
-    await mapPaced(request.wanted, (one) => { session.want(one) })
-    await mapPaced(forgottenBy(request), ({ partitions, topic }) => (
-      mapPaced(partitions, (partition) => { session.forget(topic, partition) })))
+    await mapPaced(request.wanted, (one) => {
+      session.want(one)
+    })
+    await mapPaced(forgottenBy(request), ({ partitions, topic }) =>
+      mapPaced(partitions, (partition) => {
+        session.forget(topic, partition)
+      })
+    )
     return this.#finish(session, request, sizeBefore)
   }
 
@@ -175,8 +193,11 @@ export class FetchSessions {
     this.#sessions.delete(sessionId)
     if (isNew) return ok(undefined)
     // Clients then send a full request, which needs no session.
-    return refuse('FETCH_SESSION_ID_NOT_FOUND', `fetch session ${sessionId} was closed at ${session.size} partitions: `
-      + `at most ${PARTITIONS_MAX}, and ${ALL_PARTITIONS_MAX} in all sessions`)
+    return refuse(
+      'FETCH_SESSION_ID_NOT_FOUND',
+      `fetch session ${sessionId} was closed at ${session.size} partitions: ` +
+        `at most ${PARTITIONS_MAX}, and ${ALL_PARTITIONS_MAX} in all sessions`
+    )
   }
 
   /** Whether `session` may be kept after `request`. Removes unused sessions to make room. */

@@ -31,7 +31,9 @@ export class Frames {
   }
 
   /** Bytes kept here, without the length prefix of the next frame. */
-  get bytes(): number { return this.#bytes }
+  get bytes(): number {
+    return this.#bytes
+  }
 
   /** The length that the next frame claims: any int32, unchecked. Undefined until its four bytes arrived. */
   get length(): number | undefined {

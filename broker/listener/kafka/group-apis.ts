@@ -7,7 +7,14 @@ import { nextTurn } from '../../../src/base/async.ts'
 import { ErrorCode, fault, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import {
-  deleteGroups, describeGroups, findCoordinator, heartbeat, joinGroup, leaveGroup, listGroups, syncGroup
+  deleteGroups,
+  describeGroups,
+  findCoordinator,
+  heartbeat,
+  joinGroup,
+  leaveGroup,
+  listGroups,
+  syncGroup
 } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-name.ts'
@@ -32,7 +39,8 @@ export interface GroupNeeds {
 /** What FindCoordinator looks for, by its key type. */
 const KINDS: ReadonlyMap<number, { readonly topic: string; readonly action: ActionName }> = new Map([
   [0, { topic: OFFSETS_TOPIC, action: 'describeGroup' }],
-  [1, { topic: TRANSACTIONS_TOPIC, action: 'describeTransaction' }]])
+  [1, { topic: TRANSACTIONS_TOPIC, action: 'describeTransaction' }]
+])
 /** First version of JoinGroup in which new members get an id first, and of which a static member may skip assigning. */
 const KNOWN_IDS_FROM = 4
 const SKIPPING_FROM = 9
@@ -60,10 +68,13 @@ function findCoordinatorHandler(needs: GroupNeeds): Handler {
     if (kind !== undefined) await needs.internalTopics.ensure(kind.topic)
     const endpoints = new Map(brokerEndpoints(needs.image(), client).map((one) => [one.nodeId, one]))
     const find = (id: string) => {
-      const found = kind === undefined ? fault('INVALID_REQUEST', `key type ${keyType}: groups are 0, transactions 1`)
-        : needs.access.fault(client.principal, kind.action, id)
-          ?? coordinatorOf(needs.image(), id, kind.topic, endpoints)
-      return 'nodeId' in found ? { key: id, ...found, errorCode: 0, errorMessage: null }
+      const found =
+        kind === undefined
+          ? fault('INVALID_REQUEST', `key type ${keyType}: groups are 0, transactions 1`)
+          : (needs.access.fault(client.principal, kind.action, id) ??
+            coordinatorOf(needs.image(), id, kind.topic, endpoints))
+      return 'nodeId' in found
+        ? { key: id, ...found, errorCode: 0, errorMessage: null }
         : { key: id, nodeId: -1, host: '', port: -1, ...errorFields(found) }
     }
     if (version >= MANY_COORDINATORS_FROM) return { coordinators: await mapPaced(coordinatorKeys, find) }
@@ -72,8 +83,12 @@ function findCoordinatorHandler(needs: GroupNeeds): Handler {
   })
 }
 
-function coordinatorOf(image: MetadataImage, id: string, topic: string, endpoints: ReadonlyMap<number, Endpoint>):
-  Fault | { readonly nodeId: number; readonly host: string; readonly port: number } {
+function coordinatorOf(
+  image: MetadataImage,
+  id: string,
+  topic: string,
+  endpoints: ReadonlyMap<number, Endpoint>
+): Fault | { readonly nodeId: number; readonly host: string; readonly port: number } {
   const place = coordinatorPartition(image, topic, id)
   const endpoint = endpoints.get(place?.leader ?? -1)
   return endpoint ?? fault('COORDINATOR_NOT_AVAILABLE', `${topic} has no leader for ${id} now`, 'retry')
@@ -85,11 +100,16 @@ function memberHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
   return [
     handler(joinGroup, async (request, call) => {
       const { protocols, rebalanceTimeoutMs, sessionTimeoutMs } = request
-      const { fault: refused, ...joined } = await groups.join({
-        ...request, protocols: protocols.map((one) => ({ ...one, metadata: kept(one.metadata) })),
-        rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
-        requiresKnownMemberId: call.version >= KNOWN_IDS_FROM, supportsSkippingAssignment: call.version >= SKIPPING_FROM
-      }, groupClient(call))
+      const { fault: refused, ...joined } = await groups.join(
+        {
+          ...request,
+          protocols: protocols.map((one) => ({ ...one, metadata: kept(one.metadata) })),
+          rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
+          requiresKnownMemberId: call.version >= KNOWN_IDS_FROM,
+          supportsSkippingAssignment: call.version >= SKIPPING_FROM
+        },
+        groupClient(call)
+      )
       return { ...joined, errorCode: refused?.code ?? 0 }
     }),
     handler(syncGroup, async (request, call) => {
@@ -98,9 +118,13 @@ function memberHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
       if (isUnnamed && access.may(call.client.principal, 'joinGroup', request.groupId)) {
         return { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, assignment: NO_BYTES }
       }
-      const synced = await groups.sync({
-        ...request, assignments: assignments.map((one) => ({ ...one, assignment: kept(one.assignment) }))
-      }, groupClient(call))
+      const synced = await groups.sync(
+        {
+          ...request,
+          assignments: assignments.map((one) => ({ ...one, assignment: kept(one.assignment) }))
+        },
+        groupClient(call)
+      )
       return synced.ok ? { errorCode: 0, ...synced.value } : { errorCode: synced.fault.code, assignment: NO_BYTES }
     }),
     handler(heartbeat, (request, call) => ({ errorCode: groups.heartbeat(request, groupClient(call))?.code ?? 0 })),
@@ -115,14 +139,18 @@ function memberHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
         left.push(...part.value)
       }
       if (isOld) return { errorCode: left[0]?.fault?.code ?? 0, members: [] }
-      return { errorCode: 0, members: left.map(({ fault: refused, ...member }) => (
-        { ...member, errorCode: refused?.code ?? 0 })) }
+      return {
+        errorCode: 0,
+        members: left.map(({ fault: refused, ...member }) => ({ ...member, errorCode: refused?.code ?? 0 }))
+      }
     })
   ]
 }
 
 /** A copy, for as long as the group wants it. `bytes` is a view, and would hold all that came with it. */
-function kept(bytes: Uint8Array): Uint8Array { return new Uint8Array(bytes) }
+function kept(bytes: Uint8Array): Uint8Array {
+  return new Uint8Array(bytes)
+}
 
 const NO_BYTES = new Uint8Array(0)
 const LEAVING_PER_TURN = 500
@@ -148,13 +176,21 @@ function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
     pacedHandler(describeGroups, async (request, { client: { principal }, version }, mapPaced) => ({
       groups: await mapPaced(await distinctNames(request.groups, mapPaced), (groupId) => {
         const group = describeGroup(groups.describe(groupId, principal), version)
-        return { groupId, ...group, authorizedOperations: request.includeAuthorizedOperations && group.errorCode === 0
-          ? access.operations(principal, 'GROUP', groupId) : NOT_ASKED }
+        return {
+          groupId,
+          ...group,
+          authorizedOperations:
+            request.includeAuthorizedOperations && group.errorCode === 0
+              ? access.operations(principal, 'GROUP', groupId)
+              : NOT_ASKED
+        }
       })
     })),
     pacedHandler(deleteGroups, async ({ groupsNames }, { client }, mapPaced) => ({
-      results: await mapPaced(groupsNames, async (groupId) => (
-        { groupId, errorCode: (await groups.delete(groupId, client.principal))?.code ?? 0 }))
+      results: await mapPaced(groupsNames, async (groupId) => ({
+        groupId,
+        errorCode: (await groups.delete(groupId, client.principal))?.code ?? 0
+      }))
     }))
   ]
 }
@@ -182,10 +218,17 @@ function describeGroup(found: Result<GroupDescription>, version: number) {
   // Until then the members have not agreed on a protocol.
   const isAgreed = groupState === 'Stable'
   return {
-    errorCode: 0, groupState, protocolType, protocolData: isAgreed ? assignor : '',
+    errorCode: 0,
+    groupState,
+    protocolType,
+    protocolData: isAgreed ? assignor : '',
     members: members.map(({ classic, clientHost, clientId, instanceId, memberId }) => ({
-      memberId, groupInstanceId: instanceId, clientId, clientHost: `/${clientHost}`,
-      memberMetadata: isAgreed ? classic?.metadata ?? NO_BYTES : NO_BYTES,
-      memberAssignment: classic?.assignment ?? NO_BYTES }))
+      memberId,
+      groupInstanceId: instanceId,
+      clientId,
+      clientHost: `/${clientHost}`,
+      memberMetadata: isAgreed ? (classic?.metadata ?? NO_BYTES) : NO_BYTES,
+      memberAssignment: classic?.assignment ?? NO_BYTES
+    }))
   }
 }

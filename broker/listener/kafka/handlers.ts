@@ -59,47 +59,91 @@ export interface HandlerNeeds {
 
 export function kafkaListener(needs: HandlerNeeds): KafkaListener {
   const {
-    access, config, ports, quotas, replicas, producerIds, groups, internalTopics, calls, image, joinTransaction, logins,
-    onMarker, transactions
+    access,
+    config,
+    ports,
+    quotas,
+    replicas,
+    producerIds,
+    groups,
+    internalTopics,
+    calls,
+    image,
+    joinTransaction,
+    logins,
+    onMarker,
+    transactions
   } = needs
   const { tcp, clock, timers, random, logger, metrics, onInternalError } = ports
   const lookup = { access, replicas, image }
   const data = { ...lookup, quotas, clock, timers, logger, metrics, onInternalError, joinTransaction }
   const admin = { access, calls, random, image }
   const autoCreation = new AutoCreation({
-    enabled: config['auto.create.topics.enable'], clock, timers, logger, calls, image, access })
+    enabled: config['auto.create.topics.enable'],
+    clock,
+    timers,
+    logger,
+    calls,
+    image,
+    access
+  })
   return new KafkaListener({
-    tcp, clock, timers, logger, metrics, onInternalError, quotas,
+    tcp,
+    clock,
+    timers,
+    logger,
+    metrics,
+    onInternalError,
+    quotas,
     limits: {
-      requestBytes: config['max.request.bytes'], saslBytes: config['sasl.server.max.receive.size'],
-      connections: config['max.connections'], connectionsPerAddress: config['max.connections.per.ip'],
-      idleMs: config['connections.max.idle.ms'] },
+      requestBytes: config['max.request.bytes'],
+      saslBytes: config['sasl.server.max.receive.size'],
+      connections: config['max.connections'],
+      connectionsPerAddress: config['max.connections.per.ip'],
+      idleMs: config['connections.max.idle.ms']
+    },
     isRevoked: (login) => logins?.isRevoked(login) === true,
-    dispatch: new Dispatch([
-      ...saslHandlers(logins === undefined ? undefined
-        : { logins, random, mechanisms: mechanismsOf(config['sasl.enabled.mechanisms']) }),
-      produceHandler(data),
-      fetchHandler({
-        ...data, random, brokerId: config['node.id'], sessions: new FetchSessions(clock, random),
-        fetchBytesMax: config['fetch.max.bytes'], fetchWaitMsMax: config['fetch.max.wait.ms'] }),
-      listOffsetsHandler(lookup),
-      initProducerIdHandler(producerIds, transactions),
-      ...transactionHandlers({ ...data, groups, internalTopics, transactions }),
-      ...transactionAdminHandlers({ ...data, onMarker, transactions }),
-      ...clusterHandlers({ brokerId: config['node.id'], autoCreation, access, image }),
-      ...groupHandlers({ access, groups, internalTopics, image }),
-      ...consumerGroupHandlers({ access, groups, image }),
-      ...topicHandlers(admin),
-      ...aclHandlers(admin),
-      ...quotaHandlers(admin),
-      ...credentialHandlers(admin),
-      ...configHandlers(admin),
-      ...partitionHandlers({ ...data, ...admin }),
-      ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),
-      ...reassignmentHandlers(admin),
-      quorumHandler({ ...admin, clock })
-    ], {
-      onInternalError, clock, timers, quotas, faultOf: (api, client) => loginFault(logins, api, client),
-      checkLimits: requestLimits(config['group.max.size']) })
+    dispatch: new Dispatch(
+      [
+        ...saslHandlers(
+          logins === undefined
+            ? undefined
+            : { logins, random, mechanisms: mechanismsOf(config['sasl.enabled.mechanisms']) }
+        ),
+        produceHandler(data),
+        fetchHandler({
+          ...data,
+          random,
+          brokerId: config['node.id'],
+          sessions: new FetchSessions(clock, random),
+          fetchBytesMax: config['fetch.max.bytes'],
+          fetchWaitMsMax: config['fetch.max.wait.ms']
+        }),
+        listOffsetsHandler(lookup),
+        initProducerIdHandler(producerIds, transactions),
+        ...transactionHandlers({ ...data, groups, internalTopics, transactions }),
+        ...transactionAdminHandlers({ ...data, onMarker, transactions }),
+        ...clusterHandlers({ brokerId: config['node.id'], autoCreation, access, image }),
+        ...groupHandlers({ access, groups, internalTopics, image }),
+        ...consumerGroupHandlers({ access, groups, image }),
+        ...topicHandlers(admin),
+        ...aclHandlers(admin),
+        ...quotaHandlers(admin),
+        ...credentialHandlers(admin),
+        ...configHandlers(admin),
+        ...partitionHandlers({ ...data, ...admin }),
+        ...logHandlers({ ...lookup, disk: ports.disk, dir: config['data.dir'] }),
+        ...reassignmentHandlers(admin),
+        quorumHandler({ ...admin, clock })
+      ],
+      {
+        onInternalError,
+        clock,
+        timers,
+        quotas,
+        faultOf: (api, client) => loginFault(logins, api, client),
+        checkLimits: requestLimits(config['group.max.size'])
+      }
+    )
   })
 }

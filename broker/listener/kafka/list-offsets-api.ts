@@ -14,7 +14,12 @@ import { pacedHandler, type MapPaced } from './paced-handler.ts'
 const EARLIEST_LOCAL = -4
 const LATEST_TIERED = -5
 const FIRST_VERSION_OF = new Map([
-  [LATEST, 0], [EARLIEST, 0], [MAX_TIMESTAMP, 7], [EARLIEST_LOCAL, 8], [LATEST_TIERED, 9]])
+  [LATEST, 0],
+  [EARLIEST, 0],
+  [MAX_TIMESTAMP, 7],
+  [EARLIEST_LOCAL, 8],
+  [LATEST_TIERED, 9]
+])
 
 export function listOffsetsHandler(needs: LookupNeeds): Handler {
   return pacedHandler(listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => ({
@@ -22,11 +27,24 @@ export function listOffsetsHandler(needs: LookupNeeds): Handler {
       name,
       partitions: await mapPaced(partitions, async ([partitionIndex, wanted]) => {
         const refused = needs.access.fault(client.principal, 'findOffsets', name)
-        const found = refused !== undefined ? refuseWith(refused)
-          : wanted === undefined ? refuse('INVALID_REQUEST', `${name}-${partitionIndex} is named twice`)
-            : await find(needs, client.principal, version, { ...wanted, isolationLevel }, {
-              topic: name, partition: partitionIndex, leaderEpoch: wanted.currentLeaderEpoch })
-        return found.ok ? { partitionIndex, errorCode: 0, ...found.value }
+        const found =
+          refused !== undefined
+            ? refuseWith(refused)
+            : wanted === undefined
+              ? refuse('INVALID_REQUEST', `${name}-${partitionIndex} is named twice`)
+              : await find(
+                  needs,
+                  client.principal,
+                  version,
+                  { ...wanted, isolationLevel },
+                  {
+                    topic: name,
+                    partition: partitionIndex,
+                    leaderEpoch: wanted.currentLeaderEpoch
+                  }
+                )
+        return found.ok
+          ? { partitionIndex, errorCode: 0, ...found.value }
           : { partitionIndex, errorCode: found.fault.code }
       })
     }))
@@ -35,7 +53,8 @@ export function listOffsetsHandler(needs: LookupNeeds): Handler {
 
 /** The partitions by topic and index; undefined for one that is named more than once. */
 async function merged<T extends { readonly partitionIndex: number }>(
-  topics: readonly { readonly name: string; readonly partitions: readonly T[] }[], mapPaced: MapPaced
+  topics: readonly { readonly name: string; readonly partitions: readonly T[] }[],
+  mapPaced: MapPaced
 ): Promise<Map<string, Map<number, T | undefined>>> {
   const byTopic = new Map<string, Map<number, T | undefined>>()
   await mapPaced(topics, ({ name, partitions }) => {
@@ -47,8 +66,11 @@ async function merged<T extends { readonly partitionIndex: number }>(
 
 /** Undefined when no offset fits. */
 async function find(
-  needs: LookupNeeds, who: Principal, version: number,
-  { isolationLevel, timestamp }: { readonly isolationLevel: number; readonly timestamp: number }, wanted: Wanted
+  needs: LookupNeeds,
+  who: Principal,
+  version: number,
+  { isolationLevel, timestamp }: { readonly isolationLevel: number; readonly timestamp: number },
+  wanted: Wanted
 ): Promise<Result<OffsetAnswer | undefined>> {
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
     return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} in ListOffsets v${version}`)
@@ -57,7 +79,10 @@ async function find(
   if (!found.ok) return found
   // There is no tiered storage.
   if (timestamp === LATEST_TIERED) return ok(undefined)
-  const answer = await offsetFor(found.value, timestamp === EARLIEST_LOCAL ? EARLIEST : timestamp,
-    isolationOf(isolationLevel))
+  const answer = await offsetFor(
+    found.value,
+    timestamp === EARLIEST_LOCAL ? EARLIEST : timestamp,
+    isolationOf(isolationLevel)
+  )
   return answer.ok && answer.value.offset < 0 ? ok(undefined) : answer
 }

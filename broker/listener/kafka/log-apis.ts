@@ -13,34 +13,47 @@ import { pacedHandler } from './paced-handler.ts'
 export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[] {
   return [
     pacedHandler(describeLogDirs, async ({ topics }, { client }, mapPaced) => {
-      const wanted = topics === null ? undefined
-        : await partitionsByTopic(topics, (one) => [one.topic, one.partitions], mapPaced)
+      const wanted =
+        topics === null ? undefined : await partitionsByTopic(topics, (one) => [one.topic, one.partitions], mapPaced)
       const { path, totalBytes, usableBytes, replicas } = await describeLogDir(needs, client.principal)
-      const shown = replicas.filter(({ topic, partition }) => (
-        wanted === undefined || wanted.get(topic)?.has(partition) === true))
+      const shown = replicas.filter(
+        ({ topic, partition }) => wanted === undefined || wanted.get(topic)?.has(partition) === true
+      )
       return {
         errorCode: 0,
-        results: [{
-          errorCode: 0, logDir: path, totalBytes, usableBytes,
-          topics: byTopic(shown, ({ partition, sizeBytes, offsetLag }) => (
-            { partitionIndex: partition, partitionSize: sizeBytes, offsetLag, isFutureKey: false }))
-            .map(([name, partitions]) => ({ name, partitions }))
-        }]
+        results: [
+          {
+            errorCode: 0,
+            logDir: path,
+            totalBytes,
+            usableBytes,
+            topics: byTopic(shown, ({ partition, sizeBytes, offsetLag }) => ({
+              partitionIndex: partition,
+              partitionSize: sizeBytes,
+              offsetLag,
+              isFutureKey: false
+            })).map(([name, partitions]) => ({ name, partitions }))
+          }
+        ]
       }
     }),
     pacedHandler(describeProducers, async ({ topics }, { client }, mapPaced) => {
       const wanted = await partitionsByTopic(topics, (one) => [one.name, one.partitionIndexes], mapPaced)
-      return { topics: await mapPaced(wanted, async ([name, indexes]) => ({
-        name,
-        partitions: await mapPaced(indexes, (partitionIndex) => {
-          const found = findReplica(
-            needs, client.principal, 'describeProducers', { topic: name, partition: partitionIndex })
-          // Java retries an unknown topic for ever, but not an invalid name.
-          const wrong = found.ok ? undefined : topicNameFault(name) ?? found.fault
-          if (!found.ok) return { partitionIndex, ...errorFields(wrong), activeProducers: [] }
-          return { partitionIndex, errorCode: 0, activeProducers: found.value.log.activeProducers }
-        })
-      })) }
+      return {
+        topics: await mapPaced(wanted, async ([name, indexes]) => ({
+          name,
+          partitions: await mapPaced(indexes, (partitionIndex) => {
+            const found = findReplica(needs, client.principal, 'describeProducers', {
+              topic: name,
+              partition: partitionIndex
+            })
+            // Java retries an unknown topic for ever, but not an invalid name.
+            const wrong = found.ok ? undefined : (topicNameFault(name) ?? found.fault)
+            if (!found.ok) return { partitionIndex, ...errorFields(wrong), activeProducers: [] }
+            return { partitionIndex, errorCode: 0, activeProducers: found.value.log.activeProducers }
+          })
+        }))
+      }
     })
   ]
 }

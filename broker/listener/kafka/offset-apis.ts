@@ -43,24 +43,40 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
   return [
     pacedHandler(offsetCommit, async (request, { client, version }, mapPaced) => {
       const topics = await mapPaced(request.topics, (topic) => withName(needs.image(), topic, version))
-      const offsets = await mapPartitions(topics, ({ known, partitions }) => (known === undefined ? [] : partitions),
+      const offsets = await mapPartitions(
+        topics,
+        ({ known, partitions }) => (known === undefined ? [] : partitions),
         (one, { known, topicId }) => ({
-          topic: known!, topicId: version < TOPIC_IDS_FROM ? undefined : topicId,
-          partition: one.partitionIndex, offset: one.committedOffset,
-          leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }), mapPaced)
+          topic: known!,
+          topicId: version < TOPIC_IDS_FROM ? undefined : topicId,
+          partition: one.partitionIndex,
+          offset: one.committedOffset,
+          leaderEpoch: one.committedLeaderEpoch,
+          metadata: one.committedMetadata ?? ''
+        }),
+        mapPaced
+      )
       const reduced = await reducePartitions(offsets, (one) => partitionError(needs, client.principal, one), mapPaced)
-      const committed = await resets.commit(
-        client, { ...request, isClassicOnly: version < MEMBER_EPOCHS_FROM, offsets: reduced.partitions })
-      const denied = committed.ok || needs.access.may(client.principal, 'commitOffsets', request.groupId) ? undefined
-        : committed.fault.code
+      const committed = await resets.commit(client, {
+        ...request,
+        isClassicOnly: version < MEMBER_EPOCHS_FROM,
+        offsets: reduced.partitions
+      })
+      const denied =
+        committed.ok || needs.access.may(client.principal, 'commitOffsets', request.groupId)
+          ? undefined
+          : committed.fault.code
       const codes = commitErrors(needs, client.principal, reduced.partitions, committed)
       let next = 0
       return {
         topics: await mapPaced(topics, ({ known, name, partitions, topicId }) => ({
-          name, topicId, partitions: partitions.map(({ partitionIndex }) => ({
+          name,
+          topicId,
+          partitions: partitions.map(({ partitionIndex }) => ({
             partitionIndex,
             errorCode: denied ?? (known === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : codes[reduced.indexOf(next++)]!)
-          })) }))
+          }))
+        }))
       }
     }),
     pacedHandler(offsetFetch, async (request, call, mapPaced) => {
@@ -70,28 +86,51 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
       }
       const { groupId, topics } = request
       return fetchGroup({
-        groupId, memberId: null, memberEpoch: -1,
-        topics: topics && await mapPaced(topics, ({ name, partitionIndexes }) => (
-          { name, partitionIndexes, topicId: NO_UUID })) })
+        groupId,
+        memberId: null,
+        memberEpoch: -1,
+        topics:
+          topics &&
+          (await mapPaced(topics, ({ name, partitionIndexes }) => ({ name, partitionIndexes, topicId: NO_UUID })))
+      })
     }),
     pacedHandler(offsetDelete, async ({ groupId, topics }, { client: { principal } }, mapPaced) => {
-      const named = await mapPartitions(topics, ({ partitions }) => partitions,
-        ({ partitionIndex }, { name }) => ({ topic: name, partition: partitionIndex }), mapPaced)
+      const named = await mapPartitions(
+        topics,
+        ({ partitions }) => partitions,
+        ({ partitionIndex }, { name }) => ({ topic: name, partition: partitionIndex }),
+        mapPaced
+      )
       const reduced = await reducePartitions(named, (one) => partitionError(needs, principal, one), mapPaced)
       const deleted = await groups.deleteOffsets(groupId, reduced.partitions, principal)
       if (!deleted.ok) return { errorCode: deleted.fault.code, topics: [] }
-      const results = await groupByTopic(named, ({ partition }, index) => (
-        { partitionIndex: partition, errorCode: deleted.value[reduced.indexOf(index)]!.fault?.code ?? 0 }), mapPaced)
+      const results = await groupByTopic(
+        named,
+        ({ partition }, index) => ({
+          partitionIndex: partition,
+          errorCode: deleted.value[reduced.indexOf(index)]!.fault?.code ?? 0
+        }),
+        mapPaced
+      )
       return { errorCode: 0, topics: await mapPaced(results, ([name, partitions]) => ({ name, partitions })) }
     })
   ]
 }
 
-interface TopicPartition { readonly topic: string; readonly partition: number }
-interface RequestedTopic { readonly name: string; readonly topicId: string }
+interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
+interface RequestedTopic {
+  readonly name: string
+  readonly topicId: string
+}
 
 /** `known` is undefined when there is no topic with the id. */
-function withName<T extends RequestedTopic>(image: MetadataImage, topic: T, version: number
+function withName<T extends RequestedTopic>(
+  image: MetadataImage,
+  topic: T,
+  version: number
 ): T & { readonly known: string | undefined } {
   return { known: nameOf(image, topic, version), ...topic }
 }
@@ -102,27 +141,45 @@ function nameOf(image: MetadataImage, { name, topicId }: RequestedTopic, version
 
 type RequestedGroup = Received<typeof offsetFetch.request>['groups'][number]
 
-function groupWeight({ groupId }: RequestedGroup): number { return GROUP_WEIGHT + weightOf(groupId) }
+function groupWeight({ groupId }: RequestedGroup): number {
+  return GROUP_WEIGHT + weightOf(groupId)
+}
 
 /** One entry for each group, with the topics of all its entries. Null stands for all committed offsets. */
 async function mergeGroups(entries: readonly RequestedGroup[], mapPaced: MapPaced): Promise<RequestedGroup[]> {
   const byId = new StringMap<RequestedGroup[]>()
   await mapPaced(entries, (entry) => getOrCreate(byId, entry.groupId, () => []).push(entry), groupWeight)
-  return mapPaced(byId.values(), (same) => (same.length === 1 ? same[0]! : {
-    ...same[0]!, topics: same.some(({ topics }) => topics === null) ? null : same.flatMap(({ topics }) => topics!) }))
+  return mapPaced(byId.values(), (same) =>
+    same.length === 1
+      ? same[0]!
+      : {
+          ...same[0]!,
+          topics: same.some(({ topics }) => topics === null) ? null : same.flatMap(({ topics }) => topics!)
+        }
+  )
 }
 
 async function fetchOffsets(
-  needs: OffsetNeeds, { client: { principal }, version }: Call, { topics, ...group }: RequestedGroup,
-  requireStable: boolean, mapPaced: MapPaced) {
+  needs: OffsetNeeds,
+  { client: { principal }, version }: Call,
+  { topics, ...group }: RequestedGroup,
+  requireStable: boolean,
+  mapPaced: MapPaced
+) {
   const { groupId } = group
   const requested = await mapPaced(topics ?? [], (topic) => withName(needs.image(), topic, version))
   const named = await namedPartitions(needs, requested, mapPaced)
   const reduced = await reducePartitions(
-    named, (one) => partitionError(needs, principal, one, 'describeTopic'), mapPaced)
+    named,
+    (one) => partitionError(needs, principal, one, 'describeTopic'),
+    mapPaced
+  )
   // Many groups may get here in one turn, and a long id is expensive to look up.
-  const found = (await mapPaced([groupId], () => needs.groups.fetchOffsets(
-    { ...group, requireStable, partitions: topics && reduced.partitions }, principal)))[0]!
+  const found = (
+    await mapPaced([groupId], () =>
+      needs.groups.fetchOffsets({ ...group, requireStable, partitions: topics && reduced.partitions }, principal)
+    )
+  )[0]!
   if (!found.ok) {
     const errorCode = found.fault.code
     // Without an error on each partition, a client of version 1 would conclude that nothing is committed.
@@ -138,10 +195,14 @@ async function fetchOffsets(
     else answered.add(topic.known)
   })
   // If the permission was granted meanwhile, the coordinator's "nothing is committed" is not true of these partitions.
-  const offsets = found.value.map((one, index) => (
-    reduced.errors?.get(index) === DENIED.code ? { ...one, fault: DENIED } : one))
-  const fetched = await groupByTopic<TopicPartition, FetchedPartition>(topics === null ? offsets : named,
-    ({ partition }, index) => fetchedPartition(partition, offsets[reduced.indexOf(index)]!), mapPaced)
+  const offsets = found.value.map((one, index) =>
+    reduced.errors?.get(index) === DENIED.code ? { ...one, fault: DENIED } : one
+  )
+  const fetched = await groupByTopic<TopicPartition, FetchedPartition>(
+    topics === null ? offsets : named,
+    ({ partition }, index) => fetchedPartition(partition, offsets[reduced.indexOf(index)]!),
+    mapPaced
+  )
   const results = await mapPaced(fetched, ([name, partitions]) => {
     const topicId = image.topicIdByName.get(name) ?? NO_UUID
     const isShown = (topics === null || answered.has(name)) && (version < TOPIC_IDS_FROM || topicId !== NO_UUID)
@@ -155,9 +216,12 @@ async function fetchOffsets(
 async function namedPartitions(
   needs: OffsetNeeds,
   topics: readonly { readonly known: string | undefined; readonly partitionIndexes: readonly number[] }[],
-  mapPaced: MapPaced): Promise<TopicPartition[]> {
+  mapPaced: MapPaced
+): Promise<TopicPartition[]> {
   const counts = new Map<string, Map<number, number>>()
-  const named = await mapPartitions(topics, (topic) => (topic.known === undefined ? [] : topic.partitionIndexes),
+  const named = await mapPartitions(
+    topics,
+    (topic) => (topic.known === undefined ? [] : topic.partitionIndexes),
     (partition, { known }) => {
       const topic = known!
       if (!needs.image().topicIdByName.has(topic)) return { topic, partition }
@@ -165,19 +229,36 @@ async function namedPartitions(
       const count = (ofTopic.get(partition) ?? 0) + 1
       ofTopic.set(partition, count)
       return count <= PARTITION_REPEATS_MAX ? { topic, partition } : undefined
-    }, mapPaced)
+    },
+    mapPaced
+  )
   return named.filter((one) => one !== undefined)
 }
 
-function failedTopic({ name, partitionIndexes, topicId }: NonNullable<RequestedGroup['topics']>[number],
-  errorCode: number) {
-  return { name, topicId, partitions: partitionIndexes.map((partitionIndex) => (
-    { partitionIndex, committedOffset: -1, metadata: '', errorCode })) }
+function failedTopic(
+  { name, partitionIndexes, topicId }: NonNullable<RequestedGroup['topics']>[number],
+  errorCode: number
+) {
+  return {
+    name,
+    topicId,
+    partitions: partitionIndexes.map((partitionIndex) => ({
+      partitionIndex,
+      committedOffset: -1,
+      metadata: '',
+      errorCode
+    }))
+  }
 }
 
 type FetchedPartition = ReturnType<typeof fetchedPartition>
 
 function fetchedPartition(partitionIndex: number, { fault: failed, leaderEpoch, metadata, offset }: FetchedOffset) {
   return {
-    partitionIndex, committedOffset: offset, committedLeaderEpoch: leaderEpoch, metadata, errorCode: failed?.code ?? 0 }
+    partitionIndex,
+    committedOffset: offset,
+    committedLeaderEpoch: leaderEpoch,
+    metadata,
+    errorCode: failed?.code ?? 0
+  }
 }

@@ -17,7 +17,9 @@ export class OffsetResets {
   /** The partitions for which each connection has committed without a member, and whether it ever succeeded. */
   readonly #succeeded = new WeakMap<Client, Map<string, boolean>>()
 
-  constructor(groups: GroupCoordinator) { this.#groups = groups }
+  constructor(groups: GroupCoordinator) {
+    this.#groups = groups
+  }
 
   /**
    * A commit without a member is logged as a reset if it moves an offset of the group back, or if it is its
@@ -27,13 +29,16 @@ export class OffsetResets {
     if (request.generationIdOrMemberEpoch >= 0) return this.#groups.commit(request, client.principal)
     const movesBack = this.#groups.movesBack(request)
     return this.#groups.reset(
-      request, client.principal, (committed) => this.#remember(client, request, committed) || movesBack)
+      request,
+      client.principal,
+      (committed) => this.#remember(client, request, committed) || movesBack
+    )
   }
 
   /** Returns whether the request was the first attempt or the first success for a partition. */
   #remember(client: Client, { groupId, offsets }: CommitRequest, committed: Committed): boolean {
     let succeeded = this.#succeeded.get(client)
-    if (succeeded === undefined) this.#succeeded.set(client, succeeded = new Map<string, boolean>())
+    if (succeeded === undefined) this.#succeeded.set(client, (succeeded = new Map<string, boolean>()))
     let isFirst = false
     // Too many to remember: each would push out another.
     if (offsets.length > PARTITIONS_MAX) return true

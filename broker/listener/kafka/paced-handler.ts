@@ -8,7 +8,8 @@ import { handler, type Call, type Handler } from './dispatch.ts'
 export { pacer, type MapPaced }
 
 export function pacedHandler<Req extends Shape, Res extends Shape>(
-  api: Api<Req, Res>, run: (request: Received<Req>, call: Call, mapPaced: MapPaced) => Promise<Sent<Res>>
+  api: Api<Req, Res>,
+  run: (request: Received<Req>, call: Call, mapPaced: MapPaced) => Promise<Sent<Res>>
 ): Handler {
   return handler(api, (request, call) => run(request, call, pacer(call.timers)))
 }

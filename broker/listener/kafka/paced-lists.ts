@@ -6,15 +6,23 @@ import type { MapPaced } from './paced-handler.ts'
 
 /** One result for each partition of each topic, in order. */
 export function mapPartitions<T, P, Out>(
-  topics: readonly T[], partitionsOf: (topic: T) => readonly P[], show: (partition: P, topic: T) => Out,
-  mapPaced: MapPaced): Promise<Out[]> {
-  function* all() { for (const topic of topics) for (const one of partitionsOf(topic)) yield show(one, topic) }
+  topics: readonly T[],
+  partitionsOf: (topic: T) => readonly P[],
+  show: (partition: P, topic: T) => Out,
+  mapPaced: MapPaced
+): Promise<Out[]> {
+  function* all() {
+    for (const topic of topics) for (const one of partitionsOf(topic)) yield show(one, topic)
+  }
   return mapPaced(all(), (shown) => shown)
 }
 
 /** Groups the results by topic, as Kafka's messages do. */
 export async function groupByTopic<T extends { readonly topic: string }, Out>(
-  items: readonly T[], show: (item: T, index: number) => Out, mapPaced: MapPaced): Promise<Map<string, Out[]>> {
+  items: readonly T[],
+  show: (item: T, index: number) => Out,
+  mapPaced: MapPaced
+): Promise<Map<string, Out[]>> {
   const topics = new Map<string, Out[]>()
   let index = 0
   await mapPaced(items, (item) => getOrCreate(topics, item.topic, () => []).push(show(item, index++)))

@@ -27,14 +27,22 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
         throw weirError('INVALID_REQUEST', `election type ${electionType}: there are preferred (0) and unclean (1)`)
       }
       const unclean = electionType === UNCLEAN
-      const partitions = topicPartitions === null ? electable(needs.image(), unclean)
-        : await mapPartitions(
-          [...await partitionsByTopic(topicPartitions, (one) => [one.topic, one.partitions], mapPaced)],
-          ([, indexes]) => [...indexes], (partition, [topic]) => ({ topic, partition }), mapPaced)
+      const partitions =
+        topicPartitions === null
+          ? electable(needs.image(), unclean)
+          : await mapPartitions(
+              [...(await partitionsByTopic(topicPartitions, (one) => [one.topic, one.partitions], mapPaced))],
+              ([, indexes]) => [...indexes],
+              (partition, [topic]) => ({ topic, partition }),
+              mapPaced
+            )
       const elected = await elect(needs, partitions, unclean, adminCaller(client, timeoutMs))
       if (!elected.ok) return faultResponse(electLeaders, request, elected.fault)
-      const results = await groupByTopic(elected.value, ({ partition, status }) => (
-        { partitionId: partition, ...errorFields(status) }), mapPaced)
+      const results = await groupByTopic(
+        elected.value,
+        ({ partition, status }) => ({ partitionId: partition, ...errorFields(status) }),
+        mapPaced
+      )
       return {
         errorCode: 0,
         replicaElectionResults: await mapPaced(results, ([topic, partitionResult]) => ({ topic, partitionResult }))
@@ -46,7 +54,8 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
         partitions: await mapPaced(partitions, async ({ partitionIndex, offset }) => {
           const wanted = { topic: name, partition: partitionIndex, leaderEpoch: -1, beforeOffset: offset }
           const deleted = await deleteRecordsBefore(needs, wanted, adminCaller(client, timeoutMs))
-          return deleted.ok ? { partitionIndex, lowWatermark: deleted.value.logStartOffset, errorCode: 0 }
+          return deleted.ok
+            ? { partitionIndex, lowWatermark: deleted.value.logStartOffset, errorCode: 0 }
             : { partitionIndex, lowWatermark: -1, errorCode: deleted.fault.code }
         })
       }))
@@ -55,11 +64,15 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
       topics: await mapPaced(topics, async ({ topic, partitions }) => ({
         topic,
         partitions: await mapPaced(partitions, ({ partition, currentLeaderEpoch, leaderEpoch }) => {
-          const found = findLeader(
-            needs, client.principal, 'findOffsets', { topic, partition, leaderEpoch: currentLeaderEpoch })
+          const found = findLeader(needs, client.principal, 'findOffsets', {
+            topic,
+            partition,
+            leaderEpoch: currentLeaderEpoch
+          })
           if (!found.ok) return { partition, errorCode: found.fault.code }
           const end = found.value.log.endOffsetFor(leaderEpoch)
-          return end === undefined ? { partition, errorCode: 0 }
+          return end === undefined
+            ? { partition, errorCode: 0 }
             : { partition, errorCode: 0, leaderEpoch: end.epoch, endOffset: end.endOffset }
         })
       }))
@@ -67,20 +80,37 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
   ]
 }
 
-interface TopicPartition { readonly topic: string; readonly partition: number }
-interface Election extends TopicPartition { readonly status: Parameters<typeof errorFields>[0] }
+interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
+interface Election extends TopicPartition {
+  readonly status: Parameters<typeof errorFields>[0]
+}
 
 /** Elections are independent of each other. When a later call fails, the partitions that are left get its error. */
 async function elect(
-  { calls, random }: AdminNeeds, partitions: readonly TopicPartition[], unclean: boolean, caller: AdminCaller
+  { calls, random }: AdminNeeds,
+  partitions: readonly TopicPartition[],
+  unclean: boolean,
+  caller: AdminCaller
 ): Promise<Result<Election[]>> {
   const elections: Election[] = []
   for (let at = 0; at === 0 || at < partitions.length; at += ELECTIONS_PER_CALL) {
-    const elected = await resultOf(calls.electLeaders(
-      { partitions: partitions.slice(at, at + ELECTIONS_PER_CALL), unclean, requestId: random.id() }, caller))
+    const elected = await resultOf(
+      calls.electLeaders(
+        { partitions: partitions.slice(at, at + ELECTIONS_PER_CALL), unclean, requestId: random.id() },
+        caller
+      )
+    )
     if (!elected.ok) {
-      return at === 0 ? elected : ok(elections.concat(
-        partitions.slice(at).map(({ partition, topic }) => ({ topic, partition, status: elected.fault }))))
+      return at === 0
+        ? elected
+        : ok(
+            elections.concat(
+              partitions.slice(at).map(({ partition, topic }) => ({ topic, partition, status: elected.fault }))
+            )
+          )
     }
     elections.push(...elected.value.partitions)
   }

@@ -12,7 +12,11 @@ import { checkSingleBatch } from '../../../src/records/validate.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import { findLeader } from '../../replica/lookup.ts'
 import {
-  MISSING_TRANSACTIONAL_ID, produce, type ProduceNeeds, type ProduceOutcome, type ProducePartition
+  MISSING_TRANSACTIONAL_ID,
+  produce,
+  type ProduceNeeds,
+  type ProduceOutcome,
+  type ProducePartition
 } from '../../replica/produce.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { adminTimeoutMs, messageOf } from './admin-requests.ts'
@@ -35,37 +39,60 @@ const PARTITIONS_PER_TURN = 1_000
 const NO_BYTES = new Uint8Array(0)
 /** Kafka reports no log start offset with these. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
-  ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.CORRUPT_MESSAGE, ErrorCode.INVALID_REQUIRED_ACKS])
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.INVALID_REQUIRED_ACKS
+])
 
 export function produceHandler(needs: ProduceNeeds): Handler {
   return handler(produceApi, async (request, { version, client, frame, isLarge, timers }) => {
     checkTransactionalId(needs, client.principal, request)
-    const all = !isLarge ? partitionsOf(request, version) : await mapPartitions(
-      request.topicData, ({ partitionData }) => partitionData, (one, { name }) => toPartition(name, one, version),
-      pacer(timers))
+    const all = !isLarge
+      ? partitionsOf(request, version)
+      : await mapPartitions(
+          request.topicData,
+          ({ partitionData }) => partitionData,
+          (one, { name }) => toPartition(name, one, version),
+          pacer(timers)
+        )
     const joins = version >= JOINING_FROM
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
-    const append = (partitions: readonly ProducePartition[]) => new Promise<ProduceOutcome[]>((resolve) => {
-      produce(needs, {
-        principal: client.principal, clientId: client.clientId, acks: request.acks, timeoutMs, partitions,
-        transaction: request.transactionalId === null ? undefined
-          : { transactionalId: request.transactionalId, joins, startsAtZero: joins }
-      }, resolve)
-    })
+    const append = (partitions: readonly ProducePartition[]) =>
+      new Promise<ProduceOutcome[]>((resolve) => {
+        produce(
+          needs,
+          {
+            principal: client.principal,
+            clientId: client.clientId,
+            acks: request.acks,
+            timeoutMs,
+            partitions,
+            transaction:
+              request.transactionalId === null
+                ? undefined
+                : { transactionalId: request.transactionalId, joins, startsAtZero: joins }
+          },
+          resolve
+        )
+      })
     const outcomes = await (isLarge ? appendInTurns(timers, all, append) : append(all))
     const failed = outcomes.find((outcome) => outcome.fault !== undefined)
     // After a timeout a batch may still wait for its compression or its transaction.
     if (failed === undefined) free(frame)
     if (request.acks !== 0) {
-      const respond = (outcome: ProduceOutcome, index: number) => (
-        partitionResponse(needs, client.principal, all[index]!, outcome))
-      const responses = !isLarge ? outcomes.map(respond)
+      const respond = (outcome: ProduceOutcome, index: number) =>
+        partitionResponse(needs, client.principal, all[index]!, outcome)
+      const responses = !isLarge
+        ? outcomes.map(respond)
         : await pacer(timers)(outcomes.keys(), (index) => respond(outcomes[index]!, index))
       let next = 0
       return {
-        responses: request.topicData.map(({ name, partitionData }) => (
-          { name, partitionResponses: responses.slice(next, next += partitionData.length) })),
-        nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client) }
+        responses: request.topicData.map(({ name, partitionData }) => ({
+          name,
+          partitionResponses: responses.slice(next, (next += partitionData.length))
+        })),
+        nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client)
+      }
     }
     // With acks=0 there is no response: closing the connection is the only way to report an error.
     return failed === undefined ? NO_RESPONSE : new CloseConnection(`produce with acks=0: ${failed.fault!.message}`)
@@ -74,8 +101,10 @@ export function produceHandler(needs: ProduceNeeds): Handler {
 
 /** The parts are appended in order, and wait for their replicas together. */
 async function appendInTurns(
-  timers: Timers, partitions: readonly ProducePartition[],
-  append: (part: readonly ProducePartition[]) => Promise<ProduceOutcome[]>): Promise<ProduceOutcome[]> {
+  timers: Timers,
+  partitions: readonly ProducePartition[],
+  append: (part: readonly ProducePartition[]) => Promise<ProduceOutcome[]>
+): Promise<ProduceOutcome[]> {
   const parts: Promise<ProduceOutcome[]>[] = []
   for (let at = 0; at < partitions.length; at += PARTITIONS_PER_TURN) {
     await nextTurn(timers)
@@ -96,7 +125,9 @@ function partitionsOf({ topicData }: ProduceRequest, version: number): ProducePa
 }
 
 function toPartition(
-  topic: string, { index, records }: ProduceRequest['topicData'][number]['partitionData'][number], version: number
+  topic: string,
+  { index, records }: ProduceRequest['topicData'][number]['partitionData'][number],
+  version: number
 ): ProducePartition {
   return { topic, partition: index, leaderEpoch: -1, batch: envelopeFault(records ?? NO_BYTES, version) ?? records! }
 }
@@ -104,8 +135,10 @@ function toPartition(
 /** What Kafka rejects before it looks at the log, or at `acks`. */
 function envelopeFault(records: Uint8Array, version: number): Fault | undefined {
   if (records.length < BATCH_HEADER_BYTES) {
-    return fault('INVALID_RECORD',
-      `${records.length} bytes are no record batch: its header alone has ${BATCH_HEADER_BYTES}`)
+    return fault(
+      'INVALID_RECORD',
+      `${records.length} bytes are no record batch: its header alone has ${BATCH_HEADER_BYTES}`
+    )
   }
   if (version < ZSTD_FROM && codecOf(records) === ZSTD) {
     return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd in Produce v${version}: it is taken from v${ZSTD_FROM} on`)
@@ -115,17 +148,29 @@ function envelopeFault(records: Uint8Array, version: number): Fault | undefined 
 
 /** Kafka rejects the whole request if it has a transactional batch that its sender may not write. */
 function checkTransactionalId(
-  { access }: ProduceNeeds, who: Principal, { topicData, transactionalId }: ProduceRequest): void {
-  const hasTransaction = topicData.some(({ partitionData }) => partitionData.some(({ records }) => (
-    records !== null && records.length >= BATCH_HEADER_BYTES && isTransactional(records))))
+  { access }: ProduceNeeds,
+  who: Principal,
+  { topicData, transactionalId }: ProduceRequest
+): void {
+  const hasTransaction = topicData.some(({ partitionData }) =>
+    partitionData.some(
+      ({ records }) => records !== null && records.length >= BATCH_HEADER_BYTES && isTransactional(records)
+    )
+  )
   if (!hasTransaction) return
-  const refused = transactionalId === null ? MISSING_TRANSACTIONAL_ID
-    : access.fault(who, 'addPartitionsToTransaction', transactionalId)
+  const refused =
+    transactionalId === null
+      ? MISSING_TRANSACTIONAL_ID
+      : access.fault(who, 'addPartitionsToTransaction', transactionalId)
   if (refused !== undefined) throw new WeirError(refused)
 }
 
 function partitionResponse(
-  needs: ProduceNeeds, who: Principal, { batch, partition: index, topic }: ProducePartition, outcome: ProduceOutcome) {
+  needs: ProduceNeeds,
+  who: Principal,
+  { batch, partition: index, topic }: ProducePartition,
+  outcome: ProduceOutcome
+) {
   const { fault: failed, baseOffset, logAppendTimeMs, logStartOffset } = outcome
   if (failed === undefined) return { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
   const hasStart = failed !== batch && !WITHOUT_LOG_START.has(failed.code)
@@ -141,9 +186,13 @@ function startOf(needs: ProduceNeeds, who: Principal, topic: string, partition: 
 function refusal(failed: Fault) {
   const { leader } = failed
   return {
-    errorCode: failed.code, baseOffset: -1, errorMessage: messageOf(failed),
+    errorCode: failed.code,
+    baseOffset: -1,
+    errorMessage: messageOf(failed),
     recordErrors: (failed.records ?? []).map(({ index, message }) => ({
-      batchIndex: index, batchIndexErrorMessage: message })),
+      batchIndex: index,
+      batchIndexErrorMessage: message
+    })),
     ...(leader === undefined ? {} : { currentLeader: { leaderId: leader.id, leaderEpoch: leader.leaderEpoch } })
   }
 }
@@ -158,8 +207,9 @@ export function initProducerIdHandler(producerIds: ProducerIdManager, transactio
     }
     if (transactionalId !== null) {
       const former = before === -1 ? undefined : { producerId: before, producerEpoch }
-      const producer = valueOf(await transactions.initialize(
-        transactionalId, transactionTimeoutMs, former, client.principal))
+      const producer = valueOf(
+        await transactions.initialize(transactionalId, transactionTimeoutMs, former, client.principal)
+      )
       return { errorCode: 0, ...producer }
     }
     return { errorCode: 0, producerId, producerEpoch: 0 }

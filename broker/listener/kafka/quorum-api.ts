@@ -15,24 +15,36 @@ const LISTENER = 'CONTROLLER'
 export function quorumHandler({ calls, clock }: AdminNeeds & { readonly clock: Clock }): Handler {
   return handler(describeQuorum, async ({ topics }, { client }) => {
     const caller = adminCaller(client, TIMEOUT_MS)
-    const found = await resultOf(Promise.all([
-      calls.describeQuorum({}, caller), calls.describeCluster({}, caller)]))
+    const found = await resultOf(Promise.all([calls.describeQuorum({}, caller), calls.describeCluster({}, caller)]))
     if (!found.ok) return { ...errorFields(found.fault), topics: [], nodes: [] }
     const [quorum, { brokers }] = found.value
     const nowMs = clock.wallMs()
-    const hasLog = topics.some(({ topicName, partitions }) => (
-      topicName === METADATA_TOPIC && partitions.some(({ partitionIndex }) => partitionIndex === 0)))
+    const hasLog = topics.some(
+      ({ topicName, partitions }) =>
+        topicName === METADATA_TOPIC && partitions.some(({ partitionIndex }) => partitionIndex === 0)
+    )
     return {
-      errorCode: 0, errorMessage: null,
+      errorCode: 0,
+      errorMessage: null,
       topics: topics.map(({ topicName, partitions }) => ({
         topicName,
-        partitions: partitions.map(({ partitionIndex }) => (
+        partitions: partitions.map(({ partitionIndex }) =>
           topicName === METADATA_TOPIC && partitionIndex === 0
-            ? metadataLog(quorum, brokers.map(({ id, metadataOffset }) => seen(id, metadataOffset, -1)), nowMs)
+            ? metadataLog(
+                quorum,
+                brokers.map(({ id, metadataOffset }) => seen(id, metadataOffset, -1)),
+                nowMs
+              )
             : {
-                partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, leaderId: 0, leaderEpoch: 0,
-                highWatermark: 0, currentVoters: [], observers: []
-              }))
+                partitionIndex,
+                errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                leaderId: 0,
+                leaderEpoch: 0,
+                highWatermark: 0,
+                currentVoters: [],
+                observers: []
+              }
+        )
       })),
       nodes: (hasLog ? quorum.voters : []).map(({ id, address }) => {
         const { host, port } = parseAddress(address) ?? { host: '', port: 0 }
@@ -48,15 +60,24 @@ type Seen = ReturnType<typeof seen>
 /** Kafka's log end offsets are exclusive. */
 function seen(replicaId: number, lastIndex: number, heardMs: number) {
   return {
-    replicaId, replicaDirectoryId: '0'.repeat(32), logEndOffset: lastIndex + 1, lastFetchTimestamp: heardMs,
+    replicaId,
+    replicaDirectoryId: '0'.repeat(32),
+    logEndOffset: lastIndex + 1,
+    lastFetchTimestamp: heardMs,
     lastCaughtUpTimestamp: heardMs
   }
 }
 
 function metadataLog({ leaderId, term, commitIndex, voters }: Quorum, observers: readonly Seen[], nowMs: number) {
   return {
-    partitionIndex: 0, errorCode: 0, leaderId, leaderEpoch: term, highWatermark: commitIndex + 1, observers,
-    currentVoters: voters.map(({ id, matchIndex, lastContactMs }) => (
-      seen(id, matchIndex, lastContactMs < 0 ? -1 : Math.floor(nowMs - lastContactMs))))
+    partitionIndex: 0,
+    errorCode: 0,
+    leaderId,
+    leaderEpoch: term,
+    highWatermark: commitIndex + 1,
+    observers,
+    currentVoters: voters.map(({ id, matchIndex, lastContactMs }) =>
+      seen(id, matchIndex, lastContactMs < 0 ? -1 : Math.floor(nowMs - lastContactMs))
+    )
   }
 }

@@ -28,30 +28,50 @@ export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[]
       const invalid = filterFault(filter)
       if (invalid !== undefined) return { ...errorFields(invalid), entries: null }
       return {
-        errorCode: 0, errorMessage: null,
-        entries: found.value.quotas.filter((quota) => matches(filter, quota)).map(({ entity, limits }) => ({
-          entity: entity.map(({ name = null, type }) => ({ entityType: type, entityName: name })), values: limits }))
+        errorCode: 0,
+        errorMessage: null,
+        entries: found.value.quotas
+          .filter((quota) => matches(filter, quota))
+          .map(({ entity, limits }) => ({
+            entity: entity.map(({ name = null, type }) => ({ entityType: type, entityName: name })),
+            values: limits
+          }))
       }
     }),
     handler(alterClientQuotas, async ({ entries: given, validateOnly }, { client }) => {
       // Kafka reads an entity as a map, in which the last name of a type counts.
-      const entries = given.map(({ entity, ops }) => (
-        { ops, entity: [...new Map(entity.map((part) => [part.entityType, part])).values()] }))
+      const entries = given.map(({ entity, ops }) => ({
+        ops,
+        entity: [...new Map(entity.map((part) => [part.entityType, part])).values()]
+      }))
       // As in Kafka, only the first entry of an entity is applied, and a repeat is reported in its place.
-      const keys = entries.map(({ entity }) => entity.map((part) => JSON.stringify(part)).sort().join())
+      const keys = entries.map(({ entity }) =>
+        entity
+          .map((part) => JSON.stringify(part))
+          .sort()
+          .join()
+      )
       const [repeated, unseen] = [repeatedIn(keys), new Set(keys)]
-      const firsts = entries.flatMap((entry, index) => (
-        unseen.delete(keys[index]!) ? { ...entry, isRepeated: repeated.has(keys[index]!) } : []))
+      const firsts = entries.flatMap((entry, index) =>
+        unseen.delete(keys[index]!) ? { ...entry, isRepeated: repeated.has(keys[index]!) } : []
+      )
       const quotas = firsts.map(({ entity, ops }) => ({
-        entity: entity.map(({ entityName, entityType }) => (
-          entityName === null ? { type: entityType } : { type: entityType, name: entityName })),
+        entity: entity.map(({ entityName, entityType }) =>
+          entityName === null ? { type: entityType } : { type: entityType, name: entityName }
+        ),
         set: ops.filter(({ remove }) => !remove).map(({ key, value }) => ({ key, value })),
-        unset: removedKeys({ entity, ops }) }))
-      const altered = await resultOf(calls.alterQuotas(
-        { quotas, validateOnly, requestId: random.id() }, adminCaller(client, TIMEOUT_MS)))
+        unset: removedKeys({ entity, ops })
+      }))
+      const altered = await resultOf(
+        calls.alterQuotas({ quotas, validateOnly, requestId: random.id() }, adminCaller(client, TIMEOUT_MS))
+      )
       if (!altered.ok) return { entries: given.map(({ entity }) => ({ ...errorFields(altered.fault), entity })) }
-      return { entries: firsts.map(({ entity, isRepeated }, index) => (
-        { ...errorFields(isRepeated ? REPEATED_ENTITY : altered.value.quotas[index]), entity })) }
+      return {
+        entries: firsts.map(({ entity, isRepeated }, index) => ({
+          ...errorFields(isRepeated ? REPEATED_ENTITY : altered.value.quotas[index]),
+          entity
+        }))
+      }
     })
   ]
 }
@@ -69,8 +89,10 @@ function filterFault({ components }: Filter): Fault | undefined {
     if (types.has(entityType)) return fault('INVALID_REQUEST', 'the filter names an entity type twice')
     types.add(entityType)
     if (!quotaEntityOf([{ type: entityType }]).ok) {
-      return fault(entityType === '' ? 'INVALID_REQUEST' : 'UNSUPPORTED_VERSION',
-        `entity type ${JSON.stringify(entityType.slice(0, 100))}: there are user, client-id and ip`)
+      return fault(
+        entityType === '' ? 'INVALID_REQUEST' : 'UNSUPPORTED_VERSION',
+        `entity type ${JSON.stringify(entityType.slice(0, 100))}: there are user, client-id and ip`
+      )
     }
     if (matchType < EXACT || matchType > ANY) {
       return fault('INVALID_REQUEST', `match type: there are ${EXACT} (exact), ${DEFAULT} (default) and ${ANY} (any)`)
@@ -80,7 +102,8 @@ function filterFault({ components }: Filter): Fault | undefined {
     }
   }
   return types.has('ip') && types.size > 1
-    ? fault('INVALID_REQUEST', 'the filter combines ip with another entity type') : undefined
+    ? fault('INVALID_REQUEST', 'the filter combines ip with another entity type')
+    : undefined
 }
 
 /** `strict`: the quota has no other parts than those of the filter. */

@@ -15,15 +15,26 @@ export function reassignmentHandlers({ calls, random, image }: AdminNeeds): read
     handler(alterPartitionReassignments, async (request, { client }) => {
       const { topics, timeoutMs } = request
       // Null cancels a reassignment. The controller expects an empty list for that, which from a client is invalid.
-      const moves = topics.flatMap(({ name: topic, partitions }) => partitions.map(({ partitionIndex, replicas }) => (
-        { topic, partition: partitionIndex, replicas: replicas?.length === 0 ? [NOBODY] : [...replicas ?? []] })))
-      const begun = await resultOf(calls.movePartitions(
-        { partitions: moves, requestId: random.id() }, adminCaller(client, timeoutMs)))
+      const moves = topics.flatMap(({ name: topic, partitions }) =>
+        partitions.map(({ partitionIndex, replicas }) => ({
+          topic,
+          partition: partitionIndex,
+          replicas: replicas?.length === 0 ? [NOBODY] : [...(replicas ?? [])]
+        }))
+      )
+      const begun = await resultOf(
+        calls.movePartitions({ partitions: moves, requestId: random.id() }, adminCaller(client, timeoutMs))
+      )
       if (!begun.ok) return faultResponse(alterPartitionReassignments, request, begun.fault)
-      const responses = byTopic(begun.value.partitions, ({ partition, status }) => (
-        { partitionIndex: partition, ...errorFields(status) }))
+      const responses = byTopic(begun.value.partitions, ({ partition, status }) => ({
+        partitionIndex: partition,
+        ...errorFields(status)
+      }))
       return {
-        errorCode: 0, errorMessage: null, responses: responses.map(([name, partitions]) => ({ name, partitions })) }
+        errorCode: 0,
+        errorMessage: null,
+        responses: responses.map(([name, partitions]) => ({ name, partitions }))
+      }
     }),
     pacedHandler(listPartitionReassignments, async (request, { client }, mapPaced) => {
       const { topics, timeoutMs } = request
@@ -33,9 +44,15 @@ export function reassignmentHandlers({ calls, random, image }: AdminNeeds): read
       const listed = await resultOf(calls.listMoves({ topics: names }, adminCaller(client, timeoutMs)))
       if (!listed.ok) return faultResponse(listPartitionReassignments, request, listed.fault)
       const asked = (topic: string, partition: number) => topics === null || wanted.get(topic)?.has(partition) === true
-      const moves = byTopic(listed.value.moves.filter(({ topic, partition }) => asked(topic, partition)),
-        ({ partition, replicas, adding, removing }) => (
-          { partitionIndex: partition, replicas, addingReplicas: adding, removingReplicas: removing }))
+      const moves = byTopic(
+        listed.value.moves.filter(({ topic, partition }) => asked(topic, partition)),
+        ({ partition, replicas, adding, removing }) => ({
+          partitionIndex: partition,
+          replicas,
+          addingReplicas: adding,
+          removingReplicas: removing
+        })
+      )
       return { errorCode: 0, errorMessage: null, topics: moves.map(([name, partitions]) => ({ name, partitions })) }
     })
   ]

@@ -25,7 +25,10 @@ export interface Reduced<T> {
  * that no partition can have, so that it fails even if its topic is created or permitted in the meantime.
  */
 export async function reducePartitions<T extends { readonly topic: string; readonly partition: number }>(
-  all: readonly T[], errorOf: (entry: T) => number | undefined, mapPaced: MapPaced): Promise<Reduced<T>> {
+  all: readonly T[],
+  errorOf: (entry: T) => number | undefined,
+  mapPaced: MapPaced
+): Promise<Reduced<T>> {
   if (all.length <= UNREDUCED_MAX) return { partitions: all, indexOf: (index) => index }
   const partitions: T[] = []
   const [byTopic, byError] = [new Map<string, Map<number, number>>(), new Map<string, number>()]

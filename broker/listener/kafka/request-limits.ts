@@ -11,7 +11,11 @@ import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { joinGroup, leaveGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
 import {
-  alterPartitionReassignments, createPartitions, createTopics, deleteTopics, electLeaders
+  alterPartitionReassignments,
+  createPartitions,
+  createTopics,
+  deleteTopics,
+  electLeaders
 } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Received, Shape } from '../../../src/kafka/schema.ts'
 
@@ -44,7 +48,9 @@ function* settingLimits(resources: readonly { readonly configs: readonly unknown
 }
 
 function* assignmentLimits<P>(
-  topics: readonly (readonly P[] | null)[], replicasOf: (partition: P) => readonly number[] | null): Iterable<Limit> {
+  topics: readonly (readonly P[] | null)[],
+  replicasOf: (partition: P) => readonly number[] | null
+): Iterable<Limit> {
   yield ['topics', topics.length, PARTITIONS_MAX]
   yield ['partitions', total(topics), PARTITIONS_MAX]
   const replicas = topics.flatMap((partitions) => partitions?.map(replicasOf) ?? [])
@@ -58,17 +64,28 @@ export function requestLimits(groupMaxSize: number): (api: Api, request: unknown
   const limitsByKey = new Map([
     row(createTopics, function* ({ topics }) {
       yield* settingLimits(topics)
-      yield* assignmentLimits(topics.map(({ assignments }) => assignments), ({ brokerIds }) => brokerIds)
+      yield* assignmentLimits(
+        topics.map(({ assignments }) => assignments),
+        ({ brokerIds }) => brokerIds
+      )
     }),
     row(createPartitions, function* ({ topics }) {
       yield ['topics', topics.length, ITEMS_MAX]
-      yield* assignmentLimits(topics.map(({ assignments }) => assignments), ({ brokerIds }) => brokerIds)
+      yield* assignmentLimits(
+        topics.map(({ assignments }) => assignments),
+        ({ brokerIds }) => brokerIds
+      )
     }),
     row(deleteTopics, ({ topicNames, topics }) => [['topics', total([topicNames, topics]), ITEMS_MAX]]),
-    row(alterPartitionReassignments, ({ topics }) => (
-      assignmentLimits(topics.map(({ partitions }) => partitions), ({ replicas }) => replicas))),
+    row(alterPartitionReassignments, ({ topics }) =>
+      assignmentLimits(
+        topics.map(({ partitions }) => partitions),
+        ({ replicas }) => replicas
+      )
+    ),
     row(electLeaders, ({ topicPartitions }) => [
-      ['partitions', total(topicPartitions?.map(({ partitions }) => partitions) ?? []), ELECTIONS_MAX]]),
+      ['partitions', total(topicPartitions?.map(({ partitions }) => partitions) ?? []), ELECTIONS_MAX]
+    ]),
     row(describeConfigs, ({ resources }) => [['resources', resources.length, ITEMS_MAX]]),
     row(alterConfigs, ({ resources }) => settingLimits(resources)),
     row(incrementalAlterConfigs, ({ resources }) => settingLimits(resources)),
@@ -77,9 +94,11 @@ export function requestLimits(groupMaxSize: number): (api: Api, request: unknown
     row(alterClientQuotas, ({ entries }) => [
       ['entities', entries.length, ITEMS_MAX],
       ['parts of entities', total(entries.map(({ entity }) => entity)), ITEMS_MAX],
-      ['limits', total(entries.map(({ ops }) => ops)), ITEMS_MAX]]),
+      ['limits', total(entries.map(({ ops }) => ops)), ITEMS_MAX]
+    ]),
     row(describeQuorum, ({ topics }) => [
-      ['topics and partitions', topics.length + total(topics.map(({ partitions }) => partitions)), ITEMS_MAX]]),
+      ['topics and partitions', topics.length + total(topics.map(({ partitions }) => partitions)), ITEMS_MAX]
+    ]),
     row(joinGroup, ({ protocols }) => [['protocols', protocols.length, ITEMS_MAX, 'INCONSISTENT_GROUP_PROTOCOL']]),
     row(syncGroup, ({ assignments }) => [['members (group.max.size)', assignments.length, membersMax]]),
     row(leaveGroup, ({ members }) => [['members (group.max.size)', members.length, membersMax]])

@@ -6,7 +6,11 @@ import type { Clock, Timer, Timers } from '../../../src/ports.ts'
 /** One percent of a second. */
 export const MS_PER_PERCENT = 10
 
-interface MeterNeeds { readonly clock: Clock; readonly quotas: Quotas; readonly timers: Timers }
+interface MeterNeeds {
+  readonly clock: Clock
+  readonly quotas: Quotas
+  readonly timers: Timers
+}
 
 /** The timers of one request. What `soon` runs is charged, including the promise callbacks that follow from it. */
 export class RequestMeter implements Timers {
@@ -20,8 +24,12 @@ export class RequestMeter implements Timers {
     this.#client = client
   }
 
-  after(delayMs: number, fire: () => void): Timer { return this.#needs.timers.after(delayMs, fire) }
-  cancel(timer: Timer): void { this.#needs.timers.cancel(timer) }
+  after(delayMs: number, fire: () => void): Timer {
+    return this.#needs.timers.after(delayMs, fire)
+  }
+  cancel(timer: Timer): void {
+    this.#needs.timers.cancel(timer)
+  }
 
   soon(run: () => void): void {
     const { clock, timers } = this.#needs

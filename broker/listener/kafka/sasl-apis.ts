@@ -90,7 +90,8 @@ function refused(client: Client, errorCode: number, errorMessage: string) {
 export function loginFault(logins: Logins | undefined, { key, name }: Api, client: Client): string | undefined {
   if (logins === undefined || BEFORE_LOGIN.has(key)) return undefined
   if (client.login === undefined) {
-    return !client.needsLogin || client.isCertified ? undefined
+    return !client.needsLogin || client.isCertified
+      ? undefined
       : `${name} before a login: set sasl.mechanism, and security.protocol=SASL_SSL`
   }
   if (logins.isValid(client.login)) return undefined

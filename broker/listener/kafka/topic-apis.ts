@@ -50,72 +50,118 @@ function waitAfter(results: readonly { readonly errorCode: number }[]): number {
 // ---- create -----------------------------------------------------------------------------------------------
 
 async function create(
-  needs: AdminNeeds, topics: readonly NewTopic[], caller: AdminCaller, validateOnly: boolean, mapPaced: MapPaced
+  needs: AdminNeeds,
+  topics: readonly NewTopic[],
+  caller: AdminCaller,
+  validateOnly: boolean,
+  mapPaced: MapPaced
 ): Promise<Created[]> {
   const byName = new Map<string, Result<ControllerNewTopic>>()
   const existing = new TopicCollisions(needs.image().topicIdByName.keys())
-  await mapPaced(topics, (topic) => {
-    byName.set(topic.name, byName.has(topic.name)
-      ? refuse('INVALID_REQUEST', `topic ${topic.name} is named twice`) : checked(needs, caller, topic, existing))
-  }, TOPIC_WEIGHT)
+  await mapPaced(
+    topics,
+    (topic) => {
+      byName.set(
+        topic.name,
+        byName.has(topic.name)
+          ? refuse('INVALID_REQUEST', `topic ${topic.name} is named twice`)
+          : checked(needs, caller, topic, existing)
+      )
+    },
+    TOPIC_WEIGHT
+  )
   const sound = [...byName.values()].flatMap((topic) => (topic.ok ? topic.value : []))
-  const made = await resultOf(needs.calls.createTopics(
-    { topics: sound, validateOnly, requestId: needs.random.id() }, caller))
+  const made = await resultOf(
+    needs.calls.createTopics({ topics: sound, validateOnly, requestId: needs.random.id() }, caller)
+  )
   const indexes = new Map(sound.map(({ name }, index) => [name, index]))
-  return mapPaced(byName, ([name, topic]) => {
-    if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
-    const showsConfigs = needs.access.may(caller.principal, 'describeTopicConfigs', name)
-    const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
-    // Kafka returns the id that the topic would have had.
-    const hasId = validateOnly && created.errorCode === 0
-    return { name, configs: [], ...created, ...hasId ? { topicId: needs.random.id() } : {} }
-  }, TOPIC_WEIGHT)
+  return mapPaced(
+    byName,
+    ([name, topic]) => {
+      if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
+      const showsConfigs = needs.access.may(caller.principal, 'describeTopicConfigs', name)
+      const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
+      // Kafka returns the id that the topic would have had.
+      const hasId = validateOnly && created.errorCode === 0
+      return { name, configs: [], ...created, ...(hasId ? { topicId: needs.random.id() } : {}) }
+    },
+    TOPIC_WEIGHT
+  )
 }
 
 function createdAs(
-  made: Result<Awaited<ReturnType<AdminCalls['createTopics']>>>, index: number, { configs }: ControllerNewTopic,
-  showsConfigs: boolean) {
+  made: Result<Awaited<ReturnType<AdminCalls['createTopics']>>>,
+  index: number,
+  { configs }: ControllerNewTopic,
+  showsConfigs: boolean
+) {
   if (!made.ok) return errorFields(made.fault)
   const { status, topicId, partitions, replicationFactor } = made.value.topics[index]!
   const outcome = { ...errorFields(status), topicId: topicId === '' ? NO_UUID : topicId }
   if (status?.code !== 0) return outcome
-  return showsConfigs ? { ...outcome, numPartitions: partitions, replicationFactor, configs: configsOf(configs) }
+  return showsConfigs
+    ? { ...outcome, numPartitions: partitions, replicationFactor, configs: configsOf(configs) }
     : { ...outcome, topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
 }
 
 /** The whole configuration of a topic that has the values `set`, which are returned as they were spelt. */
 function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
   const entries = new Map(set.map(({ key, value }) => [key, value]))
-  return configEntries(describeValues(ADMIN_KEYS.topic, [['topic', entries]]))
-    .map((entry) => ({ ...entry, value: entries.get(entry.name) ?? entry.value }))
+  return configEntries(describeValues(ADMIN_KEYS.topic, [['topic', entries]])).map((entry) => ({
+    ...entry,
+    value: entries.get(entry.name) ?? entry.value
+  }))
 }
 
 /** Kafka reports a missing permission, a wrong name and wrong settings before any other mistake. */
-function checked({ access, image }: AdminNeeds, { principal }: AdminCaller,
-  topic: NewTopic, existing: TopicCollisions): Result<ControllerNewTopic> {
+function checked(
+  { access, image }: AdminNeeds,
+  { principal }: AdminCaller,
+  topic: NewTopic,
+  existing: TopicCollisions
+): Result<ControllerNewTopic> {
   const converted = toNewTopic(topic)
   if (converted.ok) return converted
   const { name, configs } = topic
-  return refuseWith(access.fault(principal, 'createTopic', name) ?? topicNameFault(name)
-    ?? (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`) : undefined)
-    ?? existing.check(name)
-    ?? checkTopicConfigs(new Map(configs.flatMap(({ name: key, value }) => (
-      value === null ? [] : [[key, plainTopicValue(key, value)]]))))
-    ?? converted.fault)
+  return refuseWith(
+    access.fault(principal, 'createTopic', name) ??
+      topicNameFault(name) ??
+      (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`) : undefined) ??
+      existing.check(name) ??
+      checkTopicConfigs(
+        new Map(configs.flatMap(({ name: key, value }) => (value === null ? [] : [[key, plainTopicValue(key, value)]])))
+      ) ??
+      converted.fault
+  )
 }
 
-function toNewTopic(
-  { name, numPartitions, replicationFactor, assignments, configs }: NewTopic): Result<ControllerNewTopic> {
+function toNewTopic({
+  name,
+  numPartitions,
+  replicationFactor,
+  assignments,
+  configs
+}: NewTopic): Result<ControllerNewTopic> {
   const unset = configs.find(({ value }) => value === null)
   if (unset !== undefined) return refuse('INVALID_CONFIG', `${unset.name} is null: leave it out for the default`)
-  if (assignments.some(({ brokerIds }) => ![BY_DEFAULT, assignments.length].includes(numPartitions)
-    || ![BY_DEFAULT, brokerIds.length].includes(replicationFactor))) {
-    return refuse('INVALID_REQUEST',
-      `${numPartitions} partitions and replication factor ${replicationFactor} contradict the assignment`, 'give -1')
+  if (
+    assignments.some(
+      ({ brokerIds }) =>
+        ![BY_DEFAULT, assignments.length].includes(numPartitions) ||
+        ![BY_DEFAULT, brokerIds.length].includes(replicationFactor)
+    )
+  ) {
+    return refuse(
+      'INVALID_REQUEST',
+      `${numPartitions} partitions and replication factor ${replicationFactor} contradict the assignment`,
+      'give -1'
+    )
   }
   if (replicationFactor === 0 || replicationFactor < BY_DEFAULT) {
-    return refuse('INVALID_REPLICATION_FACTOR',
-      `replication factor ${replicationFactor}: at least 1, or -1 for the default`)
+    return refuse(
+      'INVALID_REPLICATION_FACTOR',
+      `replication factor ${replicationFactor}: at least 1, or -1 for the default`
+    )
   }
   if (numPartitions === 0 || numPartitions < BY_DEFAULT) {
     return refuse('INVALID_PARTITIONS', `${numPartitions} partitions: at least 1, or -1 for the default`)
@@ -125,7 +171,9 @@ function toNewTopic(
     return refuse('INVALID_REPLICA_ASSIGNMENT', 'an assignment names each partition from 0 on once')
   }
   return ok({
-    name, partitions: Math.max(numPartitions, 0), replicationFactor: Math.max(replicationFactor, 0),
+    name,
+    partitions: Math.max(numPartitions, 0),
+    replicationFactor: Math.max(replicationFactor, 0),
     configs: configs.map(({ name: key, value }) => ({ key, value: value ?? '' })),
     assignment: inOrder.map(({ brokerIds }) => ({ brokers: [...brokerIds] }))
   })
@@ -133,27 +181,51 @@ function toNewTopic(
 
 // ---- add partitions ---------------------------------------------------------------------------------------
 
-async function grow({ calls, random }: AdminNeeds, topics: Received<typeof createPartitions.request>['topics'],
-  caller: AdminCaller, validateOnly: boolean) {
+async function grow(
+  { calls, random }: AdminNeeds,
+  topics: Received<typeof createPartitions.request>['topics'],
+  caller: AdminCaller,
+  validateOnly: boolean
+) {
   const repeated = repeatedIn(topics.map(({ name }) => name))
   const single = topics.filter(({ name }) => !repeated.has(name))
-  const made = await resultOf(calls.addPartitions({
-    validateOnly, requestId: random.id(),
-    topics: single.map(({ name, count, assignments }) => ({
-      name, total: count, assignment: (assignments ?? []).map(({ brokerIds }) => ({ brokers: [...brokerIds] })) }))
-  }, caller))
+  const made = await resultOf(
+    calls.addPartitions(
+      {
+        validateOnly,
+        requestId: random.id(),
+        topics: single.map(({ name, count, assignments }) => ({
+          name,
+          total: count,
+          assignment: (assignments ?? []).map(({ brokerIds }) => ({ brokers: [...brokerIds] }))
+        }))
+      },
+      caller
+    )
+  )
   const twice = (name: string) => ({ name, ...errorFields(fault('INVALID_REQUEST', `topic ${name} is named twice`)) })
-  return [...[...repeated].map(twice), ...single.map(({ name }, index) => (
-    { name, ...errorFields(made.ok ? made.value.topics[index]?.status : made.fault) }))]
+  return [
+    ...[...repeated].map(twice),
+    ...single.map(({ name }, index) => ({
+      name,
+      ...errorFields(made.ok ? made.value.topics[index]?.status : made.fault)
+    }))
+  ]
 }
 
 // ---- delete -----------------------------------------------------------------------------------------------
 
 /** A topic by name, by id (`name` null), or by both when a request names it in both ways. */
-interface NamedTopic { readonly name: string | null; readonly topicId: string }
+interface NamedTopic {
+  readonly name: string | null
+  readonly topicId: string
+}
 
 async function remove(
-  { access, calls, random, image }: AdminNeeds, wanted: readonly NamedTopic[], caller: AdminCaller) {
+  { access, calls, random, image }: AdminNeeds,
+  wanted: readonly NamedTopic[],
+  caller: AdminCaller
+) {
   const { topics, topicIdByName } = image()
   const refused: (NamedTopic & ReturnType<typeof errorFields>)[] = []
   const toDelete = new Map<string, NamedTopic>()
@@ -173,7 +245,9 @@ async function remove(
     const before = toDelete.get(key)
     if (before !== undefined) repeated.add(key)
     toDelete.set(key, {
-      name: name ?? before?.name ?? null, topicId: topicId === NO_UUID ? before?.topicId ?? NO_UUID : topicId })
+      name: name ?? before?.name ?? null,
+      topicId: topicId === NO_UUID ? (before?.topicId ?? NO_UUID) : topicId
+    })
   }
   for (const key of repeated) {
     refused.push({ ...toDelete.get(key)!, ...errorFields(fault('INVALID_REQUEST', `topic ${key} is named twice`)) })
@@ -182,15 +256,21 @@ async function remove(
   const names = [...toDelete].flatMap(([key, { topicId }]) => (topicId === NO_UUID || topics.has(topicId) ? key : []))
   const deleted = await resultOf(calls.deleteTopics({ names, requestId: random.id() }, caller))
   const indexes = new Map(names.map((name, index) => [name, index]))
-  return [...refused, ...[...toDelete].map(([key, { topicId }]) => {
-    const index = indexes.get(key)
-    if (index === undefined) return { name: null, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
-    const outcome = errorFields(deleted.ok ? deleted.value.topics[index]?.status : deleted.fault)
-    // Whoever may describe a topic learns that it does not exist, even without the right to delete it.
-    if (outcome.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED && !topicIdByName.has(key)
-      && access.may(caller.principal, 'describeTopic', key)) {
-      return { name: key, topicId, ...errorFields(fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${key}`)) }
-    }
-    return { name: key, topicId: outcome.errorCode === 0 ? topicIdByName.get(key) ?? topicId : topicId, ...outcome }
-  })]
+  return [
+    ...refused,
+    ...[...toDelete].map(([key, { topicId }]) => {
+      const index = indexes.get(key)
+      if (index === undefined) return { name: null, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
+      const outcome = errorFields(deleted.ok ? deleted.value.topics[index]?.status : deleted.fault)
+      // Whoever may describe a topic learns that it does not exist, even without the right to delete it.
+      if (
+        outcome.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED &&
+        !topicIdByName.has(key) &&
+        access.may(caller.principal, 'describeTopic', key)
+      ) {
+        return { name: key, topicId, ...errorFields(fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${key}`)) }
+      }
+      return { name: key, topicId: outcome.errorCode === 0 ? (topicIdByName.get(key) ?? topicId) : topicId, ...outcome }
+    })
+  ]
 }

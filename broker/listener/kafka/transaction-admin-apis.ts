@@ -1,7 +1,9 @@
 // Administration of transactions: lists, descriptions, and markers that end one by hand.
 
 import {
-  describeTransactions, listTransactions, writeTxnMarkers
+  describeTransactions,
+  listTransactions,
+  writeTxnMarkers
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import { writeMarker, type MarkerNeeds } from '../../replica/write-marker.ts'
 import { STATUSES } from '../../transaction/transaction-records.ts'
@@ -10,28 +12,54 @@ import type { Handler } from './dispatch.ts'
 import { distinctNames, groupByTopic, mapPartitions } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
 
-export interface TransactionAdminNeeds extends MarkerNeeds { readonly transactions: TransactionCoordinator }
+export interface TransactionAdminNeeds extends MarkerNeeds {
+  readonly transactions: TransactionCoordinator
+}
 
 const MARKER_TIMEOUT_MS = 10_000
 
 const KAFKA_STATES: ReadonlySet<string> = new Set([...STATUSES, 'Dead', 'PrepareEpochFence'])
 
 const UNKNOWN = {
-  transactionState: '', transactionTimeoutMs: 0, transactionStartTimeMs: 0, producerId: 0, producerEpoch: 0,
-  topics: [] }
+  transactionState: '',
+  transactionTimeoutMs: 0,
+  transactionStartTimeMs: 0,
+  producerId: 0,
+  producerEpoch: 0,
+  topics: []
+}
 
 export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly Handler[] {
   const { transactions } = needs
   return [
     pacedHandler(writeTxnMarkers, async ({ markers }, { client }, mapPaced) => ({
       markers: await mapPaced(markers, async ({ coordinatorEpoch, topics, transactionResult, ...producer }) => {
-        const named = await mapPartitions(topics, ({ partitionIndexes }) => partitionIndexes,
-          (partition, { name }) => ({ topic: name, partition }), mapPaced)
-        const faults = await mapPaced(named, ({ partition, topic }) => writeMarker(needs, {
-          topic, partition, ...producer, coordinatorEpoch, isCommitted: transactionResult, raisesEpoch: false
-        }, MARKER_TIMEOUT_MS, client.principal))
-        const results = await groupByTopic(named, ({ partition }, index) => (
-          { partitionIndex: partition, errorCode: faults[index]?.code ?? 0 }), mapPaced)
+        const named = await mapPartitions(
+          topics,
+          ({ partitionIndexes }) => partitionIndexes,
+          (partition, { name }) => ({ topic: name, partition }),
+          mapPaced
+        )
+        const faults = await mapPaced(named, ({ partition, topic }) =>
+          writeMarker(
+            needs,
+            {
+              topic,
+              partition,
+              ...producer,
+              coordinatorEpoch,
+              isCommitted: transactionResult,
+              raisesEpoch: false
+            },
+            MARKER_TIMEOUT_MS,
+            client.principal
+          )
+        )
+        const results = await groupByTopic(
+          named,
+          ({ partition }, index) => ({ partitionIndex: partition, errorCode: faults[index]?.code ?? 0 }),
+          mapPaced
+        )
         return {
           producerId: producer.producerId,
           topics: await mapPaced(results, ([name, partitions]) => ({ name, partitions }))
@@ -44,9 +72,15 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
         if (!found.ok) return { ...UNKNOWN, transactionalId, errorCode: found.fault.code }
         const { partitions, producerEpoch, producerId, startMs, status, timeoutMs } = found.value
         return {
-          errorCode: 0, transactionalId, transactionState: status, transactionTimeoutMs: timeoutMs,
-          transactionStartTimeMs: startMs, producerId, producerEpoch,
-          topics: [...partitions].map(([topic, ids]) => ({ topic, partitions: [...ids] })) }
+          errorCode: 0,
+          transactionalId,
+          transactionState: status,
+          transactionTimeoutMs: timeoutMs,
+          transactionStartTimeMs: startMs,
+          producerId,
+          producerEpoch,
+          topics: [...partitions].map(([topic, ids]) => ({ topic, partitions: [...ids] }))
+        }
       })
     })),
     pacedHandler(listTransactions, async (request, { client }, mapPaced) => {
@@ -58,12 +92,22 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
       const found = transactions.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, unknownStateFilters, transactionStates: [] }
       const nowMs = needs.clock.wallMs()
-      return { errorCode: 0, unknownStateFilters, transactionStates: found.value
-        .filter(({ state }) => (stateFilters.length === 0 || states.has(state.status))
-          && (producerIds.size === 0 || producerIds.has(state.producerId))
-          && (durationFilter < 0 || nowMs - state.startMs > durationFilter))
-        .map(({ state: { producerId, status }, transactionalId }) => (
-          { transactionalId, producerId, transactionState: status })) }
+      return {
+        errorCode: 0,
+        unknownStateFilters,
+        transactionStates: found.value
+          .filter(
+            ({ state }) =>
+              (stateFilters.length === 0 || states.has(state.status)) &&
+              (producerIds.size === 0 || producerIds.has(state.producerId)) &&
+              (durationFilter < 0 || nowMs - state.startMs > durationFilter)
+          )
+          .map(({ state: { producerId, status }, transactionalId }) => ({
+            transactionalId,
+            producerId,
+            transactionState: status
+          }))
+      }
     })
   ]
 }

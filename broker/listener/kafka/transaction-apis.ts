@@ -3,7 +3,10 @@
 import type { Access } from '../../../src/access/authorizer.ts'
 import { fault, refuse, type Fault } from '../../../src/base/error-code.ts'
 import {
-  addOffsetsToTxn, addPartitionsToTxn, endTxn, txnOffsetCommit
+  addOffsetsToTxn,
+  addPartitionsToTxn,
+  endTxn,
+  txnOffsetCommit
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
@@ -32,54 +35,107 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
   const { transactions } = needs
   return [
     pacedHandler(addPartitionsToTxn, async (request, { client: { principal: who } }, mapPaced) => {
-      const named = await mapPartitions(request.v3AndBelowTopics, ({ partitions }) => partitions,
-        (partition, { name }) => ({ topic: name, partition }), mapPaced)
+      const named = await mapPartitions(
+        request.v3AndBelowTopics,
+        ({ partitions }) => partitions,
+        (partition, { name }) => ({ topic: name, partition }),
+        mapPaced
+      )
       const reduced = await reducePartitions(named, (one) => partitionError(needs, who, one, 'produce'), mapPaced)
-      const faults = await transactions.addPartitions(request.v3AndBelowTransactionalId, {
-        producerId: request.v3AndBelowProducerId, producerEpoch: request.v3AndBelowProducerEpoch
-      }, reduced.partitions, who)
-      const results = await groupByTopic(named, ({ partition }, index) => (
-        { partitionIndex: partition, partitionErrorCode: faults[reduced.indexOf(index)]?.code ?? 0 }), mapPaced)
-      return { resultsByTopicV3AndBelow: await mapPaced(results, ([name, resultsByPartition]) => (
-        { name, resultsByPartition })) }
+      const faults = await transactions.addPartitions(
+        request.v3AndBelowTransactionalId,
+        {
+          producerId: request.v3AndBelowProducerId,
+          producerEpoch: request.v3AndBelowProducerEpoch
+        },
+        reduced.partitions,
+        who
+      )
+      const results = await groupByTopic(
+        named,
+        ({ partition }, index) => ({
+          partitionIndex: partition,
+          partitionErrorCode: faults[reduced.indexOf(index)]?.code ?? 0
+        }),
+        mapPaced
+      )
+      return {
+        resultsByTopicV3AndBelow: await mapPaced(results, ([name, resultsByPartition]) => ({
+          name,
+          resultsByPartition
+        }))
+      }
     }),
     handler(addOffsetsToTxn, async ({ groupId, transactionalId, ...producer }, { client: { principal: who } }) => {
       await needs.internalTopics.ensure(OFFSETS_TOPIC)
       const place = coordinatorPartition(needs.image(), OFFSETS_TOPIC, groupId)
-      const refused = needs.access.fault(who, 'addOffsetsToTransaction', transactionalId)
-        ?? needs.access.fault(who, 'joinGroup', groupId)
-        ?? (place === undefined ? NO_GROUPS : await transactions.addOffsets(transactionalId, producer, place, who))
+      const refused =
+        needs.access.fault(who, 'addOffsetsToTransaction', transactionalId) ??
+        needs.access.fault(who, 'joinGroup', groupId) ??
+        (place === undefined ? NO_GROUPS : await transactions.addOffsets(transactionalId, producer, place, who))
       return { errorCode: refused?.code ?? 0 }
     }),
     handler(endTxn, async ({ committed, transactionalId, ...producer }, { client, version }) => {
-      const ended = await transactions.end(transactionalId, {
-        ...producer, isCommitted: committed, raisesEpoch: version >= RAISING_FROM, fencesIfAborted: true
-      }, client.principal)
+      const ended = await transactions.end(
+        transactionalId,
+        {
+          ...producer,
+          isCommitted: committed,
+          raisesEpoch: version >= RAISING_FROM,
+          fencesIfAborted: true
+        },
+        client.principal
+      )
       return ended.ok ? { errorCode: 0, ...ended.value } : { errorCode: ended.fault.code }
     }),
     pacedHandler(txnOffsetCommit, async (request, { client, version }, mapPaced) => {
       const { producerEpoch, producerId, topics, transactionalId } = request
       const { principal: who } = client
-      const offsets = await mapPartitions(topics, ({ partitions }) => partitions, (one, { name }) => ({
-        topic: name, partition: one.partitionIndex, offset: one.committedOffset,
-        leaderEpoch: one.committedLeaderEpoch, metadata: one.committedMetadata ?? '' }), mapPaced)
+      const offsets = await mapPartitions(
+        topics,
+        ({ partitions }) => partitions,
+        (one, { name }) => ({
+          topic: name,
+          partition: one.partitionIndex,
+          offset: one.committedOffset,
+          leaderEpoch: one.committedLeaderEpoch,
+          metadata: one.committedMetadata ?? ''
+        }),
+        mapPaced
+      )
       const reduced = await reducePartitions(offsets, (one) => partitionError(needs, who, one), mapPaced)
       const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
-      const denied = needs.access.fault(who, 'commitInTransaction', transactionalId)
-        ?? needs.access.fault(who, 'commitOffsets', request.groupId)
+      const denied =
+        needs.access.fault(who, 'commitInTransaction', transactionalId) ??
+        needs.access.fault(who, 'commitOffsets', request.groupId)
       // Without a valid partition the request must not begin a transaction.
       const ownErrors = commit.offsets.map((offset) => partitionError(needs, who, offset))
       const transaction = { transactionalId, joins: version >= RAISING_FROM, producerId, producerEpoch }
-      const codes = denied !== undefined ? []
-        : !ownErrors.includes(undefined) ? commit.offsets.map(({ topic }, index) => (
-          // Unlike `partitionError`, this logs a denial.
-          needs.access.fault(who, 'fetch', topic)?.code ?? ownErrors[index]))
-          : commitErrors(needs, who, commit.offsets, request.groupId === ''
-            ? refuse('INVALID_GROUP_ID', 'the group id is empty') : await needs.groups.commit(commit, who, transaction))
+      const codes =
+        denied !== undefined
+          ? []
+          : !ownErrors.includes(undefined)
+            ? commit.offsets.map(
+                ({ topic }, index) =>
+                  // Unlike `partitionError`, this logs a denial.
+                  needs.access.fault(who, 'fetch', topic)?.code ?? ownErrors[index]
+              )
+            : commitErrors(
+                needs,
+                who,
+                commit.offsets,
+                request.groupId === ''
+                  ? refuse('INVALID_GROUP_ID', 'the group id is empty')
+                  : await needs.groups.commit(commit, who, transaction)
+              )
       let next = 0
       const codeOfNext = () => denied?.code ?? codes[reduced.indexOf(next++)]!
-      return { topics: await mapPaced(topics, ({ name, partitions }) => ({
-        name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: codeOfNext() })) })) }
+      return {
+        topics: await mapPaced(topics, ({ name, partitions }) => ({
+          name,
+          partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: codeOfNext() }))
+        }))
+      }
     })
   ]
 }

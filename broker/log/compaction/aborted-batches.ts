@@ -15,7 +15,9 @@ export class AbortedBatches {
     }
   }
 
-  has(bytes: Uint8Array, at: number): boolean { return this.find(bytes, at) !== undefined }
+  has(bytes: Uint8Array, at: number): boolean {
+    return this.find(bytes, at) !== undefined
+  }
 
   /** The aborted transaction of the batch at `at`. Markers belong to none. */
   find(bytes: Uint8Array, at: number): AbortedTransaction | undefined {

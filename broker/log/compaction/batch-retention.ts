@@ -4,8 +4,16 @@
 // ends gives it a delete horizon. A pass after that time removes it, so that a reader of those records still finds it.
 
 import {
-  baseOffset, batchBytes, deleteHorizonMs, isControl, isTransactional, lastOffset, partitionLeaderEpoch, producerEpoch,
-  producerId, recordCount
+  baseOffset,
+  batchBytes,
+  deleteHorizonMs,
+  isControl,
+  isTransactional,
+  lastOffset,
+  partitionLeaderEpoch,
+  producerEpoch,
+  producerId,
+  recordCount
 } from '../../../src/records/batch.ts'
 import { emptiedBatch, filterBatch, withDeleteHorizon, type RecordFilter } from '../../../src/records/filter-batch.ts'
 import { markerAt } from '../../../src/records/record.ts'

@@ -34,9 +34,15 @@ export interface CleanableRange {
  * `segments`: all but the active one, whose base offset is `activeBase`. Only segments that end at or before
  * `stableEnd` are compacted: what lies behind it may still be truncated.
  */
-export function cleanableRange(segments: readonly SealedSegment[], log: {
-  readonly activeBase: number; readonly cleanedOffset: number; readonly stableEnd: number
-}, rules: CompactionRules): CleanableRange {
+export function cleanableRange(
+  segments: readonly SealedSegment[],
+  log: {
+    readonly activeBase: number
+    readonly cleanedOffset: number
+    readonly stableEnd: number
+  },
+  rules: CompactionRules
+): CleanableRange {
   let cleanBytes = 0
   let dirtyBytes = 0
   let oldestAgeMs = 0
@@ -55,8 +61,12 @@ export function cleanableRange(segments: readonly SealedSegment[], log: {
   }
   const dirtyRatio = dirtyBytes === 0 ? 0 : dirtyBytes / (cleanBytes + dirtyBytes)
   return {
-    firstOffset: Math.min(Math.max(log.cleanedOffset, startOffset), endOffset), endOffset, dirtyBytes, dirtyRatio,
-    isDue: dirtyBytes > 0 && (dirtyRatio > rules.minDirtyRatio || oldestAgeMs > rules.maxLagMs) }
+    firstOffset: Math.min(Math.max(log.cleanedOffset, startOffset), endOffset),
+    endOffset,
+    dirtyBytes,
+    dirtyRatio,
+    isDue: dirtyBytes > 0 && (dirtyRatio > rules.minDirtyRatio || oldestAgeMs > rules.maxLagMs)
+  }
 }
 
 interface SizedSegment {
@@ -67,8 +77,13 @@ interface SizedSegment {
 }
 
 /** Groups segments in a row, so that each group can become one segment within the limits of the topic. */
-export function groupSegments<T extends SizedSegment>(segments: readonly T[], limits: {
-  readonly segmentBytes: number; readonly segmentIndexBytes: number }): readonly (readonly T[])[] {
+export function groupSegments<T extends SizedSegment>(
+  segments: readonly T[],
+  limits: {
+    readonly segmentBytes: number
+    readonly segmentIndexBytes: number
+  }
+): readonly (readonly T[])[] {
   const groups: T[][] = []
   let sizeBytes = 0
   let indexBytes = 0
@@ -76,8 +91,12 @@ export function groupSegments<T extends SizedSegment>(segments: readonly T[], li
     const group = groups.at(-1)
     sizeBytes += segment.sizeBytes
     indexBytes += segment.indexBytes
-    if (group !== undefined && sizeBytes <= limits.segmentBytes && indexBytes <= limits.segmentIndexBytes
-      && segment.nextOffset - 1 - group[0]!.baseOffset <= RELATIVE_OFFSET_MAX) {
+    if (
+      group !== undefined &&
+      sizeBytes <= limits.segmentBytes &&
+      indexBytes <= limits.segmentIndexBytes &&
+      segment.nextOffset - 1 - group[0]!.baseOffset <= RELATIVE_OFFSET_MAX
+    ) {
       group.push(segment)
     } else {
       groups.push([segment])

@@ -3,7 +3,11 @@
 import { assert } from '../../../src/base/assert.ts'
 import { DiskError, type Disk } from '../../../src/ports.ts'
 import {
-  CLEANED_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, offsetFileName, TIME_INDEX_SUFFIX
+  CLEANED_SUFFIX,
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  offsetFileName,
+  TIME_INDEX_SUFFIX
 } from '../../../src/storage/file-names.ts'
 import { FilePool } from '../segment/file-pool.ts'
 import { Segment } from '../segment/segment.ts'
@@ -38,8 +42,13 @@ export class CleanedSegment {
     this.#disk = disk
     this.#place = place
     this.#segment = Segment.createNow({
-      files: new FilePool(disk), dir: place.dir, baseOffset: place.segments[0]!, suffix: CLEANED_SUFFIX,
-      indexIntervalBytes: place.indexIntervalBytes, preallocates: false })
+      files: new FilePool(disk),
+      dir: place.dir,
+      baseOffset: place.segments[0]!,
+      suffix: CLEANED_SUFFIX,
+      indexIntervalBytes: place.indexIntervalBytes,
+      preallocates: false
+    })
   }
 
   /** Rejects with DiskError, ENOSPC when the volume has too little space. */
@@ -87,8 +96,10 @@ export class CleanedSegment {
   /** Makes the files durable and closes them. */
   async finish(): Promise<void> {
     this.#flush()
-    assert(this.#segment.nextOffset === this.#place.endOffset,
-      () => `the cleaned segment ends at ${this.#segment.nextOffset}, the next one begins at ${this.#place.endOffset}`)
+    assert(
+      this.#segment.nextOffset === this.#place.endOffset,
+      () => `the cleaned segment ends at ${this.#segment.nextOffset}, the next one begins at ${this.#place.endOffset}`
+    )
     await this.#segment.seal()
     await this.#segment.close()
   }
@@ -109,6 +120,9 @@ async function removeFiles(disk: Disk, { dir, segments }: CleanedSegmentPlace): 
 async function checkSpace(disk: Disk, { dir, minFreeBytes }: CleanedSegmentPlace): Promise<void> {
   const { usableBytes } = await disk.space(dir)
   if (usableBytes >= minFreeBytes) return
-  throw new DiskError('ENOSPC', dir,
-    `the volume of ${dir} has ${usableBytes} bytes free, compaction leaves ${minFreeBytes} (log.min.free.bytes)`)
+  throw new DiskError(
+    'ENOSPC',
+    dir,
+    `the volume of ${dir} has ${usableBytes} bytes free, compaction leaves ${minFreeBytes} (log.min.free.bytes)`
+  )
 }

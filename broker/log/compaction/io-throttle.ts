@@ -23,7 +23,7 @@ export class IoPace {
   /** Call it after each piece of work. Resolves when the next may begin; rejects when the signal is aborted. */
   async spend(bytes: number): Promise<void> {
     this.#bytes += bytes
-    const nextMs = this.#startMs + this.#bytes / this.#bytesPerSecond * 1000
+    const nextMs = this.#startMs + (this.#bytes / this.#bytesPerSecond) * 1000
     for (;;) {
       this.#signal.throwIfAborted()
       const waitMs = nextMs - this.#ports.clock.monotonicMs()

@@ -11,14 +11,19 @@ const FINAL_ROUNDS = 3
  * little-endian, and each 64-bit variable is a pair of a low and a high word.
  */
 export function hashKey(secret: Uint32Array, bytes: Uint8Array, from: number, length: number, into: Uint32Array): void {
-  let low0 = secret[0]! ^ 0x70736575, high0 = secret[1]! ^ 0x736f6d65
-  let low1 = secret[2]! ^ 0x6e646f6d ^ 0xee, high1 = secret[3]! ^ 0x646f7261
-  let low2 = secret[0]! ^ 0x6e657261, high2 = secret[1]! ^ 0x6c796765
-  let low3 = secret[2]! ^ 0x79746573, high3 = secret[3]! ^ 0x74656462
+  let low0 = secret[0]! ^ 0x70736575,
+    high0 = secret[1]! ^ 0x736f6d65
+  let low1 = secret[2]! ^ 0x6e646f6d ^ 0xee,
+    high1 = secret[3]! ^ 0x646f7261
+  let low2 = secret[0]! ^ 0x6e657261,
+    high2 = secret[1]! ^ 0x6c796765
+  let low3 = secret[2]! ^ 0x79746573,
+    high3 = secret[3]! ^ 0x74656462
   const blocks = (length >>> 3) + 1
   const end = from + length
   for (let round = 0; round < blocks + 2 * FINAL_ROUNDS; round++) {
-    let low = 0, high = 0
+    let low = 0,
+      high = 0
     if (round < blocks) {
       low = wordAt(bytes, from + 8 * round, end)
       high = wordAt(bytes, from + 8 * round + 4, end) | (round === blocks - 1 ? length << 24 : 0)
@@ -70,7 +75,9 @@ function highOfSum(lowA: number, highA: number, lowB: number, highB: number): nu
 }
 
 /** One word of a 64-bit value that is rotated left by less than 32 bits. */
-function rotate(word: number, other: number, bits: number): number { return (word << bits) | (other >>> (32 - bits)) }
+function rotate(word: number, other: number, bits: number): number {
+  return (word << bits) | (other >>> (32 - bits))
+}
 
 /** Bytes from `end` on are read as zeros. */
 function wordAt(bytes: Uint8Array, at: number, end: number): number {

@@ -3,7 +3,13 @@
 
 import { backoffMs } from '../../../src/base/async.ts'
 import {
-  DiskError, type Clock, type Logger, type Metrics, type Random, type Timer, type Timers
+  DiskError,
+  type Clock,
+  type Logger,
+  type Metrics,
+  type Random,
+  type Timer,
+  type Timers
 } from '../../../src/ports.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import type { PassLimits, PassResult } from './log-compaction.ts'
@@ -29,7 +35,10 @@ export interface LogCleanerNeeds {
   limits(): PassLimits
 }
 
-interface Failure extends HostedLog { readonly attempts: number; readonly retryMs: number }
+interface Failure extends HostedLog {
+  readonly attempts: number
+  readonly retryMs: number
+}
 
 export class LogCleaner {
   readonly #needs: LogCleanerNeeds
@@ -54,7 +63,9 @@ export class LogCleaner {
 
   #schedule(): void {
     this.#timer = this.#needs.timers.after(this.#needs.intervalMs, () => {
-      this.#round = this.#cleanAll().finally(() => { if (!this.#closed) this.#schedule() })
+      this.#round = this.#cleanAll().finally(() => {
+        if (!this.#closed) this.#schedule()
+      })
     })
   }
 
@@ -64,7 +75,7 @@ export class LogCleaner {
     /** Logs whose pass was aborted: they wait for the next round. */
     const aborted = new Set<PartitionLog>()
     for (let next = this.#dirtiest(aborted); next !== undefined; next = this.#dirtiest(aborted)) {
-      if (!await this.#clean(next)) aborted.add(next.log)
+      if (!(await this.#clean(next))) aborted.add(next.log)
     }
     this.#needs.cleaning.end()
   }
@@ -109,17 +120,27 @@ export class LogCleaner {
     const { log, partition, topic } = one
     const attempts = (this.#failures.get(log)?.attempts ?? 0) + 1
     const pauseMs = backoffMs({
-      attempt: attempts, firstMs: intervalMs, maxMs: PAUSE_MAX_MS, unit: random.uint32() / 2 ** 32 })
+      attempt: attempts,
+      firstMs: intervalMs,
+      maxMs: PAUSE_MAX_MS,
+      unit: random.uint32() / 2 ** 32
+    })
     this.#failures.set(log, { ...one, attempts, retryMs: clock.monotonicMs() + pauseMs })
     metrics.gauge(FAILING, 1, { topic, partition: String(partition) })
     const fields = { topic, partition, attempts, retryInMs: Math.round(pauseMs) }
     if (error instanceof DiskError) {
       if (error.code === 'EBADMSG') this.#needs.scrub(one)
       logger.warn('compaction failed: the log stays as it is for now', {
-        ...fields, code: error.code, path: error.path, reason: error.message })
+        ...fields,
+        code: error.code,
+        path: error.path,
+        reason: error.message
+      })
     } else {
       logger.error('compaction failed in a way nobody expected', {
-        ...fields, error: error instanceof Error ? error.stack ?? error.message : String(error) })
+        ...fields,
+        error: error instanceof Error ? (error.stack ?? error.message) : String(error)
+      })
     }
   }
 

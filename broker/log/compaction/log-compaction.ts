@@ -64,7 +64,9 @@ export interface PassResult {
 /** When each segment was first looked at, monotonic ms. */
 const firstSeenMs = new WeakMap<Segment, number>()
 
-function noLimit(): number { return Infinity }
+function noLimit(): number {
+  return Infinity
+}
 
 export class LogCompaction {
   readonly #needs: LogCompactionNeeds
@@ -78,8 +80,13 @@ export class LogCompaction {
   /** The offset from which a follower may still need tombstones and markers. The partition sets this. */
   purgeLimit: () => number = noLimit
 
-  constructor(needs: LogCompactionNeeds, log: CompactedLog, segments: SegmentList, producers: ProducerState,
-    offsets: Pick<LogOffsets, 'cleanedOffset' | 'purgedOffset'>) {
+  constructor(
+    needs: LogCompactionNeeds,
+    log: CompactedLog,
+    segments: SegmentList,
+    producers: ProducerState,
+    offsets: Pick<LogOffsets, 'cleanedOffset' | 'purgedOffset'>
+  ) {
     this.#needs = needs
     this.#log = log
     this.#segments = segments
@@ -90,30 +97,44 @@ export class LogCompaction {
   }
 
   /** Everything before it is compacted; -1 as long as the topic never was. */
-  get cleanedOffset(): number { return this.#cleanedOffset }
+  get cleanedOffset(): number {
+    return this.#cleanedOffset
+  }
   /**
    * Tombstones and markers before it may have been purged, here or on the replica that this log was copied from; -1 as
    * long as the topic was never compacted. A replica whose log ends earlier cannot continue from this one.
    */
-  get purgedOffset(): number { return this.#purgedOffset }
+  get purgedOffset(): number {
+    return this.#purgedOffset
+  }
   /** True while a pass is under way. */
-  get isRunning(): boolean { return this.#pass !== undefined }
+  get isRunning(): boolean {
+    return this.#pass !== undefined
+  }
 
   /** False when no pass can become due unless the log changes. */
   get hasWork(): boolean {
     const { compaction } = this.#log.config()
     if (compaction === undefined) return this.isRunning
     const { active, all } = this.#segments
-    return this.isRunning || (all.length > 1 && this.#cleanedOffset < active.baseOffset)
-      || (active.sizeBytes > 0 && compaction.maxLagMs < Number.MAX_SAFE_INTEGER)
+    return (
+      this.isRunning ||
+      (all.length > 1 && this.#cleanedOffset < active.baseOffset) ||
+      (active.sizeBytes > 0 && compaction.maxLagMs < Number.MAX_SAFE_INTEGER)
+    )
   }
 
   /** Undefined when the topic is not compacted. */
   get progress(): CompactionProgress | undefined {
     const { range } = this
-    return range === undefined ? undefined : {
-      compactedOffset: range.firstOffset, dirtyBytes: range.dirtyBytes, running: this.isRunning,
-      failure: this.#failure }
+    return range === undefined
+      ? undefined
+      : {
+          compactedOffset: range.firstOffset,
+          dirtyBytes: range.dirtyBytes,
+          running: this.isRunning,
+          failure: this.#failure
+        }
   }
 
   /** What the next pass would work on; undefined when the topic is not compacted. */
@@ -121,20 +142,31 @@ export class LogCompaction {
     const { compaction } = this.#log.config()
     if (compaction === undefined) return undefined
     const sealed = this.#segments.all.slice(0, -1).map((segment) => ({
-      baseOffset: segment.baseOffset, sizeBytes: segment.sizeBytes,
+      baseOffset: segment.baseOffset,
+      sizeBytes: segment.sizeBytes,
       oldestAgeMs: this.#ageOf(segment, segment.firstTimestamp ?? segment.newestMs),
-      newestAgeMs: this.#ageOf(segment, segment.newestMs) }))
-    return cleanableRange(sealed, {
-      activeBase: this.#segments.active.baseOffset, cleanedOffset: this.#cleanedOffset,
-      stableEnd: this.#log.stableEnd() }, compaction)
+      newestAgeMs: this.#ageOf(segment, segment.newestMs)
+    }))
+    return cleanableRange(
+      sealed,
+      {
+        activeBase: this.#segments.active.baseOffset,
+        cleanedOffset: this.#cleanedOffset,
+        stableEnd: this.#log.stableEnd()
+      },
+      compaction
+    )
   }
 
   /** True when the active segment has a record that should have been compacted. */
   get isActiveOverdue(): boolean {
     const { compaction } = this.#log.config()
     const { active } = this.#segments
-    return compaction !== undefined && active.sizeBytes > 0
-      && this.#ageOf(active, active.firstTimestamp ?? active.newestMs) > compaction.maxLagMs
+    return (
+      compaction !== undefined &&
+      active.sizeBytes > 0 &&
+      this.#ageOf(active, active.firstTimestamp ?? active.newestMs) > compaction.maxLagMs
+    )
   }
 
   /** Clocks of producers and of this machine may be wrong: a segment is at least as old as the time it was seen. */
@@ -172,10 +204,14 @@ export class LogCompaction {
   }
 
   /** For a new leader. After an unclean election its log may end before the offset that it took over from another. */
-  capPurgedOffset(logEndOffset: number): void { this.#purgedOffset = Math.min(this.#purgedOffset, logEndOffset) }
+  capPurgedOffset(logEndOffset: number): void {
+    this.#purgedOffset = Math.min(this.#purgedOffset, logEndOffset)
+  }
 
   /** Ends the pass under way; `run` resolves soon. */
-  abort(): void { this.#pass?.abort() }
+  abort(): void {
+    this.#pass?.abort()
+  }
 
   /** The log now ends at `offset`. Call it before anything else is appended. */
   truncatedTo(offset: number): void {
@@ -207,15 +243,25 @@ export class LogCompaction {
   }
 
   async #run(
-    range: CleanableRange, cleaning: SegmentCleaning, limits: PassLimits, signal: AbortSignal): Promise<PassResult> {
+    range: CleanableRange,
+    cleaning: SegmentCleaning,
+    limits: PassLimits,
+    signal: AbortSignal
+  ): Promise<PassResult> {
     const { dir } = this.#needs
     const { firstOffset } = range
     const sealed = this.#segments.all.filter(({ baseOffset }) => baseOffset < range.endOffset)
-    const endOffset = await cleaning.readKeys({
-      dir, firstOffset, endOffset: range.endOffset, ...limits,
-      aborted: this.#producers.aborted.within(firstOffset, range.endOffset),
-      segments: sealed.filter(({ nextOffset }) => nextOffset > firstOffset).map(({ baseOffset }) => baseOffset)
-    }, signal)
+    const endOffset = await cleaning.readKeys(
+      {
+        dir,
+        firstOffset,
+        endOffset: range.endOffset,
+        ...limits,
+        aborted: this.#producers.aborted.within(firstOffset, range.endOffset),
+        segments: sealed.filter(({ nextOffset }) => nextOffset > firstOffset).map(({ baseOffset }) => baseOffset)
+      },
+      signal
+    )
     const before = sealed.filter(({ baseOffset }) => baseOffset < endOffset)
     let bytesAfter = 0
     for (const group of groupSegments(before, this.#log.config())) {
@@ -235,22 +281,39 @@ export class LogCompaction {
 
   /** Resolves with the size of the segment that takes the place of the group. */
   async #rewrite(
-    group: readonly Segment[], cleaning: SegmentCleaning, limits: PassLimits, signal: AbortSignal): Promise<number> {
+    group: readonly Segment[],
+    cleaning: SegmentCleaning,
+    limits: PassLimits,
+    signal: AbortSignal
+  ): Promise<number> {
     const { clock, dir } = this.#needs
     const { compaction, indexIntervalBytes } = this.#log.config()
     const endOffset = group.at(-1)!.nextOffset
     const { aborted, lastOffsets, markerEpochs } = this.#producers
-    const { abortMarkers, purgedOffset } = await cleaning.rewrite({
-      dir, segments: group.map((segment) => segment.baseOffset), endOffset, indexIntervalBytes, ...limits,
-      aborted: aborted.within(0, endOffset), producerEnds: lastOffsets.filter((offset) => offset < endOffset),
-      markerEpochs, purgeLimit: this.purgeLimit(), deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,
-      nowMs: clock.wallMs()
-    }, signal)
+    const { abortMarkers, purgedOffset } = await cleaning.rewrite(
+      {
+        dir,
+        segments: group.map((segment) => segment.baseOffset),
+        endOffset,
+        indexIntervalBytes,
+        ...limits,
+        aborted: aborted.within(0, endOffset),
+        producerEnds: lastOffsets.filter((offset) => offset < endOffset),
+        markerEpochs,
+        purgeLimit: this.purgeLimit(),
+        deleteRetentionMs: compaction?.deleteRetentionMs ?? 0,
+        nowMs: clock.wallMs()
+      },
+      signal
+    )
     // A follower that needs what was purged may have subscribed meanwhile. Later ones see the new offset.
     if (purgedOffset > this.purgeLimit()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
-    const sizeBytes = await this.replace(group, () => !signal.aborted,
-      () => aborted.compacted(this.#needs, group[0]!.baseOffset, endOffset, abortMarkers))
+    const sizeBytes = await this.replace(
+      group,
+      () => !signal.aborted,
+      () => aborted.compacted(this.#needs, group[0]!.baseOffset, endOffset, abortMarkers)
+    )
     // Retention took only part of the group. The rest is not compacted, so the pass must not count it as such.
     if (this.#segments.all.includes(group.at(-1)!)) this.abort()
     signal.throwIfAborted()
@@ -273,7 +336,13 @@ export class LogCompaction {
     const { dir, files } = this.#needs
     const { fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
     const cleaned = await Segment.open({
-      files, dir, baseOffset: group[0]!.baseOffset, suffix: CLEANED_SUFFIX, indexIntervalBytes, preallocates: false })
+      files,
+      dir,
+      baseOffset: group[0]!.baseOffset,
+      suffix: CLEANED_SUFFIX,
+      indexIntervalBytes,
+      preallocates: false
+    })
     let isReplaced = false
     await this.#log.runExclusive(async () => {
       // Retention may have removed some of the old segments meanwhile.

@@ -22,7 +22,9 @@ export class OffsetMap {
 
   /** For offsets in [`firstOffset`, `endOffset`). Takes at most `bytesMax` (>= 64), and no more than these need. */
   constructor(
-    of: { readonly firstOffset: number; readonly endOffset: number; readonly bytesMax: number }, random: Random) {
+    of: { readonly firstOffset: number; readonly endOffset: number; readonly bytesMax: number },
+    random: Random
+  ) {
     const hex = random.id()
     this.#secret = Uint32Array.from([0, 8, 16, 24], (at) => Number.parseInt(hex.slice(at, at + 8), 16))
     this.#firstOffset = of.firstOffset
@@ -31,7 +33,9 @@ export class OffsetMap {
     this.#words = new Uint32Array(this.#slots * WORDS)
   }
 
-  get keys(): number { return this.#keys }
+  get keys(): number {
+    return this.#keys
+  }
 
   /**
    * Notes that the key of `length` bytes at `from` has a record at `offset`, which must not be below that of an earlier

@@ -64,7 +64,11 @@ export interface SegmentCleaning {
 }
 
 export interface CleaningPorts {
-  readonly disk: Disk; readonly clock: Clock; readonly timers: Timers; readonly random: Random }
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+}
 
 export class SegmentCleaner implements SegmentCleaning {
   readonly #ports: CleaningPorts
@@ -108,7 +112,7 @@ export class SegmentCleaner implements SegmentCleaning {
             if (left !== undefined) cleaned.add(left)
           },
           chunkDone: async (bytes) => {
-            await pace.spend(bytes + await cleaned.write())
+            await pace.spend(bytes + (await cleaned.write()))
             return true
           }
         })
@@ -121,7 +125,9 @@ export class SegmentCleaner implements SegmentCleaning {
     return { purgedOffset: retention.purgedOffset, abortMarkers: retention.abortMarkers }
   }
 
-  end(): void { this.#pass = undefined }
+  end(): void {
+    this.#pass = undefined
+  }
 
   /** A batch that is damaged, or has records that cannot be read, rejects with EBADMSG. */
   async #scan(dir: string, segmentBase: number, on: ScanRequest): Promise<void> {

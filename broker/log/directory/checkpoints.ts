@@ -7,7 +7,11 @@
 import type { Disk, Logger } from '../../../src/ports.ts'
 import { decodeOffsets, encodeOffsets, type OffsetEntry } from '../../../src/storage/checkpoint-format.ts'
 import {
-  CLEANED_OFFSETS_FILE, HIGH_WATERMARKS_FILE, LOG_STARTS_FILE, partitionDirName, PURGED_OFFSETS_FILE,
+  CLEANED_OFFSETS_FILE,
+  HIGH_WATERMARKS_FILE,
+  LOG_STARTS_FILE,
+  partitionDirName,
+  PURGED_OFFSETS_FILE,
   RECOVERY_POINTS_FILE
 } from '../../../src/storage/file-names.ts'
 import { readSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
@@ -22,16 +26,27 @@ export interface LogOffsets {
   readonly purgedOffset: number
 }
 
-export interface PartitionOffsets extends LogOffsets { readonly topic: string; readonly partition: number }
+export interface PartitionOffsets extends LogOffsets {
+  readonly topic: string
+  readonly partition: number
+}
 
 const NO_OFFSETS: LogOffsets = {
-  recoveryPoint: 0, logStartOffset: 0, highWatermark: 0, cleanedOffset: -1, purgedOffset: -1 }
+  recoveryPoint: 0,
+  logStartOffset: 0,
+  highWatermark: 0,
+  cleanedOffset: -1,
+  purgedOffset: -1
+}
 
 /** In the order in which they are written. */
 const FILES = [
-  ['logStartOffset', LOG_STARTS_FILE], ['recoveryPoint', RECOVERY_POINTS_FILE],
-  ['highWatermark', HIGH_WATERMARKS_FILE], ['purgedOffset', PURGED_OFFSETS_FILE],
-  ['cleanedOffset', CLEANED_OFFSETS_FILE]] as const
+  ['logStartOffset', LOG_STARTS_FILE],
+  ['recoveryPoint', RECOVERY_POINTS_FILE],
+  ['highWatermark', HIGH_WATERMARKS_FILE],
+  ['purgedOffset', PURGED_OFFSETS_FILE],
+  ['cleanedOffset', CLEANED_OFFSETS_FILE]
+] as const
 
 export class Checkpoints {
   readonly #disk: Disk
@@ -68,7 +83,9 @@ export class Checkpoints {
   }
 
   /** The offsets of a partition as they were loaded or set; zeros when it has none. */
-  get(name: string): LogOffsets { return this.#offsets.get(name) ?? NO_OFFSETS }
+  get(name: string): LogOffsets {
+    return this.#offsets.get(name) ?? NO_OFFSETS
+  }
 
   /** With undefined the next `write` omits the partition. So it does with a new log, until its offsets move. */
   set(name: string, offsets: PartitionOffsets | undefined): void {
@@ -90,13 +107,19 @@ export class Checkpoints {
   }
 
   /** False when no file on disk names the partition. */
-  isOnDisk(name: string): boolean { return this.#onDisk.has(name) }
+  isOnDisk(name: string): boolean {
+    return this.#onDisk.has(name)
+  }
 
   /** Upper bound of the recovery point of the partition that may be on disk. */
-  recoveryPointMax(name: string): number { return this.#onDisk.get(name)?.recoveryPoint ?? 0 }
+  recoveryPointMax(name: string): number {
+    return this.#onDisk.get(name)?.recoveryPoint ?? 0
+  }
 
   /** Start of the partition's log as the file on disk has it. */
-  logStartOffset(name: string): number { return this.#onDisk.get(name)?.logStartOffset ?? 0 }
+  logStartOffset(name: string): number {
+    return this.#onDisk.get(name)?.logStartOffset ?? 0
+  }
 
   /** Writes the files that have changed. Resolves when all is durable. One call at a time. Rejects with DiskError. */
   async write(): Promise<void> {
@@ -107,7 +130,8 @@ export class Checkpoints {
     for (const { name, offsets = NO_OFFSETS } of changed) {
       this.#onDisk.set(name, {
         recoveryPoint: Math.max(this.recoveryPointMax(name), offsets.recoveryPoint),
-        logStartOffset: Math.min(this.logStartOffset(name), offsets.logStartOffset) })
+        logStartOffset: Math.min(this.logStartOffset(name), offsets.logStartOffset)
+      })
     }
     try {
       for (const [key, file] of files) {
@@ -135,6 +159,8 @@ async function readOffsets(disk: Disk, dir: string, file: string, logger: Logger
   const decoded = decodeOffsets(text)
   if (decoded.ok) return decoded.value
   logger.error('garbled checkpoint file ignored: logs are scanned from the start', {
-    file, reason: decoded.fault.message })
+    file,
+    reason: decoded.fault.message
+  })
   return []
 }

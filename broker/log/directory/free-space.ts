@@ -38,11 +38,17 @@ export class FreeSpace {
   }
 
   /** True while leaders refuse records. */
-  get isFull(): boolean { return this.#freeBytes < this.#limitBytes }
+  get isFull(): boolean {
+    return this.#freeBytes < this.#limitBytes
+  }
   /** True while followers accept batches. They do so for longer than leaders, whose producers wait for them. */
-  get takesReplicas(): boolean { return this.#freeBytes >= this.reservedBytes }
+  get takesReplicas(): boolean {
+    return this.#freeBytes >= this.reservedBytes
+  }
   /** Space that only checkpoints, epochs and other small files may use. */
-  get reservedBytes(): number { return this.#limitBytes / 2 }
+  get reservedBytes(): number {
+    return this.#limitBytes / 2
+  }
 
   /** Call it for every write between two measurements. */
   written(bytes: number): void {
@@ -53,11 +59,13 @@ export class FreeSpace {
   /** Why records are refused now, undefined when they are not. Kafka clients retry on this code. */
   refusal(): Fault | undefined {
     if (!this.isFull) return undefined
-    return fault('KAFKA_STORAGE_ERROR',
-      `the volume of data.dir has ${Math.max(this.#freeBytes, 0)} bytes free, records are taken from `
-        + `${this.#limitBytes} bytes on (log.min.free.bytes=${this.#needs.minFreeBytes})`,
-      'free space there, delete or trim topics, or lower their retention.ms or retention.bytes: writes go on by '
-        + 'themselves then')
+    return fault(
+      'KAFKA_STORAGE_ERROR',
+      `the volume of data.dir has ${Math.max(this.#freeBytes, 0)} bytes free, records are taken from ` +
+        `${this.#limitBytes} bytes on (log.min.free.bytes=${this.#needs.minFreeBytes})`,
+      'free space there, delete or trim topics, or lower their retention.ms or retention.bytes: writes go on by ' +
+        'themselves then'
+    )
   }
 
   /** Call it about every second. Never rejects: a volume whose size is unknown counts as one with free space. */
@@ -88,7 +96,7 @@ export class FreeSpace {
     if (bytes === 0) return
     if (this.#freeBytes < bytes) {
       this.#isReserved = false
-      if (!await disk.exists(path)) return
+      if (!(await disk.exists(path))) return
       await disk.remove(path)
       logger.warn('the volume of data.dir is full to the last: its reserve is given back', { bytes })
     } else if (this.#isReserved === undefined) {

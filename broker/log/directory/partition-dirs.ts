@@ -3,10 +3,17 @@
 
 import { DiskError, type Disk, type Logger, type Random } from '../../../src/ports.ts'
 import {
-  CLEAN_SHUTDOWN_FILE, LOG_SUFFIX, LOG_SUMMARIES_FILE, parseOffsetFileName, parsePartitionDir, suffixedDirName
+  CLEAN_SHUTDOWN_FILE,
+  LOG_SUFFIX,
+  LOG_SUMMARIES_FILE,
+  parseOffsetFileName,
+  parsePartitionDir,
+  suffixedDirName
 } from '../../../src/storage/file-names.ts'
 import {
-  decodePartitionMetadata, encodePartitionMetadata, PARTITION_METADATA_FILE
+  decodePartitionMetadata,
+  encodePartitionMetadata,
+  PARTITION_METADATA_FILE
 } from '../../../src/storage/properties.ts'
 import { createSmallFile, readSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
 import { DirectorySync } from './directory-sync.ts'
@@ -35,17 +42,24 @@ export class PartitionDirs {
     this.#sync = new DirectorySync(needs.disk, needs.dir)
   }
 
-  get hasBegunChanges(): boolean { return this.#hasBegunChanges }
+  get hasBegunChanges(): boolean {
+    return this.#hasBegunChanges
+  }
 
   /**
    * Must resolve before the first change to a log or checkpoint. It durably removes the files of the clean shutdown, so
    * that a crash from now on is seen as one, and finishes interrupted deletions. After a failure it may be tried again.
    */
   beginChanges(): Promise<void> {
-    this.#beginning ??= this.#removeLeftovers().then(() => { this.#hasBegunChanges = true }, (error: unknown) => {
-      this.#beginning = undefined
-      throw error
-    })
+    this.#beginning ??= this.#removeLeftovers().then(
+      () => {
+        this.#hasBegunChanges = true
+      },
+      (error: unknown) => {
+        this.#beginning = undefined
+        throw error
+      }
+    )
     return this.#beginning
   }
 
@@ -77,7 +91,7 @@ export class PartitionDirs {
     const isKnown = this.#known.has(name)
     this.#known.add(name)
     const text = isKnown ? await readSmallFile(disk, path) : undefined
-    if (text === undefined && !(isKnown && await disk.exists(dir))) {
+    if (text === undefined && !(isKnown && (await disk.exists(dir)))) {
       await forgetOffsets()
       await disk.makeDir(dir)
       await createSmallFile(disk, path, encodePartitionMetadata(topicId))
@@ -114,7 +128,7 @@ export class PartitionDirs {
   /** Keeps the directory, if there is one, under another name for a person to look at. Durable when it resolves. */
   async setAside(name: string, why: { readonly reason: string; readonly owner?: string }): Promise<void> {
     const { disk, dir, logger, random } = this.#needs
-    if (!await disk.exists(`${dir}/${name}`)) return
+    if (!(await disk.exists(`${dir}/${name}`))) return
     const { topic, partition } = parsePartitionDir(name)!
     const aside = suffixedDirName(topic, partition, random.id(), 'stray')
     logger.warn('partition directory set aside', { name, aside, ...why })

@@ -16,18 +16,23 @@ export interface StoredTopics {
 
 /** `names` are the entries of `dir`, and `summaries` are by those names. It only reads. */
 export async function readStoredTopics(
-  disk: Disk, dir: string, names: Iterable<string>, summaries: ReadonlyMap<string, LogSummary>): Promise<StoredTopics> {
+  disk: Disk,
+  dir: string,
+  names: Iterable<string>,
+  summaries: ReadonlyMap<string, LogSummary>
+): Promise<StoredTopics> {
   const dirByTopic = new Map<string, string>()
   for (const name of names) {
     const found = parsePartitionDir(name)
     if (found !== undefined && found.suffix === undefined) dirByTopic.set(found.topic, name)
   }
   // Names like those of internal topics come first, because clients cannot delete internal topics.
-  const sample = [...dirByTopic].sort(([a], [b]) => Number(b.startsWith('__')) - Number(a.startsWith('__')))
+  const sample = [...dirByTopic]
+    .sort(([a], [b]) => Number(b.startsWith('__')) - Number(a.startsWith('__')))
     .slice(0, REGISTRATION_TOPIC_IDS_MAX)
   const topicIds: string[] = []
   for (const [, name] of sample) {
-    const topicId = summaries.get(name)?.topicId ?? await readTopicId(disk, `${dir}/${name}`)
+    const topicId = summaries.get(name)?.topicId ?? (await readTopicId(disk, `${dir}/${name}`))
     if (topicId !== undefined) topicIds.push(topicId)
   }
   return { hasReplicas: dirByTopic.size > 0, topicIds }
@@ -35,7 +40,7 @@ export async function readStoredTopics(
 
 async function readTopicId(disk: Disk, partitionDir: string): Promise<string | undefined> {
   try {
-    return decodePartitionMetadata(await readSmallFile(disk, `${partitionDir}/${PARTITION_METADATA_FILE}`) ?? '')
+    return decodePartitionMetadata((await readSmallFile(disk, `${partitionDir}/${PARTITION_METADATA_FILE}`)) ?? '')
   } catch (error) {
     // The error is reported when the log is opened.
     if (error instanceof DiskError) return undefined

@@ -6,7 +6,11 @@ import { decodeSummaries, encodeSummaries, type LogSummary } from '../../../src/
 import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
 import type { HostedLog } from '../hosted-log.ts'
 
-interface DataDir { readonly disk: Disk; readonly dir: string; readonly logger: Logger }
+interface DataDir {
+  readonly disk: Disk
+  readonly dir: string
+  readonly logger: Logger
+}
 
 /** `logs` were closed cleanly. Rejects with DiskError. */
 export function writeSummaries({ dir, disk }: DataDir, brokerEpoch: number, logs: Iterable<HostedLog>): Promise<void> {
@@ -14,7 +18,11 @@ export function writeSummaries({ dir, disk }: DataDir, brokerEpoch: number, logs
 }
 
 function* summariesOf(logs: Iterable<HostedLog>): Iterable<readonly [string, LogSummary]> {
-  for (const { log: { summary }, name, topicId } of logs) {
+  for (const {
+    log: { summary },
+    name,
+    topicId
+  } of logs) {
     if (summary !== undefined) yield [name, { topicId, ...summary }]
   }
 }
@@ -24,7 +32,10 @@ function* summariesOf(logs: Iterable<HostedLog>): Iterable<readonly [string, Log
  * `brokerEpoch`, which is -1 after any other end.
  */
 export async function readSummaries(
-  { dir, disk, logger }: DataDir, brokerEpoch: number, names: ReadonlySet<string>): Promise<Map<string, LogSummary>> {
+  { dir, disk, logger }: DataDir,
+  brokerEpoch: number,
+  names: ReadonlySet<string>
+): Promise<Map<string, LogSummary>> {
   if (!names.has(LOG_SUMMARIES_FILE)) return new Map()
   const path = `${dir}/${LOG_SUMMARIES_FILE}`
   const found = await readSmallBytes(disk, path).then(
@@ -32,7 +43,8 @@ export async function readSummaries(
     (error: unknown) => {
       if (error instanceof DiskError) return error.message
       throw error
-    })
+    }
+  )
   if (typeof found === 'string') {
     logger.warn('the summaries of the logs do not fit: each directory is read', { path, reason: found })
     return new Map()

@@ -9,8 +9,14 @@ import { offsetFileName, parseOffsetFileName, TXN_INDEX_SUFFIX } from '../../../
 import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
 import { STALE } from '../segment/file-pool.ts'
 
-interface AbortedPlace { readonly disk: Disk; readonly dir: string }
-export interface DamagedIndex { readonly path: string; readonly reason: string }
+interface AbortedPlace {
+  readonly disk: Disk
+  readonly dir: string
+}
+export interface DamagedIndex {
+  readonly path: string
+  readonly reason: string
+}
 
 export class AbortedTransactions {
   /** By the offset of their markers. */
@@ -18,7 +24,9 @@ export class AbortedTransactions {
   #generation = 0
 
   /** Changes whenever entries are removed: batches that were read before may have needed them. */
-  get generation(): number { return this.#generation }
+  get generation(): number {
+    return this.#generation
+  }
 
   /** What is there already is left out: batches are replayed from an offset before it. */
   add(aborted: AbortedTransaction): void {
@@ -26,7 +34,9 @@ export class AbortedTransactions {
   }
 
   /** Forgets those whose markers are at `offset` or later: a replay from there finds them again. */
-  forgetFrom(offset: number): void { this.#all.length = this.#firstAt(offset) }
+  forgetFrom(offset: number): void {
+    this.#all.length = this.#firstAt(offset)
+  }
 
   /** Those that a reader needs for the records in [from, end), and perhaps a few others. */
   within(from: number, end: number): readonly AbortedTransaction[] {
@@ -63,14 +73,18 @@ export class AbortedTransactions {
    * files, which it leaves as they are. Rejects with DiskError.
    */
   async load(
-    place: AbortedPlace, start: number, end: number, names?: readonly string[]): Promise<readonly DamagedIndex[]> {
+    place: AbortedPlace,
+    start: number,
+    end: number,
+    names?: readonly string[]
+  ): Promise<readonly DamagedIndex[]> {
     this.#all = []
     this.#generation++
     const { disk } = place
     const damaged: DamagedIndex[] = []
     for (const base of await basesOf(place, names)) {
       const path = pathOf(place, base)
-      const { entries, problem } = decodeAborted(await readSmallBytes(disk, path) ?? new Uint8Array(0))
+      const { entries, problem } = decodeAborted((await readSmallBytes(disk, path)) ?? new Uint8Array(0))
       const reason = problem ?? contradiction(entries, base)
       if (reason !== undefined) {
         damaged.push({ path, reason })
@@ -123,9 +137,12 @@ export class AbortedTransactions {
 /** Kafka's format has no checksum: this finds only what cannot be true. */
 function contradiction(entries: readonly AbortedTransaction[], base: number): string | undefined {
   if (entries.length === 0) return 'it is empty'
-  const wrong = entries.findIndex(({ firstOffset, lastOffset, lastStableOffset }, index) => (
-    firstOffset >= lastOffset || lastStableOffset > lastOffset + 1
-    || lastOffset <= (entries[index - 1]?.lastOffset ?? base - 1)))
+  const wrong = entries.findIndex(
+    ({ firstOffset, lastOffset, lastStableOffset }, index) =>
+      firstOffset >= lastOffset ||
+      lastStableOffset > lastOffset + 1 ||
+      lastOffset <= (entries[index - 1]?.lastOffset ?? base - 1)
+  )
   return wrong < 0 ? undefined : `the offsets of entry ${wrong} are out of order`
 }
 
@@ -141,6 +158,9 @@ function pathOf({ dir }: AbortedPlace, base: number): string {
 }
 
 async function basesOf({ dir, disk }: AbortedPlace, names?: readonly string[]): Promise<readonly number[]> {
-  return (names ?? await disk.list(dir)).map(parseOffsetFileName).filter((file) => file?.suffix === TXN_INDEX_SUFFIX)
-    .map((file) => file!.offset).sort((a, b) => a - b)
+  return (names ?? (await disk.list(dir)))
+    .map(parseOffsetFileName)
+    .filter((file) => file?.suffix === TXN_INDEX_SUFFIX)
+    .map((file) => file!.offset)
+    .sort((a, b) => a - b)
 }

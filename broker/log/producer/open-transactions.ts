@@ -13,10 +13,14 @@ export class OpenTransactions {
     return first
   }
 
-  has(producerId: number): boolean { return this.#open.has(producerId) }
+  has(producerId: number): boolean {
+    return this.#open.has(producerId)
+  }
 
   /** Undefined when the producer has no open transaction here. */
-  firstOffsetOf(producerId: number): number | undefined { return this.#open.get(producerId) }
+  firstOffsetOf(producerId: number): number | undefined {
+    return this.#open.get(producerId)
+  }
 
   /** `firstOffset` is after that of every other one. */
   begin(producerId: number, firstOffset: number): void {

@@ -19,13 +19,20 @@ interface ReplayedLog {
 
 /** For a log that is being opened: its batches are durable, and `names` are its files. */
 export async function recoverProducers(
-  needs: SnapshotNeeds, log: ReplayedLog, names: readonly string[]): Promise<ProducerState> {
+  needs: SnapshotNeeds,
+  log: ReplayedLog,
+  names: readonly string[]
+): Promise<ProducerState> {
   const producers = new ProducerState()
   const active = log.segments.at(-1)!
   let { snapshots } = log
   for (const { path, reason } of await producers.aborted.load(needs, log.logStartOffset, active.nextOffset, names)) {
     needs.logger.error('an index of aborted transactions is damaged: it is rebuilt from the batches', {
-      topic: needs.topic, partition: needs.partition, path, reason })
+      topic: needs.topic,
+      partition: needs.partition,
+      path,
+      reason
+    })
     // Snapshots first: each one vouches for all indexes before it.
     snapshots = await removeSnapshots(needs, () => true)
     await needs.disk.syncDir(needs.dir)
@@ -43,8 +50,12 @@ export async function recoverProducers(
  * Rebuilds the producer state at the log end from the newest readable snapshot and the batches after it. The producers
  * count as seen now, since the timestamps in batches are the clients' and may be of any time.
  */
-export async function reloadProducers(needs: SnapshotNeeds, log: ReplayedLog, producers: ProducerState,
-  onReplayed?: (segment: Segment) => Promise<void>): Promise<void> {
+export async function reloadProducers(
+  needs: SnapshotNeeds,
+  log: ReplayedLog,
+  producers: ProducerState,
+  onReplayed?: (segment: Segment) => Promise<void>
+): Promise<void> {
   const newest = await loadSnapshot(needs, producers, log.snapshots)
   // A snapshot does not tell which transactions ended behind the high watermark, and readers must wait for those.
   const start = log.segments[0]!.baseOffset
@@ -56,20 +67,36 @@ export async function reloadProducers(needs: SnapshotNeeds, log: ReplayedLog, pr
   const nowMs = needs.clock.wallMs()
   for (const segment of log.segments) {
     if (segment.nextOffset <= from) continue
-    await replay(segment, Math.max(from, segment.baseOffset), (bytes, at) => { producers.update(bytes, at, nowMs) },
-      (damage) => { if (damage.to.offset > log.logStartOffset) producers.missed(damage.from.offset) })
+    await replay(
+      segment,
+      Math.max(from, segment.baseOffset),
+      (bytes, at) => {
+        producers.update(bytes, at, nowMs)
+      },
+      (damage) => {
+        if (damage.to.offset > log.logStartOffset) producers.missed(damage.from.offset)
+      }
+    )
     await onReplayed?.(segment)
   }
 }
 
 /** Calls `each` for every sound batch of one segment from `from` on, and `skipped` for the others. */
-export async function replay(segment: Segment, from: number, each: (bytes: Uint8Array, at: number) => void,
-  skipped?: (damage: Damage) => void): Promise<void> {
+export async function replay(
+  segment: Segment,
+  from: number,
+  each: (bytes: Uint8Array, at: number) => void,
+  skipped?: (damage: Damage) => void
+): Promise<void> {
   const endOffset = segment.nextOffset
-  for (let offset = from; offset < endOffset;) {
+  for (let offset = from; offset < endOffset; ) {
     try {
-      const { bytes, nextOffset } = await segment.read(
-        { offset, endOffset, maxBytes: REPLAY_BYTES, atLeastOneBatch: true })
+      const { bytes, nextOffset } = await segment.read({
+        offset,
+        endOffset,
+        maxBytes: REPLAY_BYTES,
+        atLeastOneBatch: true
+      })
       if (bytes.length === 0) return
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) each(bytes, at)
       offset = nextOffset

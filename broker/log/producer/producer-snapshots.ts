@@ -6,7 +6,10 @@ import { offsetFileName, parseOffsetFileName, SNAPSHOT_SUFFIX } from '../../../s
 import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
 import type { ProducerState } from './producer-state.ts'
 
-interface SnapshotPlace { readonly disk: Disk; readonly dir: string }
+interface SnapshotPlace {
+  readonly disk: Disk
+  readonly dir: string
+}
 
 export interface SnapshotNeeds extends SnapshotPlace {
   readonly clock: Clock
@@ -23,8 +26,12 @@ function pathOf({ dir }: SnapshotPlace, offset: number): string {
  * Saves the transactions that were aborted in the segment [base, end), then `snapshot`, the producers at `end`. Durable
  * when it resolves. Rejects with DiskError.
  */
-export async function saveProducers(place: SnapshotPlace, producers: ProducerState,
-  { base, end }: { readonly base: number; readonly end: number }, snapshot: Uint8Array): Promise<void> {
+export async function saveProducers(
+  place: SnapshotPlace,
+  producers: ProducerState,
+  { base, end }: { readonly base: number; readonly end: number },
+  snapshot: Uint8Array
+): Promise<void> {
   await producers.aborted.save(place, base, end)
   await writeSmallFile(place.disk, pathOf(place, end), snapshot)
   producers.snapshotOffset = end
@@ -32,14 +39,20 @@ export async function saveProducers(place: SnapshotPlace, producers: ProducerSta
 
 /** Offsets of the snapshots among the files `names`, rising. */
 function snapshotOffsets(names: readonly string[]): readonly number[] {
-  return names.map(parseOffsetFileName).filter((file) => file?.suffix === SNAPSHOT_SUFFIX)
-    .map((file) => file!.offset).sort((a, b) => a - b)
+  return names
+    .map(parseOffsetFileName)
+    .filter((file) => file?.suffix === SNAPSHOT_SUFFIX)
+    .map((file) => file!.offset)
+    .sort((a, b) => a - b)
 }
 
 /** Resolves with the offsets of those that stay. `names`: the files of the log, if known. Rejects with DiskError. */
 export async function removeSnapshots(
-  place: SnapshotPlace, goes: (offset: number) => boolean, names?: readonly string[]): Promise<readonly number[]> {
-  const offsets = snapshotOffsets(names ?? await place.disk.list(place.dir))
+  place: SnapshotPlace,
+  goes: (offset: number) => boolean,
+  names?: readonly string[]
+): Promise<readonly number[]> {
+  const offsets = snapshotOffsets(names ?? (await place.disk.list(place.dir)))
   for (const offset of offsets) if (goes(offset)) await place.disk.remove(pathOf(place, offset))
   return offsets.filter((offset) => !goes(offset))
 }
@@ -55,7 +68,10 @@ export async function removeOldSnapshots(place: SnapshotPlace, offset: number): 
  * Returns the snapshot's offset, 0 without one. Rejects with DiskError.
  */
 export async function loadSnapshot(
-  needs: SnapshotNeeds, producers: ProducerState, offsets: readonly number[]): Promise<number> {
+  needs: SnapshotNeeds,
+  producers: ProducerState,
+  offsets: readonly number[]
+): Promise<number> {
   producers.clear()
   for (const offset of offsets.toReversed()) {
     const path = pathOf(needs, offset)
@@ -63,7 +79,11 @@ export async function loadSnapshot(
     const wrong = bytes === undefined ? 'it is gone' : producers.load(bytes, needs.clock.wallMs())
     if (wrong === undefined) return offset
     needs.logger.warn('producer snapshot cannot be read: an older one is used', {
-      topic: needs.topic, partition: needs.partition, path, reason: wrong })
+      topic: needs.topic,
+      partition: needs.partition,
+      path,
+      reason: wrong
+    })
     await needs.disk.remove(path)
   }
   return 0

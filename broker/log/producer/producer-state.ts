@@ -4,12 +4,23 @@
 
 import { ok, refuse, type Refused, type Result } from '../../../src/base/error-code.ts'
 import {
-  baseOffset, baseSequence, isControl, isTransactional, lastOffset, lastOffsetDelta, maxTimestamp, producerEpoch,
-  producerId, sequenceAfter
+  baseOffset,
+  baseSequence,
+  isControl,
+  isTransactional,
+  lastOffset,
+  lastOffsetDelta,
+  maxTimestamp,
+  producerEpoch,
+  producerId,
+  sequenceAfter
 } from '../../../src/records/batch.ts'
 import { markerAt, type Marker } from '../../../src/records/record.ts'
 import {
-  decodeProducers, encodeProducers, NO_COORDINATOR_EPOCH, type ProducerEntry
+  decodeProducers,
+  encodeProducers,
+  NO_COORDINATOR_EPOCH,
+  type ProducerEntry
 } from '../../../src/storage/producer-snapshot.ts'
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { OpenTransactions } from './open-transactions.ts'
@@ -69,7 +80,11 @@ interface Producer {
 }
 
 /** The first batch of an unknown producer, refused for now. */
-interface AwaitedBatch { readonly epoch: number; readonly sequence: number; readonly untilMs: number }
+interface AwaitedBatch {
+  readonly epoch: number
+  readonly sequence: number
+  readonly untilMs: number
+}
 
 export class ProducerState {
   readonly #maxProducers: number
@@ -89,10 +104,14 @@ export class ProducerState {
     this.#maxProducers = maxProducers
   }
 
-  get count(): number { return this.#producers.size }
+  get count(): number {
+    return this.#producers.size
+  }
 
   /** False when a replay has left out damaged batches: this state must not be saved. */
-  get isComplete(): boolean { return this.#unknownFrom === undefined }
+  get isComplete(): boolean {
+    return this.#unknownFrom === undefined
+  }
 
   /** When the producer that has been silent longest was seen; Infinity without any. */
   get oldestSeenMs(): number {
@@ -101,7 +120,9 @@ export class ProducerState {
   }
 
   /** A replay goes on behind damaged batches that begin at `offset`. */
-  missed(offset: number): void { this.#unknownFrom ??= Math.min(offset, this.transactions.firstOffset) }
+  missed(offset: number): void {
+    this.#unknownFrom ??= Math.min(offset, this.transactions.firstOffset)
+  }
 
   /** How far committed records may be read, when everything before `highWatermark` is replicated. */
   stableBefore(highWatermark: number): number {
@@ -120,13 +141,19 @@ export class ProducerState {
     return [...this.#producers].map(([id, { epoch, batches, coordinatorEpoch, lastSeenMs }]) => {
       const newest = batches.at(-1)
       return {
-        producerId: id, producerEpoch: epoch, lastSequence: newest?.lastSequence ?? -1,
-        lastTimestamp: newest?.timestamp ?? lastSeenMs, coordinatorEpoch,
-        currentTxnStartOffset: this.transactions.firstOffsetOf(id) ?? -1 }
+        producerId: id,
+        producerEpoch: epoch,
+        lastSequence: newest?.lastSequence ?? -1,
+        lastTimestamp: newest?.timestamp ?? lastSeenMs,
+        coordinatorEpoch,
+        currentTxnStartOffset: this.transactions.firstOffsetOf(id) ?? -1
+      }
     })
   }
 
-  find(id: number): ProducerView | undefined { return this.#producers.get(id) }
+  find(id: number): ProducerView | undefined {
+    return this.#producers.get(id)
+  }
 
   /** Of the newest batch of each producer: it has the sequence number after which the producer goes on. */
   get lastOffsets(): readonly number[] {
@@ -158,19 +185,26 @@ export class ProducerState {
       return isBehind && nowMs <= awaited.untilMs ? outOfOrder(id, first, awaited.sequence) : APPEND
     }
     if (epoch < known.epoch) {
-      return refuse('INVALID_PRODUCER_EPOCH',
+      return refuse(
+        'INVALID_PRODUCER_EPOCH',
         `producer ${id} has epoch ${epoch}, epoch ${known.epoch} has written here`,
-        'a newer instance of this producer is at work: stop this one')
+        'a newer instance of this producer is at work: stop this one'
+      )
     }
     if (this.transactions.has(id) && !isTransactional(bytes, at)) {
-      return refuse('INVALID_TXN_STATE', `producer ${id} has an open transaction here, and this batch is in none`,
-        'end the transaction first')
+      return refuse(
+        'INVALID_TXN_STATE',
+        `producer ${id} has an open transaction here, and this batch is in none`,
+        'end the transaction first'
+      )
     }
     // The coordinator lets no transaction begin before all markers are written, so another leader has got this one.
     if (this.transactions.has(id) && epoch > known.epoch) {
-      return refuse('NOT_LEADER_OR_FOLLOWER',
+      return refuse(
+        'NOT_LEADER_OR_FOLLOWER',
         `producer ${id} has epoch ${epoch}, and this log lacks the end of its transaction of epoch ${known.epoch}`,
-        'find the partition\'s leader again')
+        "find the partition's leader again"
+      )
     }
     // Coordinators write in transactions of others, and count nothing.
     if (first < 0) return APPEND
@@ -182,7 +216,11 @@ export class ProducerState {
    * Clients of the old protocol of transactions may use the sequence numbers of an aborted transaction again: their
    * records are new ones then, and no retry.
    */
-  #checkSequence(id: number, batches: readonly StoredBatch[], first: number, last: number
+  #checkSequence(
+    id: number,
+    batches: readonly StoredBatch[],
+    first: number,
+    last: number
   ): Result<DuplicateBatch | undefined> {
     const newest = batches.at(-1)
     const expected = newest === undefined ? 0 : sequenceAfter(newest.lastSequence, 1)
@@ -193,8 +231,10 @@ export class ProducerState {
       const { lastOffset: end, offsetDelta, timestamp } = same
       return ok({ baseOffset: end - offsetDelta, lastOffset: end, timestamp })
     }
-    const isRestart = newest !== undefined && isAborted(newest)
-      && batches.some((batch) => firstSequence(batch) === first && isAborted(batch))
+    const isRestart =
+      newest !== undefined &&
+      isAborted(newest) &&
+      batches.some((batch) => firstSequence(batch) === first && isAborted(batch))
     return isRestart ? APPEND : outOfOrder(id, first, expected)
   }
 
@@ -243,8 +283,11 @@ export class ProducerState {
       if (baseSequence(bytes, at) >= 0) {
         if (producer.batches.length === WINDOW) producer.batches.shift()
         producer.batches.push({
-          lastSequence: sequenceAfter(baseSequence(bytes, at), offsetDelta), lastOffset: lastOffset(bytes, at),
-          offsetDelta, timestamp: maxTimestamp(bytes, at) })
+          lastSequence: sequenceAfter(baseSequence(bytes, at), offsetDelta),
+          lastOffset: lastOffset(bytes, at),
+          offsetDelta,
+          timestamp: maxTimestamp(bytes, at)
+        })
       }
     }
     if (known === undefined) this.#awaited?.delete(id)
@@ -257,8 +300,11 @@ export class ProducerState {
     const firstOffset = this.transactions.end(id, markerOffset)
     if (firstOffset === undefined || marker.type === 'COMMIT') return
     this.aborted.add({
-      producerId: id, firstOffset, lastOffset: markerOffset,
-      lastStableOffset: Math.min(this.transactions.firstOffset, markerOffset + 1) })
+      producerId: id,
+      firstOffset,
+      lastOffset: markerOffset,
+      lastStableOffset: Math.min(this.transactions.firstOffset, markerOffset + 1)
+    })
   }
 
   #add(id: number, producer: Producer): void {
@@ -308,7 +354,8 @@ export class ProducerState {
     this.clear()
     const { entries, problem } = decodeProducers(bytes)
     if (problem !== undefined) return problem
-    const open = entries.filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0)
+    const open = entries
+      .filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= 0)
       .sort((a, b) => a.currentTxnFirstOffset - b.currentTxnFirstOffset)
     for (const entry of open) this.transactions.begin(entry.producerId, entry.currentTxnFirstOffset)
     for (const entry of entries) this.#loadEntry(entry, seenMs)
@@ -316,15 +363,17 @@ export class ProducerState {
   }
 
   #loadEntry(entry: ProducerEntry, seenMs: number): void {
-    const {
-      coordinatorEpoch, currentTxnFirstOffset: _opened, producerEpoch: epoch, producerId: id, ...batch } = entry
+    const { coordinatorEpoch, currentTxnFirstOffset: _opened, producerEpoch: epoch, producerId: id, ...batch } = entry
     if (epoch === NO_PRODUCER_EPOCH) return
     const known = this.#producers.get(id)
     if (known === undefined || known.epoch !== epoch) {
       this.#producers.delete(id)
       this.#add(id, {
-        epoch, batches: batch.lastSequence < 0 ? [] : [batch], lastSeenMs: Math.max(batch.timestamp, seenMs),
-        coordinatorEpoch })
+        epoch,
+        batches: batch.lastSequence < 0 ? [] : [batch],
+        lastSeenMs: Math.max(batch.timestamp, seenMs),
+        coordinatorEpoch
+      })
       return
     }
     if (known.batches.length === WINDOW) known.batches.shift()
@@ -342,7 +391,9 @@ function firstSequence({ lastSequence, offsetDelta }: StoredBatch): number {
 }
 
 function outOfOrder(id: number, sequence: number, expected: number): Refused {
-  return refuse('OUT_OF_ORDER_SEQUENCE_NUMBER',
+  return refuse(
+    'OUT_OF_ORDER_SEQUENCE_NUMBER',
     `producer ${id} sent sequence ${sequence}, ${expected} is next`,
-    'send the batches in between first, or begin again with a new producer id or epoch')
+    'send the batches in between first, or begin again with a new producer id or epoch'
+  )
 }

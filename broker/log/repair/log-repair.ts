@@ -48,10 +48,14 @@ export class LogHealing {
     const log = this.#log
     const segment = log.segments.find(damage.from.offset)
     if (!segment.damage.includes(damage)) return
-    const runExclusive = (act: () => Promise<void> | void) => (
-      log.runExclusive(async () => { if (log.segments.all.includes(segment)) await act() }))
+    const runExclusive = (act: () => Promise<void> | void) =>
+      log.runExclusive(async () => {
+        if (log.segments.all.includes(segment)) await act()
+      })
     const seal = async () => {
-      await runExclusive(() => { if (segment === log.segments.active) log.roll() })
+      await runExclusive(() => {
+        if (segment === log.segments.active) log.roll()
+      })
       await log.flush()
     }
     await new SegmentRepair(segment, { ...log, runExclusive, seal }, fetch).run(damage)

@@ -26,7 +26,11 @@ export interface LogScrubberNeeds extends ScrubSettings {
 }
 
 /** How far the scrub of a log is. */
-interface Cursor { readonly hosted: HostedLog; offset: number; readonly endOffset: number }
+interface Cursor {
+  readonly hosted: HostedLog
+  offset: number
+  readonly endOffset: number
+}
 
 export class LogScrubber {
   readonly #needs: LogScrubberNeeds
@@ -67,7 +71,9 @@ export class LogScrubber {
     if (this.#closed || this.#needs.bytesPerSecond === 0) return
     if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
     this.#isBusy = isBusy
-    this.#timer = this.#needs.timers.after(delayMs, () => { void this.#step() })
+    this.#timer = this.#needs.timers.after(delayMs, () => {
+      void this.#step()
+    })
   }
 
   async #step(): Promise<void> {
@@ -84,17 +90,25 @@ export class LogScrubber {
     if (this.#unfinished.delete(cursor.hosted) && cursor.offset < cursor.endOffset) {
       this.#unfinished.set(cursor.hosted, cursor)
     }
-    this.#stepAfter(Math.max(bytes, READ_BYTES_MIN) / bytesPerSecond * 1000, true)
+    this.#stepAfter((Math.max(bytes, READ_BYTES_MIN) / bytesPerSecond) * 1000, true)
   }
 }
 
 /** Moves the cursor on, and resolves with the bytes read. */
 async function readNext(cursor: Cursor): Promise<number> {
-  const { endOffset, hosted: { log } } = cursor
+  const {
+    endOffset,
+    hosted: { log }
+  } = cursor
   const offset = Math.max(cursor.offset, log.logStartOffset)
   try {
-    const { bytes, nextOffset } = await log.healing.scrub(
-      { offset, endOffset, maxBytes: READ_BYTES, atLeastOneBatch: true, borrows: true })
+    const { bytes, nextOffset } = await log.healing.scrub({
+      offset,
+      endOffset,
+      maxBytes: READ_BYTES,
+      atLeastOneBatch: true,
+      borrows: true
+    })
     giveBack(bytes)
     cursor.offset = bytes.length === 0 ? endOffset : nextOffset
     return bytes.length

@@ -3,9 +3,7 @@
 // Replicas are mostly equal byte for byte, so the copy is written over the damage. A crash in between leaves damage
 // that is found again. Where compaction has made them differ, or bytes are missing, the segment is written anew.
 
-import {
-  BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset, writeBatchHeader
-} from '../../../src/records/batch.ts'
+import { BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset, writeBatchHeader } from '../../../src/records/batch.ts'
 import { offsetFault } from '../../../src/storage/batch-format.ts'
 import { CleanedSegment, type CleanedSegmentPlace } from '../compaction/cleaned-segment.ts'
 import { DamageError, epochMismatch, type Damage, type KnownEpochs } from '../segment/corruption.ts'
@@ -98,7 +96,7 @@ export class SegmentRepair {
       await fresh.write()
     }
     try {
-      for (let offset = baseOffset; offset < endOffset && isUnchanged();) {
+      for (let offset = baseOffset; offset < endOffset && isUnchanged(); ) {
         const damage = segment.damage.find(({ from }) => from.offset === offset)
         if (damage === undefined) {
           const read = await segment.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true }, epochs)
@@ -132,8 +130,10 @@ export class SegmentRepair {
       if (bytes === undefined) throw new DamageError(damage)
       if (bytes.length === 0) break
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
-        const fault = checkBatch(bytes, at, bytes.length) ?? epochMismatch(bytes, at, epochs)
-          ?? offsetFault(bytes, at, { nextOffset, segmentBase: this.#segment.baseOffset })
+        const fault =
+          checkBatch(bytes, at, bytes.length) ??
+          epochMismatch(bytes, at, epochs) ??
+          offsetFault(bytes, at, { nextOffset, segmentBase: this.#segment.baseOffset })
         if (fault !== undefined || lastOffset(bytes, at) >= endOffset) throw new DamageError(damage)
         nextOffset = lastOffset(bytes, at) + 1
       }
@@ -147,7 +147,17 @@ export class SegmentRepair {
 function emptyBatch(baseOffset: number, leaderEpoch: number): Uint8Array {
   const bytes = new Uint8Array(BATCH_HEADER_BYTES)
   writeBatchHeader(bytes, 0, {
-    baseOffset, leaderEpoch, batchBytes: bytes.length, attributes: 0, lastOffsetDelta: 0, baseTimestamp: -1,
-    maxTimestamp: -1, producerId: -1, producerEpoch: -1, baseSequence: -1, recordCount: 0 })
+    baseOffset,
+    leaderEpoch,
+    batchBytes: bytes.length,
+    attributes: 0,
+    lastOffsetDelta: 0,
+    baseTimestamp: -1,
+    maxTimestamp: -1,
+    producerId: -1,
+    producerEpoch: -1,
+    baseSequence: -1,
+    recordCount: 0
+  })
   return bytes
 }

@@ -2,7 +2,11 @@
 
 import type { DiskFile } from '../../../src/ports.ts'
 import {
-  BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset, partitionLeaderEpoch
+  BATCH_HEADER_BYTES,
+  batchBytes,
+  checkBatch,
+  lastOffset,
+  partitionLeaderEpoch
 } from '../../../src/records/batch.ts'
 import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../../src/records/preallocation.ts'
 import { epochFault, frameFault, offsetFault } from '../../../src/storage/batch-format.ts'
@@ -26,7 +30,8 @@ export class HeaderWindow {
 
   #find(position: number): number {
     return position >= this.#from && position + BATCH_HEADER_BYTES <= this.#from + this.#length
-      ? position - this.#from : -1
+      ? position - this.#from
+      : -1
   }
 
   /** Where in `bytes` the header of the batch at `position` is; -1 when the file ends before the header does. */
@@ -40,7 +45,10 @@ export class HeaderWindow {
 }
 
 /** A place between two batches: its position in the file, and the offset after the batch before it. */
-export interface Boundary { readonly position: number; readonly offset: number }
+export interface Boundary {
+  readonly position: number
+  readonly offset: number
+}
 
 export interface ScanRequest {
   /** Default: the start of the file. */
@@ -81,10 +89,14 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
       if (got - at < Math.min(BATCH_HEADER_BYTES, left)) break
       const frame = frameFault(buffer, at, left)
       if (frame === undefined && batchBytes(buffer, at) > got - at) break
-      const reason = frame !== undefined ? frame.problem
-        : checkBatch(buffer, at, got) ?? offsetFault(buffer, at, { nextOffset: end.offset, segmentBase })
-          ?? epochFault(partitionLeaderEpoch(buffer, at), epoch) ?? request.fault?.(buffer, at, end)
-          ?? (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX ? 'it is beyond 32 bits' : undefined)
+      const reason =
+        frame !== undefined
+          ? frame.problem
+          : (checkBatch(buffer, at, got) ??
+            offsetFault(buffer, at, { nextOffset: end.offset, segmentBase }) ??
+            epochFault(partitionLeaderEpoch(buffer, at), epoch) ??
+            request.fault?.(buffer, at, end) ??
+            (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX ? 'it is beyond 32 bits' : undefined))
       if (reason !== undefined) {
         const isWhole = request.endPosition === undefined && isPreallocationAt(file, end.position)
         return { end, reason: isWhole ? undefined : `at position ${end.position}: ${reason}` }
@@ -98,7 +110,7 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
       if (got < buffer.length) return { end, reason: `at position ${end.position}: the file ended early` }
       buffer = new Uint8Array(batchBytes(buffer, 0))
     }
-    if (request.chunkDone !== undefined && !await request.chunkDone(at)) break
+    if (request.chunkDone !== undefined && !(await request.chunkDone(at))) break
   }
   return { end, reason: undefined }
 }

@@ -3,7 +3,14 @@
 
 import type { DiskFile } from '../../../src/ports.ts'
 import {
-  BATCH_HEADER_BYTES, BATCH_MAGIC, baseOffset, batchBytes, checkBatch, lastOffset, magic, partitionLeaderEpoch
+  BATCH_HEADER_BYTES,
+  BATCH_MAGIC,
+  baseOffset,
+  batchBytes,
+  checkBatch,
+  lastOffset,
+  magic,
+  partitionLeaderEpoch
 } from '../../../src/records/batch.ts'
 import { headerFault } from '../../../src/storage/batch-format.ts'
 import type { Boundary } from './batch-scan.ts'
@@ -45,7 +52,8 @@ export interface Expected {
 export function epochMismatch(bytes: Uint8Array, at: number, epochs: KnownEpochs | undefined): string | undefined {
   const epoch = partitionLeaderEpoch(bytes, at)
   const known = epochs?.epochAt(lastOffset(bytes, at)) ?? -1
-  return epoch === known || epoch === -1 || known === -1 ? undefined
+  return epoch === known || epoch === -1 || known === -1
+    ? undefined
     : `leader epoch ${epoch} where leader-epoch-checkpoint has ${known}`
 }
 
@@ -57,8 +65,8 @@ export function placeFault(bytes: Uint8Array, at: number, before: Boundary, expe
   if (baseOffset(bytes, at) > before.offset) {
     const size = batchBytes(bytes, at)
     const position = before.position + size
-    const next = at + size + BATCH_HEADER_BYTES <= bytes.length ? bytes.subarray(at + size)
-      : headerAt(expected.file, position)
+    const next =
+      at + size + BATCH_HEADER_BYTES <= bytes.length ? bytes.subarray(at + size) : headerAt(expected.file, position)
     const isBatch = headerFault(next, 0, expected.end.position - position) === undefined
     const limit = isBatch ? baseOffset(next) : expected.end.offset
     if (lastOffset(bytes, at) >= limit) return `base offset ${baseOffset(bytes, at)} in a batch before offset ${limit}`
@@ -90,8 +98,9 @@ export async function nextSoundBatch(from: Boundary, expected: Expected): Promis
       const batch = new Uint8Array(size)
       await file.read(batch, position)
       // At the expected end begin batches that were appended later: nothing is known about them.
-      const fault = checkBatch(batch, 0, size)
-        ?? (offset === end.offset ? undefined : placeFault(batch, 0, { position, offset: from.offset }, expected))
+      const fault =
+        checkBatch(batch, 0, size) ??
+        (offset === end.offset ? undefined : placeFault(batch, 0, { position, offset: from.offset }, expected))
       if (fault === undefined) return { position, offset }
     }
   }
@@ -101,6 +110,9 @@ export async function nextSoundBatch(from: Boundary, expected: Expected): Promis
 /** True when a batch, preallocation or the end of the file comes at `position`. */
 function isBatchEnd(position: number, { end, file }: Expected): boolean {
   const header = headerAt(file, position)
-  return position === end.position || headerFault(header, 0, end.position - position) === undefined
-    || header.every((byte) => byte === 0)
+  return (
+    position === end.position ||
+    headerFault(header, 0, end.position - position) === undefined ||
+    header.every((byte) => byte === 0)
+  )
 }

@@ -15,7 +15,9 @@ export type Entry = readonly [number, number]
 
 const BEFORE_ALL: Entry = [-1, -1]
 
-function rises(before: Entry, entry: Entry): boolean { return entry[0] > before[0] && entry[1] > before[1] }
+function rises(before: Entry, entry: Entry): boolean {
+  return entry[0] > before[0] && entry[1] > before[1]
+}
 
 export interface EntryFormat {
   readonly entryBytes: number
@@ -40,10 +42,16 @@ export class EntryFile {
     this.#written = Math.floor(file.size() / format.entryBytes)
   }
 
-  get count(): number { return this.#written + (this.#pending?.length ?? 0) }
-  get sizeBytes(): number { return this.count * this.#format.entryBytes }
+  get count(): number {
+    return this.#written + (this.#pending?.length ?? 0)
+  }
+  get sizeBytes(): number {
+    return this.count * this.#format.entryBytes
+  }
   /** Throws DiskError, as all methods do. */
-  get last(): Entry | undefined { return this.#last ??= this.at(this.count - 1) }
+  get last(): Entry | undefined {
+    return (this.#last ??= this.at(this.count - 1))
+  }
 
   at(entry: number): Entry | undefined {
     if (entry < 0) return undefined

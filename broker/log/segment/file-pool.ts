@@ -26,16 +26,26 @@ export class FilePool {
     this.calls = new Semaphore(Math.floor(openMax / 2))
   }
 
-  get openFiles(): number { return this.#open.size }
+  get openFiles(): number {
+    return this.#open.size
+  }
 
   /** Throws DiskError, EEXIST when the file exists. */
-  create(path: string): PooledFile { return new PooledFile(this, path, this.disk.createNow(path), true) }
+  create(path: string): PooledFile {
+    return new PooledFile(this, path, this.disk.createNow(path), true)
+  }
   /** Throws DiskError, ENOENT when there is no such file. */
-  open(path: string): PooledFile { return new PooledFile(this, path, this.disk.openNow(path), false) }
+  open(path: string): PooledFile {
+    return new PooledFile(this, path, this.disk.openNow(path), false)
+  }
   /** A durable file of this size, without a look at the disk. Its first use fails with `STALE` if it is not so. */
-  known(path: string, sizeBytes: number): PooledFile { return new PooledFile(this, path, sizeBytes, true) }
+  known(path: string, sizeBytes: number): PooledFile {
+    return new PooledFile(this, path, sizeBytes, true)
+  }
   /** A file that is empty or not there yet, without a look at the disk. Its first use makes it. */
-  deferred(path: string): PooledFile { return new PooledFile(this, path, undefined, true) }
+  deferred(path: string): PooledFile {
+    return new PooledFile(this, path, undefined, true)
+  }
 
   /** Closes the files that were not used since the last call. Those with unsynced writes stay, to report errors. */
   closeCold(): void {
@@ -56,7 +66,9 @@ export class FilePool {
   }
 
   /** For `PooledFile`: it has no descriptor any more. */
-  released(file: PooledFile): void { this.#open.delete(file) }
+  released(file: PooledFile): void {
+    this.#open.delete(file)
+  }
 }
 
 export class PooledFile implements DiskFile {
@@ -82,12 +94,22 @@ export class PooledFile implements DiskFile {
     if (typeof file === 'object') pool.used(this)
   }
 
-  get path(): string { return this.#path }
-  get isSynced(): boolean { return this.#syncedChanges === this.#changes }
+  get path(): string {
+    return this.#path
+  }
+  get isSynced(): boolean {
+    return this.#syncedChanges === this.#changes
+  }
 
-  size(): number { return typeof this.#file === 'number' ? this.#file : this.#file.size() }
-  read(into: Uint8Array, position: number): Promise<number> { return this.#call((file) => file.read(into, position)) }
-  readNow(into: Uint8Array, position: number): number { return this.#opened().readNow(into, position) }
+  size(): number {
+    return typeof this.#file === 'number' ? this.#file : this.#file.size()
+  }
+  read(into: Uint8Array, position: number): Promise<number> {
+    return this.#call((file) => file.read(into, position))
+  }
+  readNow(into: Uint8Array, position: number): number {
+    return this.#opened().readNow(into, position)
+  }
 
   writeNow(parts: readonly Uint8Array[], position: number): void {
     this.#changes++
@@ -115,7 +137,9 @@ export class PooledFile implements DiskFile {
   }
 
   /** Throws DiskError when the file is missing or has another size. */
-  confirm(): void { if (!this.#isDeferred) this.make() }
+  confirm(): void {
+    if (!this.#isDeferred) this.make()
+  }
 
   /** Makes a deferred file now, and confirms any other. Its name is durable after `syncDir` of its directory. */
   make(): void {

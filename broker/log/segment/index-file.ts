@@ -3,7 +3,12 @@
 
 import { assert } from '../../../src/base/assert.ts'
 import {
-  OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, RELATIVE_OFFSET_MAX, TIME_ENTRY_BYTES, writeOffsetEntry,
+  OFFSET_ENTRY_BYTES,
+  readOffsetEntry,
+  readTimeEntry,
+  RELATIVE_OFFSET_MAX,
+  TIME_ENTRY_BYTES,
+  writeOffsetEntry,
   writeTimeEntry
 } from '../../../src/storage/index-format.ts'
 import { EntryFile, type Entry, type EntryFormat } from './entry-file.ts'
@@ -11,11 +16,18 @@ import type { PooledFile } from './file-pool.ts'
 
 const POSITION_MAX = 0xffffffff
 
-export interface OffsetPosition { readonly offset: number; readonly position: number }
-export interface TimestampOffset { readonly timestamp: number; readonly offset: number }
+export interface OffsetPosition {
+  readonly offset: number
+  readonly position: number
+}
+export interface TimestampOffset {
+  readonly timestamp: number
+  readonly offset: number
+}
 
 const OFFSETS: EntryFormat = {
-  entryBytes: OFFSET_ENTRY_BYTES, write: writeOffsetEntry,
+  entryBytes: OFFSET_ENTRY_BYTES,
+  write: writeOffsetEntry,
   read: (bytes, entry) => {
     const { relativeOffset, position } = readOffsetEntry(bytes, entry)
     return [relativeOffset, position]
@@ -23,7 +35,8 @@ const OFFSETS: EntryFormat = {
 }
 
 const TIMES: EntryFormat = {
-  entryBytes: TIME_ENTRY_BYTES, write: writeTimeEntry,
+  entryBytes: TIME_ENTRY_BYTES,
+  write: writeTimeEntry,
   read: (bytes, entry) => {
     try {
       const { timestamp, relativeOffset } = readTimeEntry(bytes, entry)
@@ -46,7 +59,9 @@ export class OffsetIndex {
   }
 
   /** The last entry, or (base offset, 0). */
-  get last(): OffsetPosition { return this.#named(this.entries.last) }
+  get last(): OffsetPosition {
+    return this.#named(this.entries.last)
+  }
 
   #named([relative, position]: Entry = [0, 0]): OffsetPosition {
     return { offset: this.#baseOffset + relative, position }
@@ -62,23 +77,30 @@ export class OffsetIndex {
   }
 
   /** The position of the first entry with an offset of at least `offset`; undefined when there is none. */
-  positionAtOrAfter(offset: number): number | undefined { return this.entries.at(this.#countBefore(offset))?.[1] }
+  positionAtOrAfter(offset: number): number | undefined {
+    return this.entries.at(this.#countBefore(offset))?.[1]
+  }
 
   /** Offset and position must be above those of earlier calls. */
   append(offset: number, position: number): void {
     const relative = offset - this.#baseOffset
-    assert(relative <= RELATIVE_OFFSET_MAX && position <= POSITION_MAX,
-      () => `offset ${offset} and position ${position} fit an entry`)
+    assert(
+      relative <= RELATIVE_OFFSET_MAX && position <= POSITION_MAX,
+      () => `offset ${offset} and position ${position} fit an entry`
+    )
     this.entries.append([relative, position])
   }
 
   /** Drops entries with an offset of at least `offset`; lookups see it at once. */
-  async truncateTo(offset: number): Promise<void> { await this.entries.keep(this.#countBefore(offset)) }
+  async truncateTo(offset: number): Promise<void> {
+    await this.entries.keep(this.#countBefore(offset))
+  }
 
   /** What is wrong with the last entry, against the length of the .log file. */
   endFault(logSizeBytes: number): string | undefined {
     const { file, last } = this.entries
-    return last === undefined || (last[0] <= RELATIVE_OFFSET_MAX && last[1] < logSizeBytes) ? undefined
+    return last === undefined || (last[0] <= RELATIVE_OFFSET_MAX && last[1] < logSizeBytes)
+      ? undefined
       : `the last entry of ${file.path} points beyond the segment (position ${last[1]} of ${logSizeBytes} bytes)`
   }
 }
@@ -94,7 +116,9 @@ export class TimeIndex {
   }
 
   /** The last entry, or (-1, base offset). */
-  get last(): TimestampOffset { return this.#named(this.entries.last) }
+  get last(): TimestampOffset {
+    return this.#named(this.entries.last)
+  }
 
   #named([timestamp, relative]: Entry = [-1, 0]): TimestampOffset {
     return { timestamp, offset: this.#baseOffset + relative }
@@ -121,7 +145,8 @@ export class TimeIndex {
   /** What is wrong with the last entry, against the offset after the segment's last record. */
   endFault(nextOffset: number): string | undefined {
     const { offset } = this.last
-    return this.entries.count === 0 || offset < nextOffset ? undefined
+    return this.entries.count === 0 || offset < nextOffset
+      ? undefined
       : `the last entry of ${this.entries.file.path} points at offset ${offset}, the segment ends at ${nextOffset}`
   }
 }

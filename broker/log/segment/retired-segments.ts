@@ -19,15 +19,20 @@ export class RetiredSegments {
     this.#needs = needs
   }
 
-  get isEmpty(): boolean { return this.#waiting.size === 0 }
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0
+  }
 
   /** The new names are durable when it resolves. Rejects with DiskError when the files cannot be renamed. */
   async retire(segments: readonly Segment[], delayMs: number): Promise<void> {
     for (const segment of segments) {
       await segment.markDeleted()
-      this.#waiting.set(segment, this.#needs.timers.after(Math.min(delayMs, 2 ** 31 - 1), () => {
-        void this.#remove(segment)
-      }))
+      this.#waiting.set(
+        segment,
+        this.#needs.timers.after(Math.min(delayMs, 2 ** 31 - 1), () => {
+          void this.#remove(segment)
+        })
+      )
     }
     await this.#needs.disk.syncDir(this.#needs.dir)
   }

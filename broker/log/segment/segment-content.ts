@@ -45,8 +45,12 @@ export class SegmentContent {
     this.offsetOfLargestTimestamp = baseOffset
   }
 
-  get files(): SegmentFiles { return [this.file, this.offsetIndex.entries.file, this.timeIndex.entries.file] }
-  get end(): Boundary { return { position: this.sizeBytes, offset: this.nextOffset } }
+  get files(): SegmentFiles {
+    return [this.file, this.offsetIndex.entries.file, this.timeIndex.entries.file]
+  }
+  get end(): Boundary {
+    return { position: this.sizeBytes, offset: this.nextOffset }
+  }
 
   set end({ offset, position }: Boundary) {
     this.sizeBytes = position

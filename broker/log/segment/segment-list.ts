@@ -30,11 +30,21 @@ export class SegmentList {
     this.#isUnconfirmed = isUnconfirmed
   }
 
-  get all(): readonly Segment[] { return this.#segments }
-  get active(): Segment { return this.#segments[this.#segments.length - 1]! }
-  get sizeBytes(): number { return this.#segments.reduce((sum, segment) => sum + segment.sizeBytes, 0) }
-  get isEmpty(): boolean { return this.#segments.length === 1 && this.active.sizeBytes === 0 }
-  get hasRetired(): boolean { return this.#retired?.isEmpty === false }
+  get all(): readonly Segment[] {
+    return this.#segments
+  }
+  get active(): Segment {
+    return this.#segments[this.#segments.length - 1]!
+  }
+  get sizeBytes(): number {
+    return this.#segments.reduce((sum, segment) => sum + segment.sizeBytes, 0)
+  }
+  get isEmpty(): boolean {
+    return this.#segments.length === 1 && this.active.sizeBytes === 0
+  }
+  get hasRetired(): boolean {
+    return this.#retired?.isEmpty === false
+  }
 
   /** The segment with the batch that contains `offset`, or with the first batch after it. */
   find(offset: number): Segment {
@@ -50,7 +60,9 @@ export class SegmentList {
   }
 
   /** Makes the empty segment `next` the active one. */
-  roll(next: Segment): void { this.#segments.push(next) }
+  roll(next: Segment): void {
+    this.#segments.push(next)
+  }
 
   /** Where the log would end after `truncateTo(offset)`. Throws DiskError. */
   endBefore(offset: number): number {
@@ -84,8 +96,11 @@ export class SegmentList {
   /** True when `sealed` are segments of this list, one after the other, and the active one is not among them. */
   includes(sealed: readonly Segment[]): boolean {
     const first = this.#segments.indexOf(sealed[0]!)
-    return first >= 0 && first + sealed.length < this.#segments.length
-      && sealed.every((segment, index) => this.#segments[first + index] === segment)
+    return (
+      first >= 0 &&
+      first + sealed.length < this.#segments.length &&
+      sealed.every((segment, index) => this.#segments[first + index] === segment)
+    )
   }
 
   /**
@@ -97,8 +112,10 @@ export class SegmentList {
   async replace(old: readonly Segment[], cleaned: Segment, deleteDelayMs: number): Promise<void> {
     const { disk, dir } = this.#needs
     const end = old.at(-1)!.nextOffset
-    assert(this.includes(old) && cleaned.baseOffset === old[0]!.baseOffset && cleaned.nextOffset === end,
-      () => `the new segment has the offsets from ${old[0]!.baseOffset} to ${end}`)
+    assert(
+      this.includes(old) && cleaned.baseOffset === old[0]!.baseOffset && cleaned.nextOffset === end,
+      () => `the new segment has the offsets from ${old[0]!.baseOffset} to ${end}`
+    )
     try {
       await cleaned.renameLog(replacementFileName(cleaned.baseOffset, end))
       // From here on a start after a crash finishes the replacement.
@@ -138,7 +155,9 @@ export class SegmentList {
   }
 
   /** Removes the files of retired segments now. */
-  async removeRetired(): Promise<void> { await this.#retired?.removeNow() }
+  async removeRetired(): Promise<void> {
+    await this.#retired?.removeNow()
+  }
 
   /** Closes all files as they are. */
   async close(): Promise<void> {

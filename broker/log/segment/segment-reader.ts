@@ -6,7 +6,12 @@
 
 import { DiskError } from '../../../src/ports.ts'
 import {
-  BATCH_HEADER_BYTES, baseOffset, batchBytes, checkBatch, lastOffset, maxTimestamp
+  BATCH_HEADER_BYTES,
+  baseOffset,
+  batchBytes,
+  checkBatch,
+  lastOffset,
+  maxTimestamp
 } from '../../../src/records/batch.ts'
 import { walkRecordsIn } from '../../../src/records/record.ts'
 import { headerFault, offsetFault } from '../../../src/storage/batch-format.ts'
@@ -28,7 +33,10 @@ export interface SegmentReadRequest {
 }
 
 /** Whole batches in a buffer of the caller's; the first may begin before the asked offset. */
-export interface SegmentRead { readonly bytes: Uint8Array; readonly nextOffset: number }
+export interface SegmentRead {
+  readonly bytes: Uint8Array
+  readonly nextOffset: number
+}
 
 /** The place before a batch, and what its header says. At the end of the file and in damage `bytes` is 0. */
 export interface Found extends Boundary {
@@ -36,7 +44,10 @@ export interface Found extends Boundary {
   readonly lastOffset: number
 }
 
-interface Range { readonly from: Boundary; readonly length: number }
+interface Range {
+  readonly from: Boundary
+  readonly length: number
+}
 
 const NOTHING = new Uint8Array(0)
 const READ_NOW_BYTES = 64 * 1024
@@ -74,8 +85,10 @@ export class SegmentReader {
     let previous = position
     while (position < content.sizeBytes) {
       const at = window.now(position)
-      this.#check(position, at < 0 ? 'the file ends within a header'
-        : this.#headerFault(window.bytes, at, { position, offset: nextOffset }))
+      this.#check(
+        position,
+        at < 0 ? 'the file ends within a header' : this.#headerFault(window.bytes, at, { position, offset: nextOffset })
+      )
       const last = lastOffset(window.bytes, at)
       const bytes = batchBytes(window.bytes, at)
       if (last >= offset) {
@@ -106,22 +119,28 @@ export class SegmentReader {
       const { offset: last, position } = offsetIndex.lookup(offset - 1, steps)
       if (position <= first.position) return first
       const at = window.now(position)
-      const agrees = at >= 0 && headerFault(window.bytes, at, sizeBytes - position) === undefined
-        && lastOffset(window.bytes, at) === last
+      const agrees =
+        at >= 0 &&
+        headerFault(window.bytes, at, sizeBytes - position) === undefined &&
+        lastOffset(window.bytes, at) === last
       if (agrees && last < offset) return { position, offset: baseOffset(window.bytes, at) }
     }
   }
 
   #headerFault(bytes: Uint8Array, at: number, before: Boundary): string | undefined {
-    return headerFault(bytes, at, this.#content.sizeBytes - before.position)
-      ?? offsetFault(bytes, at, { nextOffset: before.offset, segmentBase: this.#content.baseOffset })
+    return (
+      headerFault(bytes, at, this.#content.sizeBytes - before.position) ??
+      offsetFault(bytes, at, { nextOffset: before.offset, segmentBase: this.#content.baseOffset })
+    )
   }
 
   #check(position: number, fault: string | undefined): void {
     if (fault !== undefined) throw new Contradiction(this.#content.file.path, position, fault)
   }
 
-  get #expected(): Expected { return { file: this.#content.file, end: this.#content.end, epochs: this.#epochs } }
+  get #expected(): Expected {
+    return { file: this.#content.file, end: this.#content.end, epochs: this.#epochs }
+  }
 
   /**
    * Whole batches from the one that contains `offset` (or the first behind it) on, up to the last that ends before
@@ -150,8 +169,10 @@ export class SegmentReader {
     // A batch that seems to end too late is read all the same: its header may be damaged.
     if (from.lastOffset >= wanted.endOffset) return { from, length: from.bytes }
     if (from.bytes > wanted.maxBytes) return wanted.atLeastOneBatch ? { from, length: from.bytes } : undefined
-    const limit = Math.min(content.offsetIndex.positionAtOrAfter(wanted.endOffset) ?? Infinity,
-      content.damage.find((one) => one.from.offset > wanted.offset)?.from.position ?? content.sizeBytes)
+    const limit = Math.min(
+      content.offsetIndex.positionAtOrAfter(wanted.endOffset) ?? Infinity,
+      content.damage.find((one) => one.from.offset > wanted.offset)?.from.position ?? content.sizeBytes
+    )
     return { from, length: Math.max(from.bytes, Math.min(wanted.maxBytes, limit - from.position)) }
   }
 
@@ -197,16 +218,19 @@ export class SegmentReader {
     if (!(error instanceof Contradiction)) throw error
     const content = this.#content
     const { generation } = content
-    const expected = { ...this.#expected, end: content.damage.find(({ from }) => from.offset > offset)?.from
-      ?? content.end }
+    const expected = {
+      ...this.#expected,
+      end: content.damage.find(({ from }) => from.offset > offset)?.from ?? content.end
+    }
     const start = this.boundaryBefore(offset)
     let left = error.position - start.position
     const { end: from, reason } = await scanBatches(content.file, content.baseOffset, {
-      from: start, endPosition: expected.end.position,
+      from: start,
+      endPosition: expected.end.position,
       fault: (bytes, at, before) => placeFault(bytes, at, before, expected),
       chunkDone: (bytes) => Promise.resolve((left -= bytes) >= 0)
     })
-    const to = reason === undefined ? undefined : await nextSoundBatch(from, expected) ?? expected.end
+    const to = reason === undefined ? undefined : ((await nextSoundBatch(from, expected)) ?? expected.end)
     if (generation !== content.generation) return
     if (reason === undefined || to === undefined || to.offset <= from.offset) throw error
     content.addDamage({ from, to, reason })
@@ -234,9 +258,13 @@ export class SegmentReader {
     if (isClosed) return undefined
     // Batches before the entry's one hold nothing as late as it.
     const entry = timeIndex.lookup(timestamp)
-    for (let offset = Math.max(this.agreesWith(entry) ? entry.offset : segmentBase, fromOffset); ;) {
-      const { bytes, nextOffset } = await this.read(
-        { offset, endOffset, maxBytes: SEARCH_BYTES, atLeastOneBatch: true })
+    for (let offset = Math.max(this.agreesWith(entry) ? entry.offset : segmentBase, fromOffset); ; ) {
+      const { bytes, nextOffset } = await this.read({
+        offset,
+        endOffset,
+        maxBytes: SEARCH_BYTES,
+        atLeastOneBatch: true
+      })
       if (generation !== this.#content.generation) return this.offsetForTimestamp(timestamp, fromOffset)
       const found = firstRecordSince(bytes, timestamp, fromOffset)
       if (found !== undefined || bytes.length === 0) return found

@@ -48,7 +48,12 @@ export async function readTail(content: SegmentContent): Promise<string | undefi
   readTimestamps(content)
   content.bytesSinceIndexEntry = sizeBytes - entry.position
   const { end, reason } = await scanBatches(file, baseOffset, {
-    from, endPosition: sizeBytes, batch: (bytes, at) => { content.trackTimestamp(bytes, at) } })
+    from,
+    endPosition: sizeBytes,
+    batch: (bytes, at) => {
+      content.trackTimestamp(bytes, at)
+    }
+  })
   if (reason !== undefined) return `${file.path} ${reason}`
   content.nextOffset = end.offset
   return timeIndex.endFault(end.offset)
@@ -83,8 +88,15 @@ export async function recoverContent(content: SegmentContent, request: RecoveryR
   for (;;) {
     const { end: from, reason } = await scanBatches(file, content.baseOffset, {
       from: content.end,
-      fault: (bytes, at, before) => (before.offset >= durableEnd ? undefined : placeFault(bytes, at, before,
-        lastOffset(bytes, at) < durableEnd ? expected : { ...expected, epochs: undefined })),
+      fault: (bytes, at, before) =>
+        before.offset >= durableEnd
+          ? undefined
+          : placeFault(
+              bytes,
+              at,
+              before,
+              lastOffset(bytes, at) < durableEnd ? expected : { ...expected, epochs: undefined }
+            ),
       batch: (bytes, at, position) => {
         if (lastOffset(bytes, at) >= recoveryPoint) doubtful ??= position
         content.appended(bytes, at)
@@ -117,8 +129,9 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
   if (timeIndex.entries.count > 0 && !reader.agreesWith(timeIndex.last)) await timeIndex.entries.keep(0)
   // A crash may have taken more from the time index than from the other one: later timestamps are not known.
   const from = reader.boundaryBefore(timeIndex.last.offset + 1)
-  await offsetIndex.entries.keep(from.position === 0 ? 0
-    : offsetIndex.entries.countWhile(([, position]) => position <= from.position))
+  await offsetIndex.entries.keep(
+    from.position === 0 ? 0 : offsetIndex.entries.countWhile(([, position]) => position <= from.position)
+  )
   content.end = from
   content.bytesSinceIndexEntry = 0
   content.emptiedTimestamp = -1
@@ -126,8 +139,17 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
 }
 
 /** Damage ends with what was durable: no replica may have the batches behind that. */
-async function endOfDamage(from: Boundary, { durableEnd, isSealed }: {
-  readonly durableEnd: number; readonly isSealed: boolean }, expected: Expected): Promise<Boundary> {
+async function endOfDamage(
+  from: Boundary,
+  {
+    durableEnd,
+    isSealed
+  }: {
+    readonly durableEnd: number
+    readonly isSealed: boolean
+  },
+  expected: Expected
+): Promise<Boundary> {
   const next = await nextSoundBatch(from, expected)
   if (next !== undefined && next.offset <= durableEnd) return next
   const { end, file } = expected
@@ -140,7 +162,7 @@ async function endOfDamage(from: Boundary, { durableEnd, isSealed }: {
 
 async function writeAgain({ file, sizeBytes: end }: SegmentContent, from: number): Promise<void> {
   const chunk = new Uint8Array(Math.min(REWRITE_BYTES, end - from))
-  for (let position = from; position < end;) {
+  for (let position = from; position < end; ) {
     const got = await file.read(chunk.subarray(0, end - position), position)
     if (got === 0) throw new Contradiction(file.path, position, 'the file ended early')
     file.writeNow([chunk.subarray(0, got)], position)

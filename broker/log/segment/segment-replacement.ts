@@ -13,7 +13,10 @@ import { unfinishedReplacements } from '../../../src/storage/file-names.ts'
  * new segment has no indexes: they are built when it is opened. Rejects with DiskError.
  */
 export async function finishReplacements(
-  disk: Disk, dir: string, names: readonly string[]): Promise<readonly string[]> {
+  disk: Disk,
+  dir: string,
+  names: readonly string[]
+): Promise<readonly string[]> {
   const unfinished = unfinishedReplacements(names)
   for (const { file, target, replaced } of unfinished) {
     for (const name of replaced) await disk.remove(`${dir}/${name}`)

@@ -8,16 +8,25 @@ const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 
 /** The batch to append next, and the time on the wall clock. */
 interface NextBatch {
-  readonly sizeBytes: number; readonly maxTimestamp: number; readonly lastOffset: number; readonly nowMs: number }
+  readonly sizeBytes: number
+  readonly maxTimestamp: number
+  readonly lastOffset: number
+  readonly nowMs: number
+}
 
-interface LogName { readonly topic: string; readonly partition: number }
+interface LogName {
+  readonly topic: string
+  readonly partition: number
+}
 
 export function mustRoll(active: Segment, next: NextBatch, config: LogConfig, log: LogName): boolean {
   if (active.sizeBytes === 0) return false
-  return active.sizeBytes + next.sizeBytes > config.segmentBytes
-    || next.lastOffset - active.baseOffset > RELATIVE_OFFSET_MAX
-    || isTooOld(active, ageOf(active, next), config, log)
-    || active.isIndexFull(config.segmentIndexBytes)
+  return (
+    active.sizeBytes + next.sizeBytes > config.segmentBytes ||
+    next.lastOffset - active.baseOffset > RELATIVE_OFFSET_MAX ||
+    isTooOld(active, ageOf(active, next), config, log) ||
+    active.isIndexFull(config.segmentIndexBytes)
+  )
 }
 
 /** By the timestamps of the records; by the broker's clock when the first batch has none. */

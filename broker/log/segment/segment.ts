@@ -13,7 +13,12 @@ import { BATCH_HEADER_BYTES, batchBytes, lastOffset } from '../../../src/records
 import { preallocation } from '../../../src/records/preallocation.ts'
 import { offsetFault } from '../../../src/storage/batch-format.ts'
 import {
-  DELETED_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, offsetFileName, TIME_INDEX_SUFFIX, type CLEANED_SUFFIX
+  DELETED_SUFFIX,
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  offsetFileName,
+  TIME_INDEX_SUFFIX,
+  type CLEANED_SUFFIX
 } from '../../../src/storage/file-names.ts'
 import type { SegmentSummary } from '../../../src/storage/log-summaries.ts'
 import type { Damage, KnownEpochs } from './corruption.ts'
@@ -37,7 +42,9 @@ export interface SegmentPlace {
 
 const KINDS = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX] as const
 
-function isIndex(kind: number): boolean { return KINDS[kind] !== LOG_SUFFIX }
+function isIndex(kind: number): boolean {
+  return KINDS[kind] !== LOG_SUFFIX
+}
 
 function filePaths({ dir, baseOffset }: SegmentPlace, suffix: string): readonly string[] {
   // A joined string is one piece, where a template would keep all its parts in memory.
@@ -70,11 +77,13 @@ export class Segment {
   }
 
   /** An empty segment, at once; durable after `syncDir` of its directory. Throws DiskError EEXIST when there is one. */
-  static createNow(place: SegmentPlace): Segment { return new Segment(place, (path) => place.files.create(path)) }
+  static createNow(place: SegmentPlace): Segment {
+    return new Segment(place, (path) => place.files.create(path))
+  }
 
   /** As `createNow`, for a log without records. */
   static createFirst(place: SegmentPlace): Segment {
-    return new Segment(place, (path, kind) => isIndex(kind) ? place.files.deferred(path) : place.files.create(path))
+    return new Segment(place, (path, kind) => (isIndex(kind) ? place.files.deferred(path) : place.files.create(path)))
   }
 
   /** The segment that had this `summary`, without a look at its files. */
@@ -82,7 +91,8 @@ export class Segment {
     const { baseOffset: _base, sizeBytes, indexBytes, timeIndexBytes, ...known } = summary
     const sizes = [sizeBytes, indexBytes, timeIndexBytes]
     const segment = new Segment(place, (path, kind) =>
-      isIndex(kind) && sizeBytes === 0 ? place.files.deferred(path) : place.files.known(path, sizes[kind]!))
+      isIndex(kind) && sizeBytes === 0 ? place.files.deferred(path) : place.files.known(path, sizes[kind]!)
+    )
     Object.assign(segment.#content, known)
     segment.#isAsSummarized = true
     return segment
@@ -96,7 +106,7 @@ export class Segment {
     let missing: string | undefined
     let log: PooledFile
     const segment = new Segment(place, (path, kind) => {
-      if (!isIndex(kind)) return log = place.files.open(path)
+      if (!isIndex(kind)) return (log = place.files.open(path))
       try {
         return place.files.open(path)
       } catch (error) {
@@ -107,7 +117,8 @@ export class Segment {
       }
     })
     try {
-      segment.#needsRecovery = suspicion ?? missing ?? await segment.indexFault() ?? await readTail(segment.#content)
+      segment.#needsRecovery =
+        suspicion ?? missing ?? (await segment.indexFault()) ?? (await readTail(segment.#content))
       return segment
     } catch (error) {
       await segment.close().catch(noop)
@@ -115,17 +126,25 @@ export class Segment {
     }
   }
 
-  get baseOffset(): number { return this.#place.baseOffset }
-  get sizeBytes(): number { return this.#content.sizeBytes }
+  get baseOffset(): number {
+    return this.#place.baseOffset
+  }
+  get sizeBytes(): number {
+    return this.#content.sizeBytes
+  }
   /** Length of the file, with the preallocation after the last batch. */
-  get fileBytes(): number { return this.#content.file.size() }
+  get fileBytes(): number {
+    return this.#content.file.size()
+  }
   /** Size of the larger one of the two indexes. */
   get indexBytes(): number {
     return Math.max(this.#content.offsetIndex.entries.sizeBytes, this.#content.timeIndex.entries.sizeBytes)
   }
 
   /** Offset after the last batch; the base offset when empty. */
-  get nextOffset(): number { return this.#content.nextOffset }
+  get nextOffset(): number {
+    return this.#content.nextOffset
+  }
   /** -1 when no record has a timestamp. Without any record it is that of the records that were there. */
   get largestTimestamp(): number {
     const { emptiedTimestamp, largestTimestamp } = this.#content
@@ -133,36 +152,67 @@ export class Segment {
   }
 
   /** Last offset of the first batch that reaches the largest timestamp; the base offset when there is none. */
-  get offsetOfLargestTimestamp(): number { return this.#content.offsetOfLargestTimestamp }
+  get offsetOfLargestTimestamp(): number {
+    return this.#content.offsetOfLargestTimestamp
+  }
   /** Largest timestamp of the first batch; undefined when empty, or when that batch has none. */
   get firstTimestamp(): number | undefined {
     return this.#content.firstTimestamp < 0 ? undefined : this.#content.firstTimestamp
   }
 
   /** Why the segment must be recovered before any other use; its other fields mean nothing until then. */
-  get needsRecovery(): string | undefined { return this.#needsRecovery }
+  get needsRecovery(): string | undefined {
+    return this.#needsRecovery
+  }
   /** What reads and recovery have found so far, ordered by offset. */
-  get damage(): readonly Damage[] { return this.#content.damage }
+  get damage(): readonly Damage[] {
+    return this.#content.damage
+  }
   /** Stays the same as long as batches are only appended. */
-  get generation(): number { return this.#content.generation }
+  get generation(): number {
+    return this.#content.generation
+  }
 
   /** True to the files after `seal`. */
   get summary(): SegmentSummary {
     const {
-      baseOffset, bytesSinceIndexEntry, emptiedTimestamp, firstTimestamp, largestTimestamp, nextOffset, offsetIndex,
-      offsetOfLargestTimestamp, sizeBytes, timeIndex } = this.#content
+      baseOffset,
+      bytesSinceIndexEntry,
+      emptiedTimestamp,
+      firstTimestamp,
+      largestTimestamp,
+      nextOffset,
+      offsetIndex,
+      offsetOfLargestTimestamp,
+      sizeBytes,
+      timeIndex
+    } = this.#content
     return {
-      baseOffset, nextOffset, sizeBytes, indexBytes: offsetIndex.entries.sizeBytes,
-      timeIndexBytes: timeIndex.entries.sizeBytes, bytesSinceIndexEntry, firstTimestamp, largestTimestamp,
-      offsetOfLargestTimestamp, emptiedTimestamp }
+      baseOffset,
+      nextOffset,
+      sizeBytes,
+      indexBytes: offsetIndex.entries.sizeBytes,
+      timeIndexBytes: timeIndex.entries.sizeBytes,
+      bytesSinceIndexEntry,
+      firstTimestamp,
+      largestTimestamp,
+      offsetOfLargestTimestamp,
+      emptiedTimestamp
+    }
   }
 
   /** Paths of the files as they are now. */
-  files(): readonly string[] { return this.#content.files.map(({ path }) => path) }
+  files(): readonly string[] {
+    return this.#content.files.map(({ path }) => path)
+  }
   /** Throws DiskError when a file that is not open is missing or has another size. */
-  confirmFiles(): void { for (const file of this.#content.files) file.confirm() }
+  confirmFiles(): void {
+    for (const file of this.#content.files) file.confirm()
+  }
   /** Reads both indexes, and resolves with what is wrong with them. No truncation may run meanwhile. */
-  indexFault(): Promise<string | undefined> { return indexFault(this.#content) }
+  indexFault(): Promise<string | undefined> {
+    return indexFault(this.#content)
+  }
 
   /** True when an index may not take the entries of one more batch within `maxBytes` (setting segment.index.bytes). */
   isIndexFull(maxBytes: number): boolean {
@@ -173,9 +223,13 @@ export class Segment {
 
   // ---- age ------------------------------------------------------------------------------------------------
 
-  get firstWriteMs(): number { return this.#firstWriteMs }
+  get firstWriteMs(): number {
+    return this.#firstWriteMs
+  }
   /** The largest timestamp or, when no record has one, the time of the last write; -1 while that is unknown. */
-  get newestMs(): number { return this.largestTimestamp < 0 ? this.#lastWriteMs : this.largestTimestamp }
+  get newestMs(): number {
+    return this.largestTimestamp < 0 ? this.#lastWriteMs : this.largestTimestamp
+  }
 
   written(nowMs: number): void {
     if (this.#firstWriteMs < 0) this.#firstWriteMs = nowMs
@@ -183,11 +237,13 @@ export class Segment {
   }
 
   /** True when `newestMs` is unknown until `loadWriteTime` has resolved. */
-  get needsWriteTime(): boolean { return this.newestMs < 0 && this.sizeBytes > 0 }
+  get needsWriteTime(): boolean {
+    return this.newestMs < 0 && this.sizeBytes > 0
+  }
 
   /** Reads the modification time of the file. A disk that keeps none yields `nowMs`. */
   async loadWriteTime(nowMs: number): Promise<void> {
-    const modifiedMs = await this.#place.files.disk.modifiedMs?.(this.#content.file.path) ?? nowMs
+    const modifiedMs = (await this.#place.files.disk.modifiedMs?.(this.#content.file.path)) ?? nowMs
     this.#lastWriteMs = Math.max(this.#lastWriteMs, Math.min(modifiedMs, nowMs))
   }
 
@@ -230,10 +286,14 @@ export class Segment {
   }
 
   #checkAppend(bytes: Uint8Array, at: number, length: number, next: number): void {
-    assert(this.#needsRecovery === undefined && !this.#changing && !this.#content.isClosed,
-      () => `${this.#content.file.path} is ready for appends (${this.#needsRecovery ?? 'it changes or is closed'})`)
-    assert(length >= BATCH_HEADER_BYTES && length === batchBytes(bytes, at) && at + length <= bytes.length,
-      () => `one whole batch in the ${length} bytes at ${at}`)
+    assert(
+      this.#needsRecovery === undefined && !this.#changing && !this.#content.isClosed,
+      () => `${this.#content.file.path} is ready for appends (${this.#needsRecovery ?? 'it changes or is closed'})`
+    )
+    assert(
+      length >= BATCH_HEADER_BYTES && length === batchBytes(bytes, at) && at + length <= bytes.length,
+      () => `one whole batch in the ${length} bytes at ${at}`
+    )
     const fault = offsetFault(bytes, at, { nextOffset: next, segmentBase: this.baseOffset })
     assert(fault === undefined, () => `offsets follow: ${fault}`)
   }
@@ -266,21 +326,29 @@ export class Segment {
 
   /** Writes sound batches over a part of `damage`. Throws DiskError. */
   overwrite(damage: Damage, position: number, bytes: Uint8Array): void {
-    assert(this.damage.includes(damage) && position >= damage.from.position
-      && position + bytes.length <= damage.to.position, 'only damage is overwritten')
+    assert(
+      this.damage.includes(damage) && position >= damage.from.position && position + bytes.length <= damage.to.position,
+      'only damage is overwritten'
+    )
     this.#content.file.writeNow([bytes], position)
   }
 
   /** All of `damage` is overwritten and synced: it may be read again. */
-  repaired(damage: Damage): void { this.#content.forgetDamage((one) => one === damage) }
+  repaired(damage: Damage): void {
+    this.#content.forgetDamage((one) => one === damage)
+  }
 
   // ---- look up and read -----------------------------------------------------------------------------------
 
   /** Position of the batch that contains `offset`, or of the first behind it; `sizeBytes` when there is none. */
-  positionOf(offset: number): number { return new SegmentReader(this.#content).find(offset).position }
+  positionOf(offset: number): number {
+    return new SegmentReader(this.#content).find(offset).position
+  }
 
   /** Where the segment would end after `truncateTo(offset)`. Throws DiskError. */
-  endBefore(offset: number): number { return new SegmentReader(this.#content).find(offset).offset }
+  endBefore(offset: number): number {
+    return new SegmentReader(this.#content).find(offset).offset
+  }
 
   /** See `SegmentReader.read`. */
   read(wanted: SegmentReadRequest, epochs?: KnownEpochs): SegmentRead | Promise<SegmentRead> {
@@ -330,7 +398,9 @@ export class Segment {
   }
 
   /** Makes the batches appended before the call durable. */
-  sync(): Promise<void> { return this.#content.file.sync() }
+  sync(): Promise<void> {
+    return this.#content.file.sync()
+  }
 
   async syncIndexes(): Promise<void> {
     await this.#content.offsetIndex.entries.sync()
@@ -338,17 +408,23 @@ export class Segment {
   }
 
   /** Renames the files to *.deleted. Reads go on. */
-  markDeleted(): Promise<void> { return this.#rename(DELETED_SUFFIX) }
+  markDeleted(): Promise<void> {
+    return this.#rename(DELETED_SUFFIX)
+  }
 
   /** Renames the files of a new segment to the names of a segment in use. */
-  takeName(): Promise<void> { return this.#rename('') }
+  takeName(): Promise<void> {
+    return this.#rename('')
+  }
 
   async #rename(suffix: string): Promise<void> {
     for (const [kind, path] of filePaths(this.#place, suffix).entries()) await this.#content.files[kind]!.rename(path)
   }
 
   /** Gives only the .log file another name in its directory. */
-  renameLog(name: string): Promise<void> { return this.#content.file.rename(`${this.#place.dir}/${name}`) }
+  renameLog(name: string): Promise<void> {
+    return this.#content.file.rename(`${this.#place.dir}/${name}`)
+  }
 
   /** Closes the files without a sync. Reads from now on find nothing. A second close does nothing. */
   async close(): Promise<void> {

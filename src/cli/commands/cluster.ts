@@ -11,31 +11,61 @@ import { facts, table } from '../output/table.ts'
 
 const WAIT_POLL_MS = 500
 
-interface HealthOptions { readonly check?: boolean; readonly wait?: number }
+interface HealthOptions {
+  readonly check?: boolean
+  readonly wait?: number
+}
 
 export function addCluster(program: Command, cli: CommandLine): void {
   const cluster = program.command('cluster').description('the cluster as a whole')
   cluster.command('info').description('id, controllers, brokers').action(cli.action(info))
-  cluster.command('health').description('check controllers, brokers and partitions, and list the problems')
+  cluster
+    .command('health')
+    .description('check controllers, brokers and partitions, and list the problems')
     .option('--check', 'exit with code 4 when the cluster is unhealthy')
-    .option('--wait <duration>', 'wait up to this long for the cluster to become healthy; implies --check',
-      option(parseDuration))
+    .option(
+      '--wait <duration>',
+      'wait up to this long for the cluster to become healthy; implies --check',
+      option(parseDuration)
+    )
     .action(cli.action(health))
 }
 
 async function info(run: CommandRun): Promise<void> {
   const { admin } = await run.connect()
   const cluster = await admin.describeCluster()
-  await run.print(cluster, () => facts([
-    ['cluster id', cluster.clusterId],
-    ['active controller', cluster.controllerId === -1 ? 'none' : cluster.controllerId],
-    ['controller epoch', cluster.controllerEpoch], ['metadata offset', cluster.metadataOffset],
-    ['topics', cluster.health.topics], ['partitions', cluster.health.partitions]]) + '\n'
-    + table(['node', 'address', 'kafka', 'http', 'state'], [
-      ...cluster.controllers.map(({ id, address, active }) =>
-        [`controller ${id}`, address, '', '', active ? 'active' : 'standby']),
-      ...cluster.brokers.map(({ id, address, kafkaAddress, httpAddress, state }) => (
-        [`broker ${id}`, address, kafkaAddress, httpAddress, state]))]))
+  await run.print(
+    cluster,
+    () =>
+      facts([
+        ['cluster id', cluster.clusterId],
+        ['active controller', cluster.controllerId === -1 ? 'none' : cluster.controllerId],
+        ['controller epoch', cluster.controllerEpoch],
+        ['metadata offset', cluster.metadataOffset],
+        ['topics', cluster.health.topics],
+        ['partitions', cluster.health.partitions]
+      ]) +
+      '\n' +
+      table(
+        ['node', 'address', 'kafka', 'http', 'state'],
+        [
+          ...cluster.controllers.map(({ id, address, active }) => [
+            `controller ${id}`,
+            address,
+            '',
+            '',
+            active ? 'active' : 'standby'
+          ]),
+          ...cluster.brokers.map(({ id, address, kafkaAddress, httpAddress, state }) => [
+            `broker ${id}`,
+            address,
+            kafkaAddress,
+            httpAddress,
+            state
+          ])
+        ]
+      )
+  )
 }
 
 async function health(run: CommandRun, { check, wait }: HealthOptions): Promise<ExitCode> {
@@ -49,8 +79,14 @@ async function health(run: CommandRun, { check, wait }: HealthOptions): Promise<
   }
   // Scripts rely on an error in this case, as from every other command that needs a controller.
   if (!run.json) await run.print(undefined, () => healthText(report))
-  return run.fail(weirError('REQUEST_TIMED_OUT', noQuorum.message,
-    'start the controllers that are down; if they are running, check their logs'), healthDocument(report))
+  return run.fail(
+    weirError(
+      'REQUEST_TIMED_OUT',
+      noQuorum.message,
+      'start the controllers that are down; if they are running, check their logs'
+    ),
+    healthDocument(report)
+  )
 }
 
 /** Resolves with the first healthy report, or with the last one. Rejects when no node responds in the end. */

@@ -6,20 +6,35 @@ import { oneOf } from '../parse.ts'
 import { option, type CommandLine } from '../command-run.ts'
 
 /** A command, with what may follow it. */
-interface Place { readonly path: string; readonly next: readonly Word[] }
-interface Word { readonly word: string; readonly meaning: string }
+interface Place {
+  readonly path: string
+  readonly next: readonly Word[]
+}
+interface Word {
+  readonly word: string
+  readonly meaning: string
+}
 
 const SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const
 const SHELLS = ['bash', 'zsh', 'fish'] as const
 type Shell = (typeof SHELLS)[number]
 
 export function addCompletion(program: Command, cli: CommandLine): void {
-  program.command('completion').argument('<shell>', SHELLS.join(', '), option((text) => oneOf(SHELLS, text)))
+  program
+    .command('completion')
+    .argument(
+      '<shell>',
+      SHELLS.join(', '),
+      option((text) => oneOf(SHELLS, text))
+    )
     .description('print what makes the Tab key complete commands and options')
-    .addHelpText('after', `
+    .addHelpText(
+      'after',
+      `
 bash   echo 'eval "$(weir completion bash)"' >> ~/.bashrc
 zsh    echo 'eval "$(weir completion zsh)"' >> ~/.zshrc       (after compinit)
-fish   weir completion fish > ~/.config/fish/completions/weir.fish`)
+fish   weir completion fish > ~/.config/fish/completions/weir.fish`
+    )
     .action(cli.action((run, shell: Shell) => run.io.out(SCRIPTS[shell](placesBelow(program, program)))))
 }
 
@@ -28,17 +43,23 @@ function placesBelow(command: Command, program: Command, parent = ''): readonly 
   const optionsOf = ({ options }: Command) => options.filter(({ hidden }) => !hidden)
   const next = [
     ...command.commands.map((below) => ({ word: below.name(), meaning: below.description() })),
-    ...[...optionsOf(command), ...command === program ? [] : optionsOf(program)]
-      .map(({ description, flags, long }) => ({ word: long ?? flags, meaning: description })),
-    { word: '--help', meaning: 'display help for command' }]
+    ...[...optionsOf(command), ...(command === program ? [] : optionsOf(program))].map(
+      ({ description, flags, long }) => ({ word: long ?? flags, meaning: description })
+    ),
+    { word: '--help', meaning: 'display help for command' }
+  ]
   return [{ path, next }, ...command.commands.flatMap((below) => placesBelow(below, program, `${path} `))]
 }
 
 /** In single quotes, for each of the three shells. */
-function literal(text: string): string { return `'${text.replaceAll("'", `'"'"'`)}'` }
+function literal(text: string): string {
+  return `'${text.replaceAll("'", `'"'"'`)}'`
+}
 
 /** Paths of all commands but the first, `weir` itself. */
-function pathsBelow(places: readonly Place[]): readonly string[] { return places.slice(1).map(({ path }) => path) }
+function pathsBelow(places: readonly Place[]): readonly string[] {
+  return places.slice(1).map(({ path }) => path)
+}
 
 function bashScript(places: readonly Place[]): string {
   return `_weir() {
@@ -47,8 +68,7 @@ function bashScript(places: readonly Place[]): string {
     case "$at $word" in ${pathsBelow(places).map(literal).join('|')}) at="$at $word";; esac
   done
   case "$at" in
-${places.map(({ next, path }) => (
-    `    ${literal(path)}) next='${next.map(({ word }) => word).join(' ')}' ;;`)).join('\n')}
+${places.map(({ next, path }) => `    ${literal(path)}) next='${next.map(({ word }) => word).join(' ')}' ;;`).join('\n')}
   esac
   COMPREPLY=($(compgen -W "$next" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
@@ -83,8 +103,6 @@ function fishScript(places: readonly Place[]): string {
   end
   test "$at" = "$argv[1]"
 end
-${places.flatMap(({ next, path }) => next.map(({ meaning, word }) => (
-    `complete -c weir -n ${literal(`__weir_at ${literal(path)}`)} -a ${literal(word)} -d ${literal(meaning)}`
-  ))).join('\n')}
+${places.flatMap(({ next, path }) => next.map(({ meaning, word }) => `complete -c weir -n ${literal(`__weir_at ${literal(path)}`)} -a ${literal(word)} -d ${literal(meaning)}`)).join('\n')}
 `
 }

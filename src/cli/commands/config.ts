@@ -20,24 +20,53 @@ const NODES = ['broker', 'controller'] as const
 
 export function addConfig(program: Command, cli: CommandLine): void {
   const config = program.command('config').description('configuration keys')
-  config.command('list').description('every key: type, unit, default, range, meaning')
-    .option('--node <kind>', `${KINDS.join(', ')} (default: all)`, option((text) => oneOf(KINDS, text)))
+  config
+    .command('list')
+    .description('every key: type, unit, default, range, meaning')
+    .option(
+      '--node <kind>',
+      `${KINDS.join(', ')} (default: all)`,
+      option((text) => oneOf(KINDS, text))
+    )
     .action(cli.action(list))
-  config.command('check').argument('<file>', 'JSON or YAML')
+  config
+    .command('check')
+    .argument('<file>', 'JSON or YAML')
     .description('what a node understands of its configuration file, and all that is wrong with it')
-    .option('--node <kind>', `${NODES.join(' or ')} (default: what the file looks like)`,
-      option((text) => oneOf(NODES, text)))
-    .action(cli.action(async (run, file: string, options: { readonly node?: NodeKind }) => (
-      (await import('../config-check.ts')).checkConfigFile(run, file, options.node))))
-  config.command('describe').argument('<kind>', 'topic or broker', option((text) => oneOf(SCOPES, text)))
-    .argument('<name>', 'of the topic, or id of the broker').description('what holds now, and where it was set')
-    .option('--changed', 'only what differs from the default').action(cli.action(describe))
-  config.command('alter').argument('<kind>', 'topic or broker', option((text) => oneOf(SCOPES, text)))
+    .option(
+      '--node <kind>',
+      `${NODES.join(' or ')} (default: what the file looks like)`,
+      option((text) => oneOf(NODES, text))
+    )
+    .action(
+      cli.action(async (run, file: string, options: { readonly node?: NodeKind }) =>
+        (await import('../config-check.ts')).checkConfigFile(run, file, options.node)
+      )
+    )
+  config
+    .command('describe')
+    .argument(
+      '<kind>',
+      'topic or broker',
+      option((text) => oneOf(SCOPES, text))
+    )
+    .argument('<name>', 'of the topic, or id of the broker')
+    .description('what holds now, and where it was set')
+    .option('--changed', 'only what differs from the default')
+    .action(cli.action(describe))
+  config
+    .command('alter')
+    .argument(
+      '<kind>',
+      'topic or broker',
+      option((text) => oneOf(SCOPES, text))
+    )
     .argument('[name]', 'of the topic, or id of the broker (default: all brokers)')
     .description('change settings while all runs; `weir config list` shows which can be')
     .option('--set <k=v>', 'set a key, may be repeated', option(collectPair))
     .option('--unset <key>', 'back to the default, may be repeated', option(collectText))
-    .option('--dry-run', 'let the cluster check it, change nothing').action(cli.action(alter))
+    .option('--dry-run', 'let the cluster check it, change nothing')
+    .action(cli.action(alter))
 }
 
 interface KeyDocument {
@@ -56,26 +85,52 @@ interface KeyDocument {
 
 async function list(run: CommandRun, { node }: { readonly node?: Kind }): Promise<void> {
   const keys = KINDS.filter((kind) => node === undefined || node === kind).flatMap((kind) =>
-    Object.entries<Key>(TABLES[kind] satisfies KeyTable).map(([name, key]) => documentOf(kind, name, key)))
-  await run.print({ keys }, () => table(
-    [...node === undefined ? ['of'] : [], 'key', 'type', 'default', 'range', 'meaning'],
-    keys.map((key) => [...node === undefined ? [key.node] : [], key.key, key.type, defaultText(key), key.range,
-      key.meaning])))
+    Object.entries<Key>(TABLES[kind] satisfies KeyTable).map(([name, key]) => documentOf(kind, name, key))
+  )
+  await run.print({ keys }, () =>
+    table(
+      [...(node === undefined ? ['of'] : []), 'key', 'type', 'default', 'range', 'meaning'],
+      keys.map((key) => [
+        ...(node === undefined ? [key.node] : []),
+        key.key,
+        key.type,
+        defaultText(key),
+        key.range,
+        key.meaning
+      ])
+    )
+  )
 }
 
-async function describe(run: CommandRun, scope: Scope, name: string, { changed }: { readonly changed?: boolean }):
-  Promise<void> {
+async function describe(
+  run: CommandRun,
+  scope: Scope,
+  name: string,
+  { changed }: { readonly changed?: boolean }
+): Promise<void> {
   const { admin } = await run.connect()
   const all = await admin.describeConfigs({ scope, name })
   const settings = changed === true ? all.filter(({ source }) => source !== 'default') : all
-  await run.print({ kind: scope, name, settings }, () => table(['key', 'value', 'set in', 'default'],
-    settings.map(({ defaultValue, key, source, value }) => (
-      [key, value, source === 'default' ? '' : PLACES[source] ?? source, source === 'default' ? '' : defaultValue]))))
+  await run.print({ kind: scope, name, settings }, () =>
+    table(
+      ['key', 'value', 'set in', 'default'],
+      settings.map(({ defaultValue, key, source, value }) => [
+        key,
+        value,
+        source === 'default' ? '' : (PLACES[source] ?? source),
+        source === 'default' ? '' : defaultValue
+      ])
+    )
+  )
 }
 
 /** Where a value comes from, for people. */
 const PLACES: Readonly<Record<string, string>> = {
-  topic: 'the topic', broker: 'this broker', cluster: 'all brokers', static: "the broker's file" }
+  topic: 'the topic',
+  broker: 'this broker',
+  cluster: 'all brokers',
+  static: "the broker's file"
+}
 
 async function alter(run: CommandRun, scope: Scope, name: string | undefined, options: SettingChanges): Promise<void> {
   if (scope === 'topic' && name === undefined) throw new UsageError('which topic?', 'weir config alter topic NAME …')
@@ -85,8 +140,14 @@ async function alter(run: CommandRun, scope: Scope, name: string | undefined, op
 function documentOf(node: Kind, name: string, key: Key): KeyDocument {
   const required = key.required === true
   return {
-    node, key: name, type: key.type, unit: key.type === 'int' && key.unit !== '' ? key.unit : null,
-    default: required ? null : formatValue(key.default), range: rangeOf(key), required, dynamic: key.dynamic === true,
+    node,
+    key: name,
+    type: key.type,
+    unit: key.type === 'int' && key.unit !== '' ? key.unit : null,
+    default: required ? null : formatValue(key.default),
+    range: rangeOf(key),
+    required,
+    dynamic: key.dynamic === true,
     meaning: key.doc
   }
 }
@@ -98,13 +159,20 @@ function defaultText(key: KeyDocument): string {
 
 function rangeOf(key: Key): string | null {
   switch (key.type) {
-    case 'int': return `${numberText(String(key.min))} to ${numberText(String(key.max))}`
-    case 'double': return `${key.min} to ${key.max}`
-    case 'bool': return 'true, false'
-    case 'enum': return key.values.join(', ')
-    case 'text': return key.like ?? null
-    case 'nodes': return 'id@host:port,…'
-    case 'fixed': return key.default
+    case 'int':
+      return `${numberText(String(key.min))} to ${numberText(String(key.max))}`
+    case 'double':
+      return `${key.min} to ${key.max}`
+    case 'bool':
+      return 'true, false'
+    case 'enum':
+      return key.values.join(', ')
+    case 'text':
+      return key.like ?? null
+    case 'nodes':
+      return 'id@host:port,…'
+    case 'fixed':
+      return key.default
   }
 }
 

@@ -31,21 +31,37 @@ interface Options {
 }
 
 export function addConsume(program: Command, cli: CommandLine): void {
-  program.command('consume').argument('<topic...>')
+  program
+    .command('consume')
+    .argument('<topic...>')
     .description('records of topics; goes on until --until, --max or SIGINT')
     .option('-r, --regex', 'each <topic> is a regular expression for whole names, of the topics that exist now')
     .option('-p, --partition <p>', 'this one only', option(integer(0, 2 ** 31 - 1)))
-    .option('--from <position>', 'start, end, OFFSET, @TIME, or -N for N records before the end of each partition '
-      + '(default: start with --until, else end)', option(parsePosition))
+    .option(
+      '--from <position>',
+      'start, end, OFFSET, @TIME, or -N for N records before the end of each partition ' +
+        '(default: start with --until, else end)',
+      option(parsePosition)
+    )
     .option('--until <position>', 'end (as of now), OFFSET or @TIME, exclusive', option(parseEndPosition))
     .option('--max <n>', 'stop after so many records', option(integer(1, Number.MAX_SAFE_INTEGER)))
-    .option('--group <group>', 'share the partitions with the other members of this consumer group, and commit what is '
-      + 'printed; --from counts where the group has committed nothing (default: start)')
-    .option('--isolation <level>', `${ISOLATIONS.join(' or ')}: also what open and aborted transactions wrote`,
-      option((text) => oneOf(ISOLATIONS, text)), 'read_committed')
-    .option('--print <format>', `text form of a record: %t topic, %p partition, %o offset, %T timestamp, %k key, `
-      + `%v value, %h headers, %%; \\n \\t \\0 (default: ${DEFAULT_PRINT}, of several topics with %t: before it)`,
-    option(parsePrintFormat))
+    .option(
+      '--group <group>',
+      'share the partitions with the other members of this consumer group, and commit what is ' +
+        'printed; --from counts where the group has committed nothing (default: start)'
+    )
+    .option(
+      '--isolation <level>',
+      `${ISOLATIONS.join(' or ')}: also what open and aborted transactions wrote`,
+      option((text) => oneOf(ISOLATIONS, text)),
+      'read_committed'
+    )
+    .option(
+      '--print <format>',
+      `text form of a record: %t topic, %p partition, %o offset, %T timestamp, %k key, ` +
+        `%v value, %h headers, %%; \\n \\t \\0 (default: ${DEFAULT_PRINT}, of several topics with %t: before it)`,
+      option(parsePrintFormat)
+    )
     .option('--null-marker <text>', 'text form of a key or value that is null', 'null')
     .option('-D, --record-separator <text>', 'what follows each record in its text form', '\\n')
     .action(cli.action(consume))
@@ -53,16 +69,22 @@ export function addConsume(program: Command, cli: CommandLine): void {
 
 async function consume(run: CommandRun, topics: readonly string[], options: Options): Promise<void> {
   const weir = await run.connect()
-  const selection = await selectRecords(weir, topics, options, (text) => { run.note(text) })
-  const onCommitError = ({ message }: WeirError) => { run.note(`failed to commit offsets: ${message}`) }
+  const selection = await selectRecords(weir, topics, options, (text) => {
+    run.note(text)
+  })
+  const onCommitError = ({ message }: WeirError) => {
+    run.note(`failed to commit offsets: ${message}`)
+  }
   // A member that is already at work outlasts an outage.
   const onCoordinatorTimeout = (error: WeirError, { hasJoined }: { readonly hasJoined: boolean }) => {
     if (!hasJoined) throw error
     run.note(`warning: ${error.message}; still trying`)
   }
   const consumer = weir.consumer({
-    ...selection.consumer, isolation: options.isolation,
-    ...(options.group === undefined ? {} : { onCommitError, onCoordinatorTimeout }) })
+    ...selection.consumer,
+    isolation: options.isolation,
+    ...(options.group === undefined ? {} : { onCommitError, onCoordinatorTimeout })
+  })
   const stop = new AbortController()
   const forget = run.io.onInterrupt(() => {
     stop.abort()
@@ -71,12 +93,14 @@ async function consume(run: CommandRun, topics: readonly string[], options: Opti
   })
   const printer = new Printer(run, options, selection)
   // A consumer of the SDK without a group has more than its public interface.
-  const poll = options.group !== undefined ? () => printShare(consumer, printer)
-    : () => (consumer as WeirConsumer).pollEach(POLL_MS, (record) => printer.print(record))
+  const poll =
+    options.group !== undefined
+      ? () => printShare(consumer, printer)
+      : () => (consumer as WeirConsumer).pollEach(POLL_MS, (record) => printer.print(record))
   try {
     let quietSinceMs = run.io.nowMs()
     while (!stop.signal.aborted && printer.left > 0 && !consumer.finished) {
-      if (await polled(poll, stop.signal) > 0) quietSinceMs = run.io.nowMs()
+      if ((await polled(poll, stop.signal)) > 0) quietSinceMs = run.io.nowMs()
       else if (selection.consumer.until === 'end') checkQuiet(run, selection.topics, quietSinceMs)
       await printer.write()
     }
@@ -132,8 +156,9 @@ class Printer {
     this.left = options.max ?? Infinity
     this.#io = run.io
     this.#includes = includes
-    this.#print = run.json ? printJson
-      : options.print ?? parsePrintFormat(topics.length > 1 ? DEFAULT_PRINT_OF_SEVERAL : DEFAULT_PRINT)
+    this.#print = run.json
+      ? printJson
+      : (options.print ?? parsePrintFormat(topics.length > 1 ? DEFAULT_PRINT_OF_SEVERAL : DEFAULT_PRINT))
     this.#nullText = Buffer.from(options.nullMarker)
     this.#separator = Buffer.from(run.json ? '\n' : unescaped(options.recordSeparator))
   }
@@ -154,6 +179,9 @@ class Printer {
 /** All records before the end exist already, so silence means that a leader is gone. */
 function checkQuiet(run: CommandRun, topics: readonly string[], sinceMs: number): void {
   if (run.io.nowMs() - sinceMs < run.timeoutMs) return
-  throw weirError('REQUEST_TIMED_OUT', `no more records of ${topics.join(', ')} came within ${run.timeoutMs} ms`,
-    'look at `weir partition list --unhealthy`, or allow more time with --timeout')
+  throw weirError(
+    'REQUEST_TIMED_OUT',
+    `no more records of ${topics.join(', ')} came within ${run.timeoutMs} ms`,
+    'look at `weir partition list --unhealthy`, or allow more time with --timeout'
+  )
 }

@@ -23,12 +23,19 @@ interface AddOptions {
 export function addContext(program: Command, cli: CommandLine): void {
   const context = program.command('context').description('clusters that you work with, by name')
   context.command('list').description('all contexts; * marks the one in use').action(cli.action(list))
-  context.command('add').argument('<name>', 'of your choice')
+  context
+    .command('add')
+    .argument('<name>', 'of your choice')
     .description('keep the address and the login of a cluster, from --client or --bootstrap, and use it from now on')
-    .option('--ca <file>', 'authority of the cluster, a PEM file').option('--cert <file>', 'your certificate and key')
-    .option('--user <name>', 'with a password').option('--password-file <file>', 'that has it')
+    .option('--ca <file>', 'authority of the cluster, a PEM file')
+    .option('--cert <file>', 'your certificate and key')
+    .option('--user <name>', 'with a password')
+    .option('--password-file <file>', 'that has it')
     .action(cli.action(add))
-  context.command('use').argument('<name>', 'of a context').description('send all commands to this cluster')
+  context
+    .command('use')
+    .argument('<name>', 'of a context')
+    .description('send all commands to this cluster')
     .action(cli.action(use))
   context.command('remove').argument('<name>', 'of a context').description('forget it').action(cli.action(remove))
 }
@@ -36,9 +43,17 @@ export function addContext(program: Command, cli: CommandLine): void {
 async function list(run: CommandRun): Promise<void> {
   const { contexts, current } = readContexts()
   const names = Object.keys(contexts).sort()
-  await run.print({ current: current ?? null, contexts: names }, () => table(['', 'context', 'bootstrap', 'user'],
-    names.map((name) => [name === current ? '*' : ' ', name, contexts[name]!.bootstrap.join(','),
-      contexts[name]!.user ?? (contexts[name]!.tls?.cert === undefined ? '' : 'certificate')])))
+  await run.print({ current: current ?? null, contexts: names }, () =>
+    table(
+      ['', 'context', 'bootstrap', 'user'],
+      names.map((name) => [
+        name === current ? '*' : ' ',
+        name,
+        contexts[name]!.bootstrap.join(','),
+        contexts[name]!.user ?? (contexts[name]!.tls?.cert === undefined ? '' : 'certificate')
+      ])
+    )
+  )
 }
 
 async function add(run: CommandRun, name: string, options: AddOptions): Promise<void> {
@@ -50,10 +65,16 @@ async function add(run: CommandRun, name: string, options: AddOptions): Promise<
 
 function withOptions(base: ClientFile, { ca, cert, passwordFile, user }: AddOptions): ClientFile {
   const tls: ClientTls = {
-    ...base.tls, ...ca === undefined ? {} : { ca: resolve(ca) }, ...cert === undefined ? {} : { cert: resolve(cert) } }
+    ...base.tls,
+    ...(ca === undefined ? {} : { ca: resolve(ca) }),
+    ...(cert === undefined ? {} : { cert: resolve(cert) })
+  }
   return {
-    ...base, ...Object.keys(tls).length === 0 ? {} : { tls }, ...user === undefined ? {} : { user },
-    ...passwordFile === undefined ? {} : { password: readPassword(passwordFile) } }
+    ...base,
+    ...(Object.keys(tls).length === 0 ? {} : { tls }),
+    ...(user === undefined ? {} : { user }),
+    ...(passwordFile === undefined ? {} : { password: readPassword(passwordFile) })
+  }
 }
 
 async function use(run: CommandRun, name: string): Promise<void> {

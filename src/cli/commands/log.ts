@@ -16,22 +16,28 @@ const CHUNK_ENTRIES = 500
 
 export function addLog(program: Command, cli: CommandLine): void {
   const log = program.command('log').description('files of a data directory, offline')
-  log.command('dump').argument('<file...>')
+  log
+    .command('dump')
+    .argument('<file...>')
     .description('what segments, indexes, checkpoints and snapshots say, one entry per line')
-    .option('--records', 'the records of each batch, the metadata of a snapshot').action(cli.action(dump))
-  log.command('verify').argument('<dir>', 'of a partition, a broker, or a whole `weir up --data`')
+    .option('--records', 'the records of each batch, the metadata of a snapshot')
+    .action(cli.action(dump))
+  log
+    .command('verify')
+    .argument('<dir>', 'of a partition, a broker, or a whole `weir up --data`')
     .description('check every checksum, offset and index; exit code 4 when something is wrong')
     .action(cli.action(verify))
 }
 
-async function dump(
-  run: CommandRun, files: readonly string[], options: { readonly records?: boolean }): Promise<void> {
+async function dump(run: CommandRun, files: readonly string[], options: { readonly records?: boolean }): Promise<void> {
   const [{ dumpFile }, { fileKind }] = await Promise.all([import('../log/log-dump.ts'), import('../log/log-files.ts')])
   const kinds = files.map((file) => {
     const kind = fileKind(file)
     if (kind !== undefined) return [file, kind] as const
-    throw new UsageError(`${file} is no file of a data directory by its name`,
-      '….log, .index, .timeindex, .snapshot, …-checkpoint, partition.metadata or meta.properties')
+    throw new UsageError(
+      `${file} is no file of a data directory by its name`,
+      '….log, .index, .timeindex, .snapshot, …-checkpoint, partition.metadata or meta.properties'
+    )
   })
   for (const [file, kind] of kinds) {
     if (!run.json && files.length > 1) await run.io.out(`${file}\n`)
@@ -52,8 +58,9 @@ async function dump(
 }
 
 function textOf({ kind, ...fields }: DumpEntry): string {
-  const parts = Object.entries(fields).map(([name, value]) =>
-    `${name}=${typeof value === 'object' ? JSON.stringify(value) : printable(String(value))}`)
+  const parts = Object.entries(fields).map(
+    ([name, value]) => `${name}=${typeof value === 'object' ? JSON.stringify(value) : printable(String(value))}`
+  )
   return `${kind === 'record' ? '  ' : ''}${kind} ${parts.join(' ')}\n`
 }
 
@@ -74,12 +81,26 @@ async function verify(run: CommandRun, dir: string): Promise<ExitCode> {
 }
 
 function verdictText(partitions: readonly PartitionVerdict[], verdict: string): string {
-  return table(['directory', 'segments', 'batches', 'records', 'size', 'first', 'end', 'verdict'],
-    partitions.map((partition) => [partition.dir, partition.segments, partition.batches, partition.records,
-      bytesText(partition.bytes), partition.startOffset, partition.endOffset,
-      partition.problems.length === 0 ? 'green' : 'red']))
-    + partitions.flatMap(({ dir, problems, warnings }) => [
-      ...problems.map((problem) => `${dir}: ${problem}\n`),
-      ...warnings.map((warning) => `${dir}: warning: ${warning}\n`)]).join('')
-    + `verdict: ${verdict}\n`
+  return (
+    table(
+      ['directory', 'segments', 'batches', 'records', 'size', 'first', 'end', 'verdict'],
+      partitions.map((partition) => [
+        partition.dir,
+        partition.segments,
+        partition.batches,
+        partition.records,
+        bytesText(partition.bytes),
+        partition.startOffset,
+        partition.endOffset,
+        partition.problems.length === 0 ? 'green' : 'red'
+      ])
+    ) +
+    partitions
+      .flatMap(({ dir, problems, warnings }) => [
+        ...problems.map((problem) => `${dir}: ${problem}\n`),
+        ...warnings.map((warning) => `${dir}: warning: ${warning}\n`)
+      ])
+      .join('') +
+    `verdict: ${verdict}\n`
+  )
 }

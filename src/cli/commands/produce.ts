@@ -9,9 +9,7 @@ import { WeirError } from '../../base/error-code.ts'
 import type { CodecName, Producer, ProducerOptions } from '../../client/types.ts'
 import { EXIT, option, type ExitCode, type CommandRun, type CommandLine } from '../command-run.ts'
 import { fileChunks } from '../records/file-chunks.ts'
-import {
-  collectHeader, fileError, integer, oneOf, unescaped, UsageError, type HeaderText
-} from '../parse.ts'
+import { collectHeader, fileError, integer, oneOf, unescaped, UsageError, type HeaderText } from '../parse.ts'
 import { reportStop, summaryText } from '../records/produce-report.ts'
 import { bytesText, startProgress, type Progress } from '../output/progress-bar.ts'
 import { RecordInput, type InputOptions, type RecordSink } from '../records/record-input.ts'
@@ -42,25 +40,51 @@ interface Options {
 }
 
 export function addProduce(program: Command, cli: CommandLine): void {
-  program.command('produce').argument('<topic>')
+  program
+    .command('produce')
+    .argument('<topic>')
     .description('lines, JSON as `consume --format json` prints it, or a whole file, into a topic')
     .option('--file <path>', 'read this file instead of stdin; a file is checked whole before its first record is sent')
     .option('-k, --key <text>', 'key of each record that brings none')
     .option('-K, --key-separator <text>', 'a line is KEY, this, VALUE; a line without it has no key', unescaped)
     .option('-H, --header <k=v>', 'a header of each record, may be repeated', option(collectHeader))
-    .option('-D, --record-separator <text>', String.raw`what ends a record, like \0 (default: the end of a line)`,
-      unescaped)
+    .option(
+      '-D, --record-separator <text>',
+      String.raw`what ends a record, like \0 (default: the end of a line)`,
+      unescaped
+    )
     .option('--null-marker <text>', "a key or value that is this is null: '' makes empty values deletions")
     .option('--whole-file', 'the input is one record, every byte as it is')
-    .option('--jsonl', 'a line is {"key","value","headers","timestamp","partition"}, or the input is one array of '
-      + 'these; bytes that are no text: {"base64":"…"}')
-    .option('--encoding <name>', `of the input, like windows-1252; ${BINARY}: every byte as it is, with byte-order `
-      + String.raw`mark and \r (default: UTF-8, or UTF-16 with its mark)`, option(parseEncoding))
-    .option('--skip-lines <n>', 'leave out the first lines, which an earlier run has sent',
-      option(integer(0, Number.MAX_SAFE_INTEGER)), 0)
+    .option(
+      '--jsonl',
+      'a line is {"key","value","headers","timestamp","partition"}, or the input is one array of ' +
+        'these; bytes that are no text: {"base64":"…"}'
+    )
+    .option(
+      '--encoding <name>',
+      `of the input, like windows-1252; ${BINARY}: every byte as it is, with byte-order ` +
+        String.raw`mark and \r (default: UTF-8, or UTF-16 with its mark)`,
+      option(parseEncoding)
+    )
+    .option(
+      '--skip-lines <n>',
+      'leave out the first lines, which an earlier run has sent',
+      option(integer(0, Number.MAX_SAFE_INTEGER)),
+      0
+    )
     .option('-p, --partition <p>', 'send everything there', option(integer(0, 2 ** 31 - 1)))
-    .option('--acks <acks>', '0, 1 or all in-sync replicas', option((text) => oneOf(['0', '1', 'all'], text)), 'all')
-    .option('--compression <codec>', CODECS.join(', '), option((text) => oneOf(CODECS, text)), 'none')
+    .option(
+      '--acks <acks>',
+      '0, 1 or all in-sync replicas',
+      option((text) => oneOf(['0', '1', 'all'], text)),
+      'all'
+    )
+    .option(
+      '--compression <codec>',
+      CODECS.join(', '),
+      option((text) => oneOf(CODECS, text)),
+      'none'
+    )
     .option('--idempotent', 'no duplicates by retries (as it is anyway with --acks all)')
     .action(cli.action(produce))
 }
@@ -80,10 +104,21 @@ async function produce(run: CommandRun, topic: string, options: Options): Promis
   const partitions = await producer.partitionsOf(topic)
   const sender = new RecordSender({ producer, partitions, rules }, additions, options.skipLines, run.io.nowMs)
   const progress = await startProgress({
-    total: checkedBytes, what: topic, show: bytesText, terminal: run.io.bars,
-    nowMs: run.io.nowMs, write: run.io.note })
+    total: checkedBytes,
+    what: topic,
+    show: bytesText,
+    terminal: run.io.bars,
+    nowMs: run.io.nowMs,
+    write: run.io.note
+  })
   const failure = await pump({
-    run, input, chunks: source.read(checkedBytes), sink: checkedFor(sender), sender, progress })
+    run,
+    input,
+    chunks: source.read(checkedBytes),
+    sink: checkedFor(sender),
+    sender,
+    progress
+  })
   const summary = { ...sender.summary(), ms: Math.round(run.io.nowMs() - startedMs) }
   if (failure !== undefined || sender.failed) {
     return reportStop(run, { wrong: failure, sender, summary, rules, noun: input.noun })
@@ -94,13 +129,18 @@ async function produce(run: CommandRun, topic: string, options: Options): Promis
 
 function check(options: Options): void {
   const { acks, encoding, idempotent, jsonl, keySeparator, nullMarker, recordSeparator, wholeFile } = options
-  const forLines = [['--key-separator', keySeparator], ['--record-separator', recordSeparator]] as const
+  const forLines = [
+    ['--key-separator', keySeparator],
+    ['--record-separator', recordSeparator]
+  ] as const
   for (const [name, value] of forLines) if (value === '') throw new UsageError(`${name} is empty`)
   if (jsonl === true && wholeFile === true) throw new UsageError('--jsonl with --whole-file', 'leave one out')
   const [given] = forLines.find(([, value]) => value !== undefined) ?? []
   if (given !== undefined && (jsonl === true || wholeFile === true)) {
-    throw new UsageError(`${given} is for lines of text, not for ${jsonl === true ? '--jsonl' : '--whole-file'}`,
-      'leave one out')
+    throw new UsageError(
+      `${given} is for lines of text, not for ${jsonl === true ? '--jsonl' : '--whole-file'}`,
+      'leave one out'
+    )
   }
   if (wholeFile === true && encoding !== undefined && encoding !== BINARY) {
     throw new UsageError('--encoding with --whole-file', 'every byte is sent as it is: leave out --encoding')
@@ -114,15 +154,20 @@ function check(options: Options): void {
 function additionsOf({ header = [], key, partition }: Options): Additions {
   return {
     headers: header.map(([name, value]) => ({ key: name, value: Buffer.from(value) })),
-    ...(key === undefined ? {} : { key: Buffer.from(key) }), ...(partition === undefined ? {} : { partition })
+    ...(key === undefined ? {} : { key: Buffer.from(key) }),
+    ...(partition === undefined ? {} : { partition })
   }
 }
 
 function inputOptions(run: CommandRun, options: Options): InputOptions {
   const { encoding, jsonl, keySeparator, nullMarker, recordSeparator, skipLines, wholeFile } = options
   return {
-    form: wholeFile === true ? 'whole' : jsonl === true ? 'jsonl' : 'lines', skipLines,
-    warn: (text) => { run.note(text) }, ...(encoding === undefined ? {} : { encoding }),
+    form: wholeFile === true ? 'whole' : jsonl === true ? 'jsonl' : 'lines',
+    skipLines,
+    warn: (text) => {
+      run.note(text)
+    },
+    ...(encoding === undefined ? {} : { encoding }),
     ...(keySeparator === undefined ? {} : { keySeparator: Buffer.from(keySeparator) }),
     ...(recordSeparator === undefined ? {} : { recordSeparator: Buffer.from(recordSeparator) }),
     ...(nullMarker === undefined ? {} : { nullMarker: Buffer.from(nullMarker) })
@@ -132,8 +177,11 @@ function inputOptions(run: CommandRun, options: Options): InputOptions {
 function producerOptions(run: CommandRun, options: Options): ProducerOptions {
   const { timeoutMs } = run
   return {
-    acks: options.acks === 'all' ? 'all' : Number(options.acks) as 0 | 1, compression: options.compression,
-    maxBlockMs: timeoutMs, deliveryTimeoutMs: timeoutMs, requestTimeoutMs: Math.min(timeoutMs, REQUEST_TIMEOUT_MS_MAX)
+    acks: options.acks === 'all' ? 'all' : (Number(options.acks) as 0 | 1),
+    compression: options.compression,
+    maxBlockMs: timeoutMs,
+    deliveryTimeoutMs: timeoutMs,
+    requestTimeoutMs: Math.min(timeoutMs, REQUEST_TIMEOUT_MS_MAX)
   }
 }
 
@@ -148,7 +196,8 @@ interface Source {
 function sourceOf(run: CommandRun, { file }: Options): Source {
   if (file === undefined) {
     const found = run.io.inputFile()
-    return found === undefined ? { read: () => run.io.input, readsTwice: false }
+    return found === undefined
+      ? { read: () => run.io.input, readsTwice: false }
       : { read: (bytes) => fileChunks(found, bytes), readsTwice: true }
   }
   try {
@@ -168,7 +217,9 @@ async function checkWhole(input: RecordInput, source: Source, checker: RecordChe
   const counted = new CountedChunks(source.read())
   try {
     if (await input.hasShortLines(scanned, checker.surelyFineBytes)) return scanned.bytes
-    for await (const _ of input.read(counted, checker)) { /* reading checks them */ }
+    for await (const _ of input.read(counted, checker)) {
+      /* reading checks them */
+    }
   } catch (error) {
     const known = fileError('the input', error)
     throw known instanceof UsageError ? new UsageError(known.message, hinted(known.hint, 'nothing was sent')) : known
@@ -188,7 +239,7 @@ class CountedChunks implements AsyncIterable<Uint8Array> {
     this.#chunks = chunks
   }
 
-  async* [Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
+  async *[Symbol.asyncIterator](): AsyncIterator<Uint8Array> {
     for await (const chunk of this.#chunks) {
       this.bytes += chunk.length
       yield chunk
@@ -230,7 +281,9 @@ async function pump(transfer: Transfer): Promise<unknown> {
 async function sendAll(transfer: Transfer, stop: AbortSignal): Promise<unknown> {
   const { chunks, input, progress, run, sender, sink } = transfer
   const interrupted = new Promise<undefined>((resolve) => {
-    stop.addEventListener('abort', () => { resolve(undefined) })
+    stop.addEventListener('abort', () => {
+      resolve(undefined)
+    })
   })
   const counted = new CountedChunks(chunks)
   const reading = input.read(counted, sink)

@@ -37,27 +37,44 @@ export function addSecure(program: Command, cli: CommandLine): void {
   const secure = program.command('secure').description('certificates for nodes and clients')
   const days = ['--days <n>', 'how long the certificates are good', option(integer(1, DAYS_MAX)), DAYS] as const
   const clusterId = ['--cluster-id <id>', 'cluster.id of the nodes', option(parseClusterId)] as const
-  secure.command('init').argument('<dir>', 'for the authority and all certificates', option(parseDirectory))
-    .description('make an authority and a certificate for each node and for a client `admin`; run it again to renew '
-      + 'them')
+  secure
+    .command('init')
+    .argument('<dir>', 'for the authority and all certificates', option(parseDirectory))
+    .description(
+      'make an authority and a certificate for each node and for a client `admin`; run it again to renew ' + 'them'
+    )
     .requiredOption(...clusterId)
-    .requiredOption('--controllers <host:port,…>', 'addresses of the controllers, in the order of their ids from 1',
-      option(parseAddresses))
+    .requiredOption(
+      '--controllers <host:port,…>',
+      'addresses of the controllers, in the order of their ids from 1',
+      option(parseAddresses)
+    )
     .requiredOption('--brokers <host:port,…>', 'the same for the brokers', option(parseAddresses))
-    .option('--kafka <host:port,…>', 'addresses of the brokers for Kafka clients, in the same order',
-      option(parseAddresses))
+    .option(
+      '--kafka <host:port,…>',
+      'addresses of the brokers for Kafka clients, in the same order',
+      option(parseAddresses)
+    )
     .option(...days)
     .action(cli.action(init))
-  secure.command('node').argument('<dir>', 'the directory of `secure init`', option(parseDirectory))
+  secure
+    .command('node')
+    .argument('<dir>', 'the directory of `secure init`', option(parseDirectory))
     .argument('<node>', 'such as broker-4 or controller-2', option(parseNode))
     .description('issue or renew the certificate of one node, and leave all others as they are')
     .requiredOption(...clusterId)
-    .requiredOption('--hosts <host,…>', 'all names and IP addresses under which nodes and clients reach it',
-      option(parseHosts))
+    .requiredOption(
+      '--hosts <host,…>',
+      'all names and IP addresses under which nodes and clients reach it',
+      option(parseHosts)
+    )
     .option(...days)
     .action(cli.action(node))
-  secure.command('client').argument('<dir>', 'that of `secure init`', option(parseDirectory))
-    .argument('<name>', 'of the client').description('make a certificate and files for one more client')
+  secure
+    .command('client')
+    .argument('<dir>', 'that of `secure init`', option(parseDirectory))
+    .argument('<name>', 'of the client')
+    .description('make a certificate and files for one more client')
     .option(...days)
     .action(cli.action(client))
 }
@@ -68,11 +85,21 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
   const settings = await secureNodes(dir, options.clusterId, nodesOf(options), options.days, (caFile) => {
     note = `Added a key identifier to ${caFile}. It is the same CA; only strict clients need the new copy\n`
   })
-  const file = await secureClient(dir, 'admin', {
-    bootstrap: options.brokers, kafkaBootstrap: options.kafka ?? [] }, options.days)
-  await run.print({ client: file, nodes: Object.fromEntries(settings) }, () => (
-    `${settingsText(settings)}${facts([['client', file]])}${note}`
-    + 'Copy each file to its node only. Keep ca.key away from all of them, and put it back to issue certificates\n'))
+  const file = await secureClient(
+    dir,
+    'admin',
+    {
+      bootstrap: options.brokers,
+      kafkaBootstrap: options.kafka ?? []
+    },
+    options.days
+  )
+  await run.print(
+    { client: file, nodes: Object.fromEntries(settings) },
+    () =>
+      `${settingsText(settings)}${facts([['client', file]])}${note}` +
+      'Copy each file to its node only. Keep ca.key away from all of them, and put it back to issue certificates\n'
+  )
 }
 
 /**
@@ -82,16 +109,25 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
 function nodesOf({ brokers, controllers, kafka = [] }: InitOptions): SecuredNode[] {
   const hostsOf = (addresses: readonly string[]) => addresses.map((address) => bareHost(parseAddress(address)!.host))
   const [brokerHosts, kafkaHosts] = [hostsOf(brokers), hostsOf(kafka)]
-  const kafkaHostsOf = (index: number) => kafka.length === brokers.length ? [kafkaHosts[index]!]
-    : kafkaHosts.filter((host) => !brokerHosts.includes(host))
+  const kafkaHostsOf = (index: number) =>
+    kafka.length === brokers.length ? [kafkaHosts[index]!] : kafkaHosts.filter((host) => !brokerHosts.includes(host))
   return [
     ...hostsOf(controllers).map((host, index): SecuredNode => ({ kind: 'controller', id: index + 1, hosts: [host] })),
-    ...brokerHosts.map((host, index): SecuredNode => (
-      { kind: 'broker', id: index + 1, hosts: [...new Set([host, ...kafkaHostsOf(index)])] }))]
+    ...brokerHosts.map(
+      (host, index): SecuredNode => ({
+        kind: 'broker',
+        id: index + 1,
+        hosts: [...new Set([host, ...kafkaHostsOf(index)])]
+      })
+    )
+  ]
 }
 
 async function node(
-  run: CommandRun, dir: string, which: Omit<SecuredNode, 'hosts'>, { clusterId, days, hosts }: NodeOptions
+  run: CommandRun,
+  dir: string,
+  which: Omit<SecuredNode, 'hosts'>,
+  { clusterId, days, hosts }: NodeOptions
 ): Promise<void> {
   const { secureNode } = await import('../secure/secure-files.ts')
   const settings = await secureNode(dir, clusterId, { ...which, hosts }, days)
@@ -99,8 +135,14 @@ async function node(
 }
 
 function settingsText(settings: ReadonlyMap<string, NodeSettings>): string {
-  return [...settings].map(([name, own]) => `# ${name}\n${
-    Object.entries(own).map(([key, value]) => `${key}: ${value}\n`).join('')}\n`).join('')
+  return [...settings]
+    .map(
+      ([name, own]) =>
+        `# ${name}\n${Object.entries(own)
+          .map(([key, value]) => `${key}: ${value}\n`)
+          .join('')}\n`
+    )
+    .join('')
 }
 
 async function client(run: CommandRun, dir: string, name: string, { days }: { readonly days: number }): Promise<void> {
@@ -109,8 +151,15 @@ async function client(run: CommandRun, dir: string, name: string, { days }: { re
   if (!existsSync(admin)) throw new UsageError(`${dir} has no certificates yet`, '`weir secure init` makes them')
   const { secureClient } = await import('../secure/secure-files.ts')
   const kafka = /^bootstrap\.servers=(.*)$/m.exec(readFileSync(join(dir, 'clients', 'admin.properties'), 'utf8'))?.[1]
-  const file = await secureClient(dir, name, {
-    bootstrap: readClientFile(admin).bootstrap, kafkaBootstrap: (kafka ?? '').split(',') }, days)
+  const file = await secureClient(
+    dir,
+    name,
+    {
+      bootstrap: readClientFile(admin).bootstrap,
+      kafkaBootstrap: (kafka ?? '').split(',')
+    },
+    days
+  )
   await run.print({ client: file }, () => facts([['client', file]]))
 }
 

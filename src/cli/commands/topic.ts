@@ -17,43 +17,85 @@ interface CreateOptions {
   readonly dryRun?: boolean
   readonly ifNotExists?: boolean
 }
-interface DeleteOptions { readonly yes?: boolean; readonly dryRun?: boolean }
-interface TrimOptions extends DeleteOptions { readonly partition: number; readonly before: Position }
+interface DeleteOptions {
+  readonly yes?: boolean
+  readonly dryRun?: boolean
+}
+interface TrimOptions extends DeleteOptions {
+  readonly partition: number
+  readonly before: Position
+}
 
 export function addTopic(program: Command, cli: CommandLine): void {
   const topic = program.command('topic').description('create, show, change and delete topics')
-  topic.command('create').argument('<names...>').description('create a topic, or several')
-    .option('-p, --partitions <n>', 'number of partitions (default: num.partitions of the cluster)',
-      option(integer(1, 1_000_000)))
-    .option('-r, --replication-factor <n>', 'replicas of each (default: default.replication.factor of the cluster)',
-      option(integer(1, 32_767)))
-    .option('--config <k=v>', 'configuration, may be repeated; `weir config list --node topic` shows every key',
-      option(collectPair))
+  topic
+    .command('create')
+    .argument('<names...>')
+    .description('create a topic, or several')
+    .option(
+      '-p, --partitions <n>',
+      'number of partitions (default: num.partitions of the cluster)',
+      option(integer(1, 1_000_000))
+    )
+    .option(
+      '-r, --replication-factor <n>',
+      'replicas of each (default: default.replication.factor of the cluster)',
+      option(integer(1, 32_767))
+    )
+    .option(
+      '--config <k=v>',
+      'configuration, may be repeated; `weir config list --node topic` shows every key',
+      option(collectPair)
+    )
     .option('--dry-run', 'let the cluster check it, create nothing')
     .option('--if-not-exists', 'leave a topic as it is that exists already')
     .action(cli.action(create))
   topic.command('list').description('names and sizes').action(cli.action(list))
-  topic.command('describe').argument('<name>').description('partitions, leaders, replicas, configuration')
+  topic
+    .command('describe')
+    .argument('<name>')
+    .description('partitions, leaders, replicas, configuration')
     .action(cli.action(describe))
-  topic.command('offsets').argument('<name>').description('first and last offsets of each partition')
+  topic
+    .command('offsets')
+    .argument('<name>')
+    .description('first and last offsets of each partition')
     .action(cli.action(offsets))
-  topic.command('delete').argument('<name>').description('delete a topic and its records')
-    .option('-y, --yes', 'do not ask').option('--dry-run', 'show what would go, delete nothing')
+  topic
+    .command('delete')
+    .argument('<name>')
+    .description('delete a topic and its records')
+    .option('-y, --yes', 'do not ask')
+    .option('--dry-run', 'show what would go, delete nothing')
     .action(cli.action(remove))
-  topic.command('alter').argument('<name>').description('change the configuration of a topic')
+  topic
+    .command('alter')
+    .argument('<name>')
+    .description('change the configuration of a topic')
     .option('--set <k=v>', 'set a key, may be repeated', option(collectPair))
     .option('--unset <key>', 'back to the default, may be repeated', option(collectText))
     .option('--dry-run', 'let the cluster check it, change nothing')
-    .action(cli.action((run, name: string, changes: SettingChanges) => (
-      alterSettings(run, { scope: 'topic', name }, changes))))
-  topic.command('add-partitions').argument('<name>').argument('<total>', 'partitions there shall be',
-    option(integer(1, 1_000_000)))
-    .description('raise the number of partitions').action(cli.action(addPartitions))
-  topic.command('trim').argument('<name>').description('delete the oldest records of a partition')
+    .action(
+      cli.action((run, name: string, changes: SettingChanges) => alterSettings(run, { scope: 'topic', name }, changes))
+    )
+  topic
+    .command('add-partitions')
+    .argument('<name>')
+    .argument('<total>', 'partitions there shall be', option(integer(1, 1_000_000)))
+    .description('raise the number of partitions')
+    .action(cli.action(addPartitions))
+  topic
+    .command('trim')
+    .argument('<name>')
+    .description('delete the oldest records of a partition')
     .requiredOption('--partition <p>', 'which partition', option(integer(0, 2 ** 31 - 1)))
-    .requiredOption('--before <position>', 'the first record to keep: an offset, @TIME, or end',
-      option(parseEndPosition))
-    .option('-y, --yes', 'do not ask').option('--dry-run', 'show what would go, delete nothing')
+    .requiredOption(
+      '--before <position>',
+      'the first record to keep: an offset, @TIME, or end',
+      option(parseEndPosition)
+    )
+    .option('-y, --yes', 'do not ask')
+    .option('--dry-run', 'show what would go, delete nothing')
     .action(cli.action(trim))
 }
 
@@ -66,10 +108,15 @@ async function create(run: CommandRun, names: readonly string[], options: Create
   const document = { topics: created, dryRun }
   const done = options.ifNotExists === true ? 'there is' : 'created'
   if (refused === undefined || !run.json) {
-    await run.print(names.length > 1 ? document : { ...created[0], dryRun },
-      () => created.map(({ name, partitions, replicationFactor }) => (
-        `${dryRun ? 'would create' : done} topic ${name}: `
-        + `${count(partitions, 'partition')}, ${count(replicationFactor, 'replica')} each\n`)).join(''))
+    await run.print(names.length > 1 ? document : { ...created[0], dryRun }, () =>
+      created
+        .map(
+          ({ name, partitions, replicationFactor }) =>
+            `${dryRun ? 'would create' : done} topic ${name}: ` +
+            `${count(partitions, 'partition')}, ${count(replicationFactor, 'replica')} each\n`
+        )
+        .join('')
+    )
   }
   if (refused !== undefined) return run.fail(refused.reason, names.length > 1 ? document : {})
 }
@@ -77,7 +124,8 @@ async function create(run: CommandRun, names: readonly string[], options: Create
 async function createOne(run: CommandRun, admin: Admin, name: string, options: CreateOptions): Promise<CreatedTopic> {
   const validateOnly = options.dryRun === true
   const created = await admin.createTopic({
-    name, validateOnly,
+    name,
+    validateOnly,
     ...(options.ifNotExists === true ? { ifNotExists: true } : {}),
     ...(options.partitions === undefined ? {} : { partitions: options.partitions }),
     ...(options.replicationFactor === undefined ? {} : { replicationFactor: options.replicationFactor }),
@@ -91,27 +139,63 @@ async function createOne(run: CommandRun, admin: Admin, name: string, options: C
 async function list(run: CommandRun): Promise<void> {
   const { admin } = await run.connect()
   const topics = await admin.listTopics()
-  await run.print({ topics }, () => table(['name', 'partitions', 'replicas', 'topic id', 'internal'],
-    topics.map(({ name, partitions, replicationFactor: least, maxReplicationFactor: most, topicId, internal }) => (
-      [name, partitions, most === undefined ? least : `${least}-${most}`, topicId, internal ? 'yes' : '']))))
+  await run.print({ topics }, () =>
+    table(
+      ['name', 'partitions', 'replicas', 'topic id', 'internal'],
+      topics.map(({ name, partitions, replicationFactor: least, maxReplicationFactor: most, topicId, internal }) => [
+        name,
+        partitions,
+        most === undefined ? least : `${least}-${most}`,
+        topicId,
+        internal ? 'yes' : ''
+      ])
+    )
+  )
 }
 
 async function describe(run: CommandRun, name: string): Promise<void> {
   const { admin } = await run.connect()
   const [topic, transactions] = await Promise.all([admin.describeTopic(name), openTransactions(admin, name)])
-  await run.print({ ...topic, openTransactions: transactions }, () => textOf(topic) + (transactions.length === 0 ? ''
-    : '\n' + table(['open transaction', 'partition', 'open for'], transactions.map((one) => (
-      [one.transactionalId, one.partition, durationText(Math.max(Date.now() - one.startTime, 0))])))))
+  await run.print(
+    { ...topic, openTransactions: transactions },
+    () =>
+      textOf(topic) +
+      (transactions.length === 0
+        ? ''
+        : '\n' +
+          table(
+            ['open transaction', 'partition', 'open for'],
+            transactions.map((one) => [
+              one.transactionalId,
+              one.partition,
+              durationText(Math.max(Date.now() - one.startTime, 0))
+            ])
+          ))
+  )
 }
 
 function textOf(topic: TopicDescription): string {
   const configs = Object.entries(topic.configs)
   const name = topic.name + (topic.internal ? ' (internal)' : '')
-  return facts([['name', name], ['topic id', topic.topicId], ['partitions', topic.partitions.length],
-    ...configs.map(([key, value]) => [key, value] as const)]) + '\n'
-    + table(['partition', 'leader', 'epoch', 'replicas', 'in sync'], topic.partitions.map((partition) => [
-      partition.partition, partition.leader === -1 ? 'none' : partition.leader, partition.leaderEpoch,
-      partition.replicas.join(','), partition.isr.join(',')]))
+  return (
+    facts([
+      ['name', name],
+      ['topic id', topic.topicId],
+      ['partitions', topic.partitions.length],
+      ...configs.map(([key, value]) => [key, value] as const)
+    ]) +
+    '\n' +
+    table(
+      ['partition', 'leader', 'epoch', 'replicas', 'in sync'],
+      topic.partitions.map((partition) => [
+        partition.partition,
+        partition.leader === -1 ? 'none' : partition.leader,
+        partition.leaderEpoch,
+        partition.replicas.join(','),
+        partition.isr.join(',')
+      ])
+    )
+  )
 }
 
 async function offsets(run: CommandRun, name: string): Promise<void> {
@@ -124,11 +208,18 @@ async function offsets(run: CommandRun, name: string): Promise<void> {
     const offsetIn = (found: typeof first) => found.find((one) => one.partition === partition)?.offset ?? -1
     return { partition, logStartOffset: offsetIn(first), highWatermark: offsetIn(end) }
   })
-  await run.print({ name, partitions }, () => table(['partition', 'first', 'last'],
-    partitions.map(({ highWatermark, logStartOffset, partition }) => {
-      if (highWatermark === -1) return [partition, 'no leader', 'no leader']
-      return [partition, ...highWatermark === logStartOffset ? ['none', 'none'] : [logStartOffset, highWatermark - 1]]
-    })))
+  await run.print({ name, partitions }, () =>
+    table(
+      ['partition', 'first', 'last'],
+      partitions.map(({ highWatermark, logStartOffset, partition }) => {
+        if (highWatermark === -1) return [partition, 'no leader', 'no leader']
+        return [
+          partition,
+          ...(highWatermark === logStartOffset ? ['none', 'none'] : [logStartOffset, highWatermark - 1])
+        ]
+      })
+    )
+  )
 }
 
 async function remove(run: CommandRun, name: string, options: DeleteOptions): Promise<void> {
@@ -137,11 +228,13 @@ async function remove(run: CommandRun, name: string, options: DeleteOptions): Pr
   const dryRun = options.dryRun === true
   const what = `topic ${name}: ${count(partitions.length, 'partition')} with all records, on every replica`
   if (!dryRun) {
-    if (!await run.confirm(`this deletes ${what}`, options.yes)) return
+    if (!(await run.confirm(`this deletes ${what}`, options.yes))) return
     await admin.deleteTopic(name)
   }
-  await run.print({ name, partitions: partitions.length, dryRun },
-    () => `${dryRun ? 'would delete' : 'deleted'} ${what}\n`)
+  await run.print(
+    { name, partitions: partitions.length, dryRun },
+    () => `${dryRun ? 'would delete' : 'deleted'} ${what}\n`
+  )
 }
 
 async function addPartitions(run: CommandRun, name: string, total: number): Promise<void> {
@@ -161,12 +254,14 @@ async function trim(run: CommandRun, name: string, options: TrimOptions): Promis
   const records = offset - first!.offset
   const what = `${count(records, 'record')} of ${name}:${partition}, offsets ${first!.offset} to ${offset - 1}`
   if (!dryRun && records > 0) {
-    if (!await run.confirm(`this deletes ${what}, on every replica`, options.yes)) return
+    if (!(await run.confirm(`this deletes ${what}, on every replica`, options.yes))) return
     await admin.trimPartition({ topic: name, partition }, offset)
   }
-  await run.print({ name, partition, logStartOffset: offset, records, dryRun }, () => (
-    records === 0 ? `${name}:${partition} begins at ${offset} already\n`
-      : `${dryRun ? 'would delete' : 'deleted'} ${what}\n`))
+  await run.print({ name, partition, logStartOffset: offset, records, dryRun }, () =>
+    records === 0
+      ? `${name}:${partition} begins at ${offset} already\n`
+      : `${dryRun ? 'would delete' : 'deleted'} ${what}\n`
+  )
 }
 
 function count(number: number, noun: string): string {

@@ -8,31 +8,57 @@ import { durationText } from '../output/group-text.ts'
 import { parseInteger, parseTopicPartition } from '../parse.ts'
 import { facts, table } from '../output/table.ts'
 
-interface AbortOptions { readonly yes?: boolean; readonly partition?: TopicPartition }
+interface AbortOptions {
+  readonly yes?: boolean
+  readonly partition?: TopicPartition
+}
 
 export function addTransaction(program: Command, cli: CommandLine): void {
   const transaction = program.command('transaction').description('transactions of producers, open ones above all')
   transaction.command('list').description('all transactional ids').action(cli.action(list))
-  transaction.command('describe').argument('<id>', 'transactional id')
-    .description('the producer, and the partitions in its open transaction').action(cli.action(describe))
-  transaction.command('abort').argument('<id>', 'transactional id; with --partition, a producer id')
+  transaction
+    .command('describe')
+    .argument('<id>', 'transactional id')
+    .description('the producer, and the partitions in its open transaction')
+    .action(cli.action(describe))
+  transaction
+    .command('abort')
+    .argument('<id>', 'transactional id; with --partition, a producer id')
     .description('end an open transaction without its producer: what it wrote does not count')
     .option('--partition <topic:p>', 'abort a transaction that only this partition knows', option(parseTopicPartition))
-    .option('-y, --yes', 'do not ask').action(cli.action(abort))
+    .option('-y, --yes', 'do not ask')
+    .action(cli.action(abort))
 }
 
 async function list(run: CommandRun): Promise<void> {
   const transactions = await (await run.connect()).admin.listTransactions()
-  await run.print({ transactions }, () => table(['transactional id', 'state', 'producer', 'open for'],
-    transactions.map((one) => [one.transactionalId, one.state, one.producerId, ageOf(one)])))
+  await run.print({ transactions }, () =>
+    table(
+      ['transactional id', 'state', 'producer', 'open for'],
+      transactions.map((one) => [one.transactionalId, one.state, one.producerId, ageOf(one)])
+    )
+  )
 }
 
 async function describe(run: CommandRun, id: string): Promise<void> {
   const found = await (await run.connect()).admin.describeTransaction(id)
-  await run.print(found, () => facts([
-    ['transactional id', found.transactionalId], ['state', found.state], ['open for', ageOf(found)],
-    ['time limit', durationText(found.timeoutMs)], ['producer', found.producerId], ['epoch', found.producerEpoch]
-  ]) + '\n' + table(['topic', 'partition'], found.partitions.map(({ partition, topic }) => [topic, partition])))
+  await run.print(
+    found,
+    () =>
+      facts([
+        ['transactional id', found.transactionalId],
+        ['state', found.state],
+        ['open for', ageOf(found)],
+        ['time limit', durationText(found.timeoutMs)],
+        ['producer', found.producerId],
+        ['epoch', found.producerEpoch]
+      ]) +
+      '\n' +
+      table(
+        ['topic', 'partition'],
+        found.partitions.map(({ partition, topic }) => [topic, partition])
+      )
+  )
 }
 
 function ageOf({ startTime }: TransactionListing): string {
@@ -40,14 +66,19 @@ function ageOf({ startTime }: TransactionListing): string {
 }
 
 function abort(run: CommandRun, id: string, { partition, yes }: AbortOptions): Promise<void> {
-  return partition === undefined ? abortById(run, id, yes)
+  return partition === undefined
+    ? abortById(run, id, yes)
     : abortHanging(run, partition, parseInteger(id, 0, Number.MAX_SAFE_INTEGER), yes)
 }
 
 async function abortHanging(
-  run: CommandRun, partition: TopicPartition, producerId: number, yes: boolean | undefined): Promise<void> {
+  run: CommandRun,
+  partition: TopicPartition,
+  producerId: number,
+  yes: boolean | undefined
+): Promise<void> {
   const what = `the transaction of producer ${producerId} in ${partition.topic}:${partition.partition}`
-  if (!await run.confirm(`this drops the records of ${what}`, yes)) return
+  if (!(await run.confirm(`this drops the records of ${what}`, yes))) return
   await (await run.connect()).admin.abortHangingTransaction(partition, producerId)
   await run.print({ producerId, partitions: [partition] }, () => `aborted ${what}\n`)
 }
@@ -56,7 +87,7 @@ async function abortById(run: CommandRun, id: string, yes: boolean | undefined):
   const { admin } = await run.connect()
   const { partitions, state } = await admin.describeTransaction(id)
   const what = `the records that ${id} wrote to ${partitions.length} partition${partitions.length === 1 ? '' : 's'}`
-  if (state === 'Ongoing' && !await run.confirm(`this drops ${what} in its open transaction`, yes)) return
+  if (state === 'Ongoing' && !(await run.confirm(`this drops ${what} in its open transaction`, yes))) return
   await admin.abortTransaction(id)
   await run.print({ transactionalId: id, partitions }, () => `aborted the transaction of ${id}\n`)
 }

@@ -23,14 +23,20 @@ interface Options {
 }
 
 export function addUp(program: Command, cli: CommandLine): void {
-  program.command('up')
+  program
+    .command('up')
     .description('a cluster on this machine, every node a process of its own; Ctrl-C drains and ends it')
     .option('--controllers <n>', 'how many', option(integer(1, NODES_MAX)), 3)
     .option('--brokers <n>', 'how many', option(integer(1, NODES_MAX)), 3)
     .option('--data <dir>', 'keep everything there, for the next time', option(parseDirectory))
     .option('--ephemeral', 'keep nothing (the default without --data)')
-    .option('--port <base>', 'controllers listen on base+1…, brokers on base+101…, for Kafka clients on base+1992…, '
-      + 'HTTP of brokers on base+201…, of controllers on base+301…', option(integer(BASE_MIN, BASE_MAX)), 7_100)
+    .option(
+      '--port <base>',
+      'controllers listen on base+1…, brokers on base+101…, for Kafka clients on base+1992…, ' +
+        'HTTP of brokers on base+201…, of controllers on base+301…',
+      option(integer(BASE_MIN, BASE_MAX)),
+      7_100
+    )
     .option('--secure', 'encrypt everything, and let nobody in without a certificate')
     .option('--restart', 'start a node again when it dies')
     .action(cli.action(up))
@@ -41,14 +47,26 @@ async function up(run: CommandRun, options: Options): Promise<void> {
     throw new UsageError('--ephemeral keeps nothing, --data keeps everything', 'give one of them')
   }
   const stop = new AbortController()
-  const ended = new Promise<void>((resolve) => { stop.signal.addEventListener('abort', () => { resolve() }) })
-  const forget = run.io.onInterrupt(() => { stop.abort() }, 'withParent')
+  const ended = new Promise<void>((resolve) => {
+    stop.signal.addEventListener('abort', () => {
+      resolve()
+    })
+  })
+  const forget = run.io.onInterrupt(() => {
+    stop.abort()
+  }, 'withParent')
   const { LocalCluster } = await import('../local/local-cluster.ts')
   try {
     const cluster = await LocalCluster.start({
-      controllers: options.controllers, brokers: options.brokers, port: options.port,
-      restart: options.restart === true, secure: options.secure === true, signal: stop.signal,
-      onNote: (text) => { run.note(text) },
+      controllers: options.controllers,
+      brokers: options.brokers,
+      port: options.port,
+      restart: options.restart === true,
+      secure: options.secure === true,
+      signal: stop.signal,
+      onNote: (text) => {
+        run.note(text)
+      },
       ...(options.data === undefined ? {} : { data: options.data })
     })
     const readyMs = Math.round(run.io.nowMs())
@@ -66,7 +84,9 @@ async function up(run: CommandRun, options: Options): Promise<void> {
 
 function documentOf(cluster: LocalCluster, readyMs: number): unknown {
   return {
-    readyMs, data: cluster.data, ...(cluster.clientFile === undefined ? {} : { client: cluster.clientFile }),
+    readyMs,
+    data: cluster.data,
+    ...(cluster.clientFile === undefined ? {} : { client: cluster.clientFile }),
     controllers: cluster.controllers.map(({ id, grpc, http, pid }) => ({ id, grpc, http, pid })),
     brokers: cluster.brokers.map(({ id, grpc, kafka, http, pid, dir }) => ({ id, grpc, kafka, http, pid, dir }))
   }
@@ -77,12 +97,21 @@ function textOf(cluster: LocalCluster, readyMs: number, kept: boolean): string {
   const scheme = clientFile === undefined ? 'http' : 'https'
   const row = ({ name, grpc, kafka, http, pid }: LocalNode) => [name, grpc, kafka, `${scheme}://${http}`, pid]
   const nodes = [...cluster.controllers, ...cluster.brokers]
-  return table(['node', 'grpc', 'kafka', 'http', 'process'], nodes.map(row)) + '\n'
-    + facts([['ready in', `${readyMs} ms`], ['bootstrap', cluster.bootstrap.join(',')],
+  return (
+    table(['node', 'grpc', 'kafka', 'http', 'process'], nodes.map(row)) +
+    '\n' +
+    facts([
+      ['ready in', `${readyMs} ms`],
+      ['bootstrap', cluster.bootstrap.join(',')],
       ['for Kafka clients', cluster.kafkaBootstrap.join(',')],
-      ...clientFile === undefined ? [] : [
-        ['for this command line', `export WEIR_CLIENT=${clientFile}`] as const,
-        ['for others', `${dirname(clientFile)}/admin.*`] as const],
-      ['data', kept ? cluster.data : `${cluster.data} (removed at the end; --data DIR keeps it)`]])
-    + 'Ctrl-C drains and stops all nodes\n'
+      ...(clientFile === undefined
+        ? []
+        : [
+            ['for this command line', `export WEIR_CLIENT=${clientFile}`] as const,
+            ['for others', `${dirname(clientFile)}/admin.*`] as const
+          ]),
+      ['data', kept ? cluster.data : `${cluster.data} (removed at the end; --data DIR keeps it)`]
+    ]) +
+    'Ctrl-C drains and stops all nodes\n'
+  )
 }

@@ -9,7 +9,9 @@ const [bootstrap = '', topic = '', group = ''] = process.argv.slice(2)
 
 const weir = await connect({ bootstrap: bootstrap.split(','), timeoutMs: 30_000 })
 const consumer = weir.consumer({
-  topics: [topic], group, autoCommit: false,
+  topics: [topic],
+  group,
+  autoCommit: false,
   onAssigned: (partitions) => {
     for (const { partition } of partitions) {
       report({ kind: 'began', partition, offset: consumer.position(topic, partition)! })
@@ -17,7 +19,11 @@ const consumer = weir.consumer({
   }
 })
 const stop = new AbortController()
-process.stdin.once('end', () => { stop.abort() }).resume()
+process.stdin
+  .once('end', () => {
+    stop.abort()
+  })
+  .resume()
 
 while (!stop.signal.aborted) {
   const ends = new Map<number, number>()
@@ -44,4 +50,6 @@ while (!stop.signal.aborted) {
 await consumer.close()
 await weir.close()
 
-function report(what: MemberReport): void { process.stdout.write(`${JSON.stringify(what)}\n`) }
+function report(what: MemberReport): void {
+  process.stdout.write(`${JSON.stringify(what)}\n`)
+}

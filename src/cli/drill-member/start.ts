@@ -11,10 +11,16 @@ const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
 const LEAVE_MS_MAX = 10_000
 
 export function startDrillMember(
-  bootstrap: readonly string[], topic: string, group: string, report: (what: MemberReport) => void): DrillMember {
+  bootstrap: readonly string[],
+  topic: string,
+  group: string,
+  report: (what: MemberReport) => void
+): DrillMember {
   const child = spawn(process.execPath, [ENTRY, bootstrap.join(','), topic, group], {
     // Ctrl-C on the terminal reaches only the parent, whose end closes standard input.
-    stdio: ['pipe', 'pipe', 'inherit'], detached: true })
+    stdio: ['pipe', 'pipe', 'inherit'],
+    detached: true
+  })
   let isEndExpected = false
   const exited = new Promise<void>((resolve) => {
     const end = () => {
@@ -25,7 +31,9 @@ export function startDrillMember(
     child.once('close', end)
     child.once('error', end)
   })
-  child.stdin.on('error', () => { /* a pipe to a dead process */ })
+  child.stdin.on('error', () => {
+    /* a pipe to a dead process */
+  })
   createInterface({ input: child.stdout }).on('line', (line) => {
     // The last line of a killed process may be cut.
     if (line.endsWith('}')) report(JSON.parse(line) as MemberReport)
@@ -37,7 +45,9 @@ export function startDrillMember(
     },
     stop: async () => {
       isEndExpected = true
-      const late = setTimeout(() => { child.kill('SIGKILL') }, LEAVE_MS_MAX)
+      const late = setTimeout(() => {
+        child.kill('SIGKILL')
+      }, LEAVE_MS_MAX)
       child.stdin.end()
       await exited
       clearTimeout(late)

@@ -43,7 +43,9 @@ export class BrokerProxies implements BrokerNetwork {
     for (const [index, { grpc }] of (await freePorts({ controllers: 0, brokers })).brokers.entries()) {
       const server = createServer({ noDelay: true, allowHalfOpen: true, pauseOnConnect: true }, (socket) => {
         proxies.#track(socket)
-        void proxies.#brokers.promise.then((all) => { proxies.#forward(socket, all[index]!, all) })
+        void proxies.#brokers.promise.then((all) => {
+          proxies.#forward(socket, all[index]!, all)
+        })
       })
       proxies.#servers.push(server.unref())
       proxies.addresses.push(await bind(server, `127.0.0.1:${grpc}`))
@@ -51,7 +53,9 @@ export class BrokerProxies implements BrokerNetwork {
     return proxies
   }
 
-  forwardTo(brokers: readonly Broker[]): void { this.#brokers.resolve(brokers) }
+  forwardTo(brokers: readonly Broker[]): void {
+    this.#brokers.resolve(brokers)
+  }
 
   isolate(brokerId: number, direction: CutDirection): void {
     this.#cut = { brokerId, direction }
@@ -71,12 +75,18 @@ export class BrokerProxies implements BrokerNetwork {
   #track(socket: Socket): void {
     this.#sockets.add(socket)
     // 'close' follows every error.
-    socket.on('error', noop).once('close', () => { this.#sockets.delete(socket) })
+    socket.on('error', noop).once('close', () => {
+      this.#sockets.delete(socket)
+    })
   }
 
   #forward(incoming: Socket, broker: Broker, all: readonly Broker[]): void {
     if (incoming.destroyed) return
-    const pid = processConnectedFrom(incoming.remotePort ?? 0, incoming.localPort ?? 0, all.map((one) => one.pid))
+    const pid = processConnectedFrom(
+      incoming.remotePort ?? 0,
+      incoming.localPort ?? 0,
+      all.map((one) => one.pid)
+    )
     const caller = all.find((one) => one.pid === pid)?.id
     const outgoing = connect({ ...parseAddress(broker.grpc)!, noDelay: true, allowHalfOpen: true })
     this.#track(outgoing)
@@ -86,7 +96,9 @@ export class BrokerProxies implements BrokerNetwork {
 
   #addFlow(flow: Flow): void {
     this.#flows.add(flow)
-    flow.source.once('close', () => { this.#applyCut(flow) })
+    flow.source.once('close', () => {
+      this.#applyCut(flow)
+    })
     this.#applyCut(flow)
   }
 

@@ -23,8 +23,9 @@ export async function whyUnreachable(addresses: readonly string[]): Promise<stri
     const silent = failing('ECONNREFUSED')
     const unknown = failing('ENOTFOUND')
     return [
-      ...silent === '' ? [] : [`nothing listens at ${silent}`],
-      ...unknown === '' ? [] : [`there is no host of the name in ${unknown}`]].join(', and ')
+      ...(silent === '' ? [] : [`nothing listens at ${silent}`]),
+      ...(unknown === '' ? [] : [`there is no host of the name in ${unknown}`])
+    ].join(', and ')
   }
 }
 
@@ -53,18 +54,25 @@ function reach(address: string): Promise<void> {
  */
 export function listenerOn(port: number): string | undefined {
   const socket = findSocket(({ local, state }) => hasPort(local, port) && state === LISTENS)
-  const pid = socket === undefined ? undefined
-    : tried(() => readdirSync('/proc'))?.find((name) => /^\d+$/.test(name) && hasOpen(name, socket))
+  const pid =
+    socket === undefined
+      ? undefined
+      : tried(() => readdirSync('/proc'))?.find((name) => /^\d+$/.test(name) && hasOpen(name, socket))
   const command = tried(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').join(' ').trim())
   if (pid === undefined || command === undefined) return undefined
   return `process ${pid} (${command.length > COMMAND_SHOWN ? `${command.slice(0, COMMAND_SHOWN)}…` : command})`
 }
 
-export function canSeeConnections(): boolean { return existsSync('/proc/net/tcp') }
+export function canSeeConnections(): boolean {
+  return existsSync('/proc/net/tcp')
+}
 
 /** Which of the processes `pids` has the connection from `localPort` to `remotePort`. */
 export function processConnectedFrom(
-  localPort: number, remotePort: number, pids: readonly number[]): number | undefined {
+  localPort: number,
+  remotePort: number,
+  pids: readonly number[]
+): number | undefined {
   const socket = findSocket(({ local, remote }) => hasPort(local, localPort) && hasPort(remote, remotePort))
   return socket === undefined ? undefined : pids.find((pid) => hasOpen(String(pid), socket))
 }
@@ -76,8 +84,9 @@ function hasPort(address: string, port: number): boolean {
 
 /** Link to the first socket that matches, as in /proc/PID/fd. */
 function findSocket(matches: (socket: Record<'local' | 'remote' | 'state', string>) => boolean): string | undefined {
-  const lines = ['/proc/net/tcp', '/proc/net/tcp6']
-    .flatMap((file) => tried(() => readFileSync(file, 'utf8'))?.split('\n') ?? [])
+  const lines = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap(
+    (file) => tried(() => readFileSync(file, 'utf8'))?.split('\n') ?? []
+  )
   for (const line of lines) {
     const [, local = '', remote = '', state = '', , , , , , inode] = line.trim().split(/\s+/)
     if (matches({ local, remote, state })) return `socket:[${inode!}]`

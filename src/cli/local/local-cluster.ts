@@ -30,8 +30,17 @@ const STOP_TIMEOUT_MS = 15_000
 /** Short, because the last leaderships cannot move anywhere when all brokers stop together. */
 const DRAIN_TIMEOUT_MS = '1000'
 /** These must differ between nodes, so they are removed from the environment. */
-const OWN_VARIABLES = ['WEIR_NODE_ID', 'WEIR_CLUSTER_ID', 'WEIR_LISTEN', 'WEIR_ADVERTISED', 'WEIR_HTTP',
-  'WEIR_DATA_DIR', 'WEIR_CONTROLLERS', 'WEIR_KAFKA_LISTEN', 'WEIR_KAFKA_ADVERTISED']
+const OWN_VARIABLES = [
+  'WEIR_NODE_ID',
+  'WEIR_CLUSTER_ID',
+  'WEIR_LISTEN',
+  'WEIR_ADVERTISED',
+  'WEIR_HTTP',
+  'WEIR_DATA_DIR',
+  'WEIR_CONTROLLERS',
+  'WEIR_KAFKA_LISTEN',
+  'WEIR_KAFKA_ADVERTISED'
+]
 const REVIVE_MS = 250
 const REVIVE_MS_MAX = 10_000
 
@@ -102,9 +111,13 @@ export class LocalCluster {
   }
 
   /** Addresses of the brokers. */
-  get bootstrap(): string[] { return this.brokers.map(({ grpc }) => grpc) }
+  get bootstrap(): string[] {
+    return this.brokers.map(({ grpc }) => grpc)
+  }
   /** The same for Kafka clients. */
-  get kafkaBootstrap(): string[] { return this.brokers.map(({ kafka }) => kafka) }
+  get kafkaBootstrap(): string[] {
+    return this.brokers.map(({ kafka }) => kafka)
+  }
 
   /** Stops all nodes cleanly, brokers first, and removes a temporary directory. */
   close(): Promise<void> {
@@ -113,7 +126,9 @@ export class LocalCluster {
   }
 
   /** Kills all nodes at once. Call `close` afterwards to clean up. */
-  killAll(): void { this.#nodes.killAll() }
+  killAll(): void {
+    this.#nodes.killAll()
+  }
 }
 
 class Nodes {
@@ -142,8 +157,8 @@ class Nodes {
     this.#options = options
     this.#release = release
     this.#temporary = options.data === undefined
-    this.data = options.data === undefined
-      ? mkdtempSync(join(options.temporaryRoot ?? tmpdir(), 'weir-')) : resolve(options.data)
+    this.data =
+      options.data === undefined ? mkdtempSync(join(options.temporaryRoot ?? tmpdir(), 'weir-')) : resolve(options.data)
     const clusterId = claim(this.data, options)
     this.#clusterId = clusterId
     const env = this.#environment()
@@ -152,10 +167,18 @@ class Nodes {
       const { grpc, http, kafka } = own
       const id = index + 1
       const place = {
-        kind, id, env, ca: () => this.#secured.get(`${kind}-${id}`)?.['tls.ca.file'],
-        grpc: `${HOST}:${grpc}`, http: `${HOST}:${http}`,
-        kafka: kafka === undefined ? '' : `${HOST}:${kafka}`, dir: join(this.data, `${kind}-${id}`),
-        onDeath: (dead: LocalNode, code: number | NodeJS.Signals) => { this.#died(dead, code) } }
+        kind,
+        id,
+        env,
+        ca: () => this.#secured.get(`${kind}-${id}`)?.['tls.ca.file'],
+        grpc: `${HOST}:${grpc}`,
+        http: `${HOST}:${http}`,
+        kafka: kafka === undefined ? '' : `${HOST}:${kafka}`,
+        dir: join(this.data, `${kind}-${id}`),
+        onDeath: (dead: LocalNode, code: number | NodeJS.Signals) => {
+          this.#died(dead, code)
+        }
+      }
       const made = new LocalNode(place)
       this.#configure.set(made, () => {
         writeConfig(made, { clusterId, controllers, options, secured: this.#secured.get(`${kind}-${id}`) })
@@ -182,15 +205,27 @@ class Nodes {
     const dir = join(this.data, SECURE_DIRECTORY)
     if (this.#options.secure !== true && !existsSync(dir)) return
     const { secureClient, secureNodes } = await import('../secure/secure-files.ts')
-    this.#secured = await secureNodes(dir, this.#clusterId, this.#all.map(({ id, kind }) => (
-      { kind, id, hosts: [HOST, 'localhost'] })), CERTIFICATE_DAYS)
-    this.clientFile = await secureClient(dir, 'admin', {
-      bootstrap: this.brokers.map(({ grpc }) => grpc), kafkaBootstrap: this.brokers.map(({ kafka }) => kafka)
-    }, CERTIFICATE_DAYS)
+    this.#secured = await secureNodes(
+      dir,
+      this.#clusterId,
+      this.#all.map(({ id, kind }) => ({ kind, id, hosts: [HOST, 'localhost'] })),
+      CERTIFICATE_DAYS
+    )
+    this.clientFile = await secureClient(
+      dir,
+      'admin',
+      {
+        bootstrap: this.brokers.map(({ grpc }) => grpc),
+        kafkaBootstrap: this.brokers.map(({ kafka }) => kafka)
+      },
+      CERTIFICATE_DAYS
+    )
     for (const configure of this.#configure.values()) configure()
   }
 
-  get #all(): readonly LocalNode[] { return [...this.controllers, ...this.brokers] }
+  get #all(): readonly LocalNode[] {
+    return [...this.controllers, ...this.brokers]
+  }
 
   async start(): Promise<void> {
     await Promise.all(this.#all.map((node) => node.start()))
@@ -207,8 +242,7 @@ class Nodes {
     // After SIGTERM a node hands on what it leads, and ends with 0.
     const how = code === 0 ? 'was stopped' : `died (${typeof code === 'number' ? `exit code ${code}` : code})`
     if (this.#state === 'starting') {
-      this.#failed.reject(
-        weirError('BROKER_NOT_AVAILABLE', `${node.name} ${how} before it was ready`, node.tail()))
+      this.#failed.reject(weirError('BROKER_NOT_AVAILABLE', `${node.name} ${how} before it was ready`, node.tail()))
     }
     if (this.#state !== 'running') return
     const revive = this.#options.restart === true
@@ -224,8 +258,13 @@ class Nodes {
       if (this.#state !== 'running' || node.alive) return
       this.#revivals.set(node, { waitMs, startedMs: performance.now() })
       this.#startAgain(node).then(
-        () => { this.#options.onNote?.(`${node.name} is ready again, process ${node.pid}`) },
-        (error: unknown) => { this.#options.onNote?.(error instanceof Error ? error.message : String(error)) })
+        () => {
+          this.#options.onNote?.(`${node.name} is ready again, process ${node.pid}`)
+        },
+        (error: unknown) => {
+          this.#options.onNote?.(error instanceof Error ? error.message : String(error))
+        }
+      )
     }, waitMs).unref()
   }
 
@@ -258,7 +297,9 @@ class Nodes {
 async function prepared(options: LocalClusterOptions): Promise<Nodes> {
   let lock: DiskLock | undefined
   const reservations = new PortReservations()
-  const release = async () => { await Promise.all([lock?.release(), reservations.release()]) }
+  const release = async () => {
+    await Promise.all([lock?.release(), reservations.release()])
+  }
   try {
     if (options.data !== undefined) lock = await lockData(resolve(options.data))
     const port = options.port ?? BASE_PORT
@@ -275,7 +316,9 @@ async function prepared(options: LocalClusterOptions): Promise<Nodes> {
 /** Never resolves. */
 function aborted(signal: AbortSignal | undefined): Promise<never> {
   return new Promise((_, reject) => {
-    const give = () => { reject(weirError('REQUEST_TIMED_OUT', 'the start was interrupted', 'start it again')) }
+    const give = () => {
+      reject(weirError('REQUEST_TIMED_OUT', 'the start was interrupted', 'start it again'))
+    }
     if (signal?.aborted === true) give()
     else signal?.addEventListener('abort', give, { once: true })
   })
@@ -286,7 +329,9 @@ async function stop(node: LocalNode): Promise<void> {
   node.expectEnd()
   node.kill('SIGTERM')
   node.kill('SIGCONT')
-  const late = setTimeout(() => { node.kill('SIGKILL') }, STOP_TIMEOUT_MS)
+  const late = setTimeout(() => {
+    node.kill('SIGKILL')
+  }, STOP_TIMEOUT_MS)
   await node.exited
   clearTimeout(late)
 }
@@ -298,8 +343,9 @@ function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptio
   const path = join(data, CLUSTER_FILE)
   if (!existsSync(path)) {
     if (controllers % 2 === 0) {
-      onNote?.(`warning: use an odd number of controllers: ${controllers} tolerate no more failures than ${
-        controllers - 1}`)
+      onNote?.(
+        `warning: use an odd number of controllers: ${controllers} tolerate no more failures than ${controllers - 1}`
+      )
     }
     const clusterId = `local-${randomBytes(6).toString('hex')}`
     writeFileSync(path, `${JSON.stringify({ clusterId, controllers, brokers })}\n`)
@@ -307,9 +353,11 @@ function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptio
   }
   const found = parsedCluster(path)
   if (found.controllers !== controllers) {
-    throw new UsageError(`${data} holds a cluster of ${found.controllers} controllers, not ${controllers}`,
-      `the set of controllers is fixed for the life of a cluster: give --controllers ${found.controllers}, or another `
-      + '--data')
+    throw new UsageError(
+      `${data} holds a cluster of ${found.controllers} controllers, not ${controllers}`,
+      `the set of controllers is fixed for the life of a cluster: give --controllers ${found.controllers}, or another ` +
+        '--data'
+    )
   }
   return found.clusterId
 }
@@ -317,31 +365,56 @@ function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptio
 function parsedCluster(path: string): { readonly clusterId: string; readonly controllers: number } {
   try {
     const found: unknown = JSON.parse(readFileSync(path, 'utf8'))
-    if (typeof found === 'object' && found !== null && 'clusterId' in found && typeof found.clusterId === 'string'
-      && 'controllers' in found && typeof found.controllers === 'number') {
+    if (
+      typeof found === 'object' &&
+      found !== null &&
+      'clusterId' in found &&
+      typeof found.clusterId === 'string' &&
+      'controllers' in found &&
+      typeof found.controllers === 'number'
+    ) {
       return { clusterId: found.clusterId, controllers: found.controllers }
     }
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
   }
-  throw weirError('KAFKA_STORAGE_ERROR', `${path} does not say which cluster this is`,
-    'restore it, or give another --data')
+  throw weirError(
+    'KAFKA_STORAGE_ERROR',
+    `${path} does not say which cluster this is`,
+    'restore it, or give another --data'
+  )
 }
 
-function writeConfig(node: LocalNode, of: {
-  readonly clusterId: string; readonly controllers: string; readonly options: LocalClusterOptions
-  readonly secured: Readonly<Record<string, string>> | undefined
-}): void {
+function writeConfig(
+  node: LocalNode,
+  of: {
+    readonly clusterId: string
+    readonly controllers: string
+    readonly options: LocalClusterOptions
+    readonly secured: Readonly<Record<string, string>> | undefined
+  }
+): void {
   const { options, clusterId, controllers, secured } = of
   const more = node.kind === 'broker' ? options.brokerConfig : options.controllerConfig
   const advertised = node.kind === 'broker' ? options.advertised?.[node.id - 1] : undefined
   const config = {
-    'node.id': node.id, 'cluster.id': clusterId, 'listen': node.grpc, 'http': node.http, 'data.dir': node.dir,
-    'controllers': controllers, 'log.level': options.logLevel ?? 'info',
-    ...(node.kind !== 'broker' ? {} : {
-      'kafka.listen': node.kafka, 'drain.timeout.ms': DRAIN_TIMEOUT_MS, ...LOCAL_GROUPS }),
-    ...advertised === undefined ? {} : { advertised },
-    ...secured === undefined ? {} : { ...secured, ...LOGIN }, ...more
+    'node.id': node.id,
+    'cluster.id': clusterId,
+    listen: node.grpc,
+    http: node.http,
+    'data.dir': node.dir,
+    controllers: controllers,
+    'log.level': options.logLevel ?? 'info',
+    ...(node.kind !== 'broker'
+      ? {}
+      : {
+          'kafka.listen': node.kafka,
+          'drain.timeout.ms': DRAIN_TIMEOUT_MS,
+          ...LOCAL_GROUPS
+        }),
+    ...(advertised === undefined ? {} : { advertised }),
+    ...(secured === undefined ? {} : { ...secured, ...LOGIN }),
+    ...more
   }
   mkdirSync(node.dir, { recursive: true })
   writeFileSync(node.configFile, `${JSON.stringify(config, undefined, 2)}\n`)

@@ -42,10 +42,14 @@ async function take(data: string, path: string, waitMs: number): Promise<DiskLoc
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'EBUSY') throw error
       if (performance.now() >= untilMs) {
-        throw new UsageError(`${data} is in use: ${error.message}`,
-          'stop what runs there (another `weir up`?), or give another --data')
+        throw new UsageError(
+          `${data} is in use: ${error.message}`,
+          'stop what runs there (another `weir up`?), or give another --data'
+        )
       }
     }
-    await new Promise((resolve) => { setTimeout(resolve, RETRY_MS) })
+    await new Promise((resolve) => {
+      setTimeout(resolve, RETRY_MS)
+    })
   }
 }

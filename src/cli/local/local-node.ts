@@ -63,11 +63,17 @@ export class LocalNode {
     this.#place = place
   }
 
-  get name(): string { return `${this.kind} ${this.id}` }
-  get alive(): boolean { return this.#child !== undefined }
+  get name(): string {
+    return `${this.kind} ${this.id}`
+  }
+  get alive(): boolean {
+    return this.#child !== undefined
+  }
   /** Process id of the latest process, even when it has ended; -1 before the first start. */
   #pid = -1
-  get pid(): number { return this.#pid }
+  get pid(): number {
+    return this.#pid
+  }
 
   /** Resolves with the exit code or signal of the running process or, when none runs, of the last one. */
   get exited(): Promise<number | NodeJS.Signals> {
@@ -82,12 +88,15 @@ export class LocalNode {
     // Detached, so that Ctrl-C on the terminal reaches only the parent, which stops the nodes in order. Stdin is a pipe
     // without data: it ends when the parent does, and the node ends with it.
     const child = spawn(process.execPath, [...NODE_FLAGS, entryOf(this.kind), '--config', this.configFile], {
-      stdio: ['pipe', log, log], detached: true,
+      stdio: ['pipe', log, log],
+      detached: true,
       env: { ...this.#place.env, [PARENT_PIPE_VARIABLE]: '1', [LOG_FILE_VARIABLE]: this.logFile }
     })
     closeSync(log)
     // The 'exit' event below reports the end.
-    child.stdin?.on('error', () => { /* a pipe to a dead process */ })
+    child.stdin?.on('error', () => {
+      /* a pipe to a dead process */
+    })
     const exited = deferred<number | NodeJS.Signals>()
     this.#child = child
     this.#exited = exited
@@ -110,28 +119,41 @@ export class LocalNode {
   }
 
   /** Does nothing without a process. SIGKILL ends a stopped process at once, SIGTERM only after SIGCONT. */
-  kill(signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void { this.#child?.kill(signal) }
+  kill(signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
+    this.#child?.kill(signal)
+  }
 
   /** Suppresses `onDeath` for the current process. */
-  expectEnd(): void { this.#endExpected = true }
+  expectEnd(): void {
+    this.#endExpected = true
+  }
 
   /**
    * Resolves when a broker is active, or a controller knows the leader. Rejects when the process ends before that, or
    * makes no progress for 30 s. `onProgress` gets lines for people.
    */
   async ready(onProgress: (text: string) => void = noop): Promise<void> {
-    const progress = new StartProgress(signsOf(this.#pid, this.logFile, this.#logStart), performance.now(),
-      (text) => { onProgress(`${this.name} ${text}`) })
-    while (!await isHealthy(this.http, this.#place.ca())) {
+    const progress = new StartProgress(signsOf(this.#pid, this.logFile, this.#logStart), performance.now(), (text) => {
+      onProgress(`${this.name} ${text}`)
+    })
+    while (!(await isHealthy(this.http, this.#place.ca()))) {
       if (!this.alive) {
-        throw weirError('BROKER_NOT_AVAILABLE', `${this.name} ended (${String(await this.exited)}) before it was ready`,
-          this.tail())
+        throw weirError(
+          'BROKER_NOT_AVAILABLE',
+          `${this.name} ended (${String(await this.exited)}) before it was ready`,
+          this.tail()
+        )
       }
       if (progress.isStalled(performance.now())) {
-        throw weirError('REQUEST_TIMED_OUT', `${this.name} is not ready, and has made no progress for ${STALL_MS} ms`,
-          this.tail())
+        throw weirError(
+          'REQUEST_TIMED_OUT',
+          `${this.name} is not ready, and has made no progress for ${STALL_MS} ms`,
+          this.tail()
+        )
       }
-      await new Promise((resolve) => { setTimeout(resolve, POLL_MS) })
+      await new Promise((resolve) => {
+        setTimeout(resolve, POLL_MS)
+      })
     }
   }
 
@@ -154,10 +176,16 @@ function isHealthy(http: string, ca: string | undefined): Promise<boolean> {
       response.resume()
       resolve(response.statusCode === 200)
     }
-    const request = ca === undefined ? get(`http://${http}/health`, options, answered)
-      : getSecurely(`https://${http}/health`, { ...options, ca: readFileSync(ca) }, answered)
-    request.once('timeout', () => { request.destroy() })
+    const request =
+      ca === undefined
+        ? get(`http://${http}/health`, options, answered)
+        : getSecurely(`https://${http}/health`, { ...options, ca: readFileSync(ca) }, answered)
+    request.once('timeout', () => {
+      request.destroy()
+    })
     // Connection refused or broken: it does not serve yet.
-    request.once('error', () => { resolve(false) })
+    request.once('error', () => {
+      resolve(false)
+    })
   })
 }

@@ -8,8 +8,13 @@ export interface PortPlan {
   readonly controllers: readonly NodePorts[]
   readonly brokers: readonly BrokerPorts[]
 }
-export interface NodePorts { readonly grpc: number; readonly http: number }
-export interface BrokerPorts extends NodePorts { readonly kafka: number }
+export interface NodePorts {
+  readonly grpc: number
+  readonly http: number
+}
+export interface BrokerPorts extends NodePorts {
+  readonly kafka: number
+}
 
 /**
  * Offsets from the base for node 1. With base 7100 the ports are 7101, 7201, 7301, 7401 and 9092, the default of Kafka.
@@ -26,35 +31,50 @@ const TAKEN_SHOWN = 3
 /** From the base in use to the one that is advised. */
 const SHIFT = 10_000
 
-interface Counts { readonly controllers: number; readonly brokers: number }
+interface Counts {
+  readonly controllers: number
+  readonly brokers: number
+}
 
 /** Throws UsageError when one of the ports is in use. */
 export async function fixedPorts(base: number, counts: Counts): Promise<PortPlan> {
-  const of = (count: number, grpc: number, http: number) => Array.from({ length: count }, (_, index) => (
-    { grpc: base + grpc + index, http: base + http + index }))
+  const of = (count: number, grpc: number, http: number) =>
+    Array.from({ length: count }, (_, index) => ({ grpc: base + grpc + index, http: base + http + index }))
   const plan = {
     controllers: of(counts.controllers, CONTROLLER_GRPC, CONTROLLER_HTTP),
-    brokers: of(counts.brokers, BROKER_GRPC, BROKER_HTTP).map((ports, index) => (
-      { ...ports, kafka: base + BROKER_KAFKA + index }))
+    brokers: of(counts.brokers, BROKER_GRPC, BROKER_HTTP).map((ports, index) => ({
+      ...ports,
+      kafka: base + BROKER_KAFKA + index
+    }))
   }
   const named = [
     ...plan.controllers.flatMap((ports, index) => namesOf(`controller ${index + 1}`, ports)),
     ...plan.brokers.flatMap((ports, index) => [
-      ...namesOf(`broker ${index + 1}`, ports), { port: ports.kafka, what: `broker ${index + 1}, Kafka` }])
+      ...namesOf(`broker ${index + 1}`, ports),
+      { port: ports.kafka, what: `broker ${index + 1}, Kafka` }
+    ])
   ]
   const free = await Promise.all(named.map(({ port }) => isPortFree(port)))
   const taken = named.filter((_, index) => free[index] !== true)
   if (taken.length === 0) return plan
-  const shown = taken.slice(0, TAKEN_SHOWN).map(({ port, what }) => `port ${port} (${what})`).join(', ')
+  const shown = taken
+    .slice(0, TAKEN_SHOWN)
+    .map(({ port, what }) => `port ${port} (${what})`)
+    .join(', ')
   const more = taken.length > TAKEN_SHOWN ? ` and ${taken.length - TAKEN_SHOWN} more` : ''
   const owner = listenerOn(taken[0]!.port)
   const other = base + SHIFT <= BASE_MAX ? base + SHIFT : base - SHIFT
-  throw new UsageError(`${shown}${more} in use${owner === undefined ? '' : `, the first by ${owner}`}`,
-    `stop what listens there (another \`weir up\`?), or move all ports: --port ${other}`)
+  throw new UsageError(
+    `${shown}${more} in use${owner === undefined ? '' : `, the first by ${owner}`}`,
+    `stop what listens there (another \`weir up\`?), or move all ports: --port ${other}`
+  )
 }
 
 function namesOf(node: string, { grpc, http }: NodePorts): readonly { readonly port: number; readonly what: string }[] {
-  return [{ port: grpc, what: `${node}, gRPC` }, { port: http, what: `${node}, HTTP` }]
+  return [
+    { port: grpc, what: `${node}, gRPC` },
+    { port: http, what: `${node}, HTTP` }
+  ]
 }
 
 /** By default the ports stay reserved until the process ends. */

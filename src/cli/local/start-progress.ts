@@ -46,7 +46,11 @@ export class StartProgress {
   }
 
   #news(): string | undefined {
-    const line = this.#signs.log().split('\n').findLast((one) => one.includes('"msg":"opening partition logs"')) ?? ''
+    const line =
+      this.#signs
+        .log()
+        .split('\n')
+        .findLast((one) => one.includes('"msg":"opening partition logs"')) ?? ''
     const opened = Number(/"opened":(\d+)/.exec(line)?.[1] ?? -1)
     const readBytes = this.#signs.readBytes()
     const readsOn = readBytes - this.#readBytes >= READ_STEP_BYTES

@@ -12,7 +12,14 @@ import { WeirError } from '../../base/error-code.ts'
 import { decodeSnapshot } from '../../storage/metadata-snapshot.ts'
 import { parseProperties } from '../../storage/properties.ts'
 import {
-  batchesOfFile, readEpochs, readOffsetIndex, readOffsets, readProducers, readTimeIndex, type Entries, type FileKind,
+  batchesOfFile,
+  readEpochs,
+  readOffsetIndex,
+  readOffsets,
+  readProducers,
+  readTimeIndex,
+  type Entries,
+  type FileKind,
   type FoundBatch
 } from './log-files.ts'
 import { jsonOfBytes } from '../records/record-json.ts'
@@ -23,21 +30,31 @@ export type DumpEntry = Readonly<Record<string, unknown>> & { readonly kind: str
 /** Throws the errors of node:fs. With `withRecords` the records behind each batch, and the metadata in a snapshot. */
 export function* dumpFile(path: string, kind: FileKind, withRecords: boolean): Generator<DumpEntry, void, undefined> {
   switch (kind) {
-    case 'log': return yield* dumpLog(path, withRecords)
-    case 'index': return yield* dumpEntries(kind, readOffsetIndex(path), (entry) => ({ ...entry }))
-    case 'timeindex': return yield* dumpEntries(kind, readTimeIndex(path), (entry) => ({ ...entry }))
-    case 'producers': return yield* dumpEntries('producer', readProducers(path), (entry) => ({ ...entry }))
-    case 'offsets': return yield* dumpEntries('offset', readOffsets(path), (entry) => ({ ...entry }))
-    case 'epochs': return yield* dumpEntries('epoch', readEpochs(path), (entry) => ({ ...entry }))
+    case 'log':
+      return yield* dumpLog(path, withRecords)
+    case 'index':
+      return yield* dumpEntries(kind, readOffsetIndex(path), (entry) => ({ ...entry }))
+    case 'timeindex':
+      return yield* dumpEntries(kind, readTimeIndex(path), (entry) => ({ ...entry }))
+    case 'producers':
+      return yield* dumpEntries('producer', readProducers(path), (entry) => ({ ...entry }))
+    case 'offsets':
+      return yield* dumpEntries('offset', readOffsets(path), (entry) => ({ ...entry }))
+    case 'epochs':
+      return yield* dumpEntries('epoch', readEpochs(path), (entry) => ({ ...entry }))
     case 'properties':
       for (const [key, value] of parseProperties(readFileSync(path, 'utf8'))) yield { kind: 'property', key, value }
       return
-    case 'metadata': yield* dumpMetadata(path, withRecords)
+    case 'metadata':
+      yield* dumpMetadata(path, withRecords)
   }
 }
 
-function* dumpEntries<T>(kind: string, { entries, problem }: Entries<T>, show: (entry: T) => object):
-  Generator<DumpEntry, void, undefined> {
+function* dumpEntries<T>(
+  kind: string,
+  { entries, problem }: Entries<T>,
+  show: (entry: T) => object
+): Generator<DumpEntry, void, undefined> {
   for (const entry of entries) yield { kind, ...show(entry) }
   if (problem !== undefined) yield { kind: 'damage', problem }
 }
@@ -57,17 +74,30 @@ function* dumpLog(path: string, withRecords: boolean): Generator<DumpEntry, void
 
 function batchEntry({ bytes, at, position, size, problem }: FoundBatch): DumpEntry {
   const codec = batch.codecOf(bytes, at)
-  const numbers = problem === undefined ? {
-    baseOffset: batch.baseOffset(bytes, at), lastOffset: batch.lastOffset(bytes, at),
-    baseTimestamp: batch.baseTimestamp(bytes, at), maxTimestamp: batch.maxTimestamp(bytes, at),
-    producerId: batch.producerId(bytes, at)
-  } : {}
+  const numbers =
+    problem === undefined
+      ? {
+          baseOffset: batch.baseOffset(bytes, at),
+          lastOffset: batch.lastOffset(bytes, at),
+          baseTimestamp: batch.baseTimestamp(bytes, at),
+          maxTimestamp: batch.maxTimestamp(bytes, at),
+          producerId: batch.producerId(bytes, at)
+        }
+      : {}
   return {
-    kind: 'batch', position, size, ...numbers, records: batch.recordCount(bytes, at),
-    leaderEpoch: batch.partitionLeaderEpoch(bytes, at), codec: codecById(codec)?.name ?? String(codec),
-    timestampType: batch.timestampType(bytes, at), producerEpoch: batch.producerEpoch(bytes, at),
-    baseSequence: batch.baseSequence(bytes, at), transactional: batch.isTransactional(bytes, at),
-    control: batch.isControl(bytes, at), crc: batch.crcOf(bytes, at).toString(16).padStart(8, '0'),
+    kind: 'batch',
+    position,
+    size,
+    ...numbers,
+    records: batch.recordCount(bytes, at),
+    leaderEpoch: batch.partitionLeaderEpoch(bytes, at),
+    codec: codecById(codec)?.name ?? String(codec),
+    timestampType: batch.timestampType(bytes, at),
+    producerEpoch: batch.producerEpoch(bytes, at),
+    baseSequence: batch.baseSequence(bytes, at),
+    transactional: batch.isTransactional(bytes, at),
+    control: batch.isControl(bytes, at),
+    crc: batch.crcOf(bytes, at).toString(16).padStart(8, '0'),
     ...(problem === undefined ? {} : { problem })
   }
 }
@@ -76,7 +106,11 @@ function* recordEntries({ bytes, at }: FoundBatch): Generator<DumpEntry, void, u
   try {
     for (const { offset, timestamp, key, value, headers } of recordsOf(bytes, at)) {
       yield {
-        kind: 'record', offset, timestamp, key: jsonOfBytes(key), value: jsonOfBytes(value),
+        kind: 'record',
+        offset,
+        timestamp,
+        key: jsonOfBytes(key),
+        value: jsonOfBytes(value),
         headers: headers.map((header) => ({ key: header.key, value: jsonOfBytes(header.value) }))
       }
     }

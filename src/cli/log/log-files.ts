@@ -8,9 +8,7 @@ import { BATCH_HEADER_BYTES, batchBytes, checkBatch } from '../../records/batch.
 import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../records/preallocation.ts'
 import { frameFault, type FrameFault } from '../../storage/batch-format.ts'
 import { decodeEpochs, decodeOffsets, type EpochStart, type OffsetEntry } from '../../storage/checkpoint-format.ts'
-import {
-  OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES
-} from '../../storage/index-format.ts'
+import { OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES } from '../../storage/index-format.ts'
 import { decodeProducers, type ProducerEntry } from '../../storage/producer-snapshot.ts'
 
 const CHUNK_BYTES = 1024 * 1024
@@ -41,8 +39,7 @@ export interface Entries<T> {
 }
 
 function entriesIn<T>(result: Result<readonly T[]>): Entries<T> {
-  return result.ok ? { entries: result.value, problem: undefined }
-    : { entries: [], problem: result.fault.message }
+  return result.ok ? { entries: result.value, problem: undefined } : { entries: [], problem: result.fault.message }
 }
 
 // ---- segments ---------------------------------------------------------------------------------------------
@@ -73,7 +70,7 @@ export function* batchesOfFile(path: string): Generator<FoundBatch, Remainder | 
   try {
     const fileBytes = fstatSync(file).size
     const window = new Window(file)
-    for (let position = 0; position < fileBytes;) {
+    for (let position = 0; position < fileBytes; ) {
       const left = fileBytes - position
       const at = window.find(position, Math.min(BATCH_HEADER_BYTES, left))
       const fault = frameFault(window.bytes, at, left)
@@ -118,23 +115,37 @@ class Window {
 
 // ---- indexes ----------------------------------------------------------------------------------------------
 
-export interface IndexedPosition { readonly offset: number; readonly position: number }
-export interface IndexedTimestamp { readonly timestamp: number; readonly offset: number }
+export interface IndexedPosition {
+  readonly offset: number
+  readonly position: number
+}
+export interface IndexedTimestamp {
+  readonly timestamp: number
+  readonly offset: number
+}
 
 /** Entries of a .index file, with absolute offsets. */
 export function readOffsetIndex(path: string): Entries<IndexedPosition> {
-  return readIndex(path, OFFSET_ENTRY_BYTES, readOffsetEntry, (base, { relativeOffset, position }) => (
-    { offset: base + relativeOffset, position }))
+  return readIndex(path, OFFSET_ENTRY_BYTES, readOffsetEntry, (base, { relativeOffset, position }) => ({
+    offset: base + relativeOffset,
+    position
+  }))
 }
 
 /** Entries of a .timeindex file, with absolute offsets. */
 export function readTimeIndex(path: string): Entries<IndexedTimestamp> {
-  return readIndex(path, TIME_ENTRY_BYTES, readTimeEntry, (base, { timestamp, relativeOffset }) => (
-    { timestamp, offset: base + relativeOffset }))
+  return readIndex(path, TIME_ENTRY_BYTES, readTimeEntry, (base, { timestamp, relativeOffset }) => ({
+    timestamp,
+    offset: base + relativeOffset
+  }))
 }
 
-function readIndex<E, T>(path: string, entryBytes: number, read: (bytes: Uint8Array, entry: number) => E,
-  absolute: (base: number, entry: E) => T): Entries<T> {
+function readIndex<E, T>(
+  path: string,
+  entryBytes: number,
+  read: (bytes: Uint8Array, entry: number) => E,
+  absolute: (base: number, entry: E) => T
+): Entries<T> {
   const base = Number(/^\d+/.exec(basename(path))?.[0])
   const bytes = readFileSync(path)
   const entries: T[] = []
@@ -144,8 +155,7 @@ function readIndex<E, T>(path: string, entryBytes: number, read: (bytes: Uint8Ar
     if (!(error instanceof RangeError)) throw error
     return { entries, problem: `entry ${entries.length}: ${error.message}` }
   }
-  const problem = bytes.length % entryBytes === 0 ? undefined
-    : `${bytes.length} bytes are no multiple of ${entryBytes}`
+  const problem = bytes.length % entryBytes === 0 ? undefined : `${bytes.length} bytes are no multiple of ${entryBytes}`
   return { entries, problem }
 }
 
@@ -160,4 +170,6 @@ export function readEpochs(path: string): Entries<EpochStart> {
   return entriesIn(decodeEpochs(readFileSync(path, 'utf8')))
 }
 
-export function readProducers(path: string): Entries<ProducerEntry> { return decodeProducers(readFileSync(path)) }
+export function readProducers(path: string): Entries<ProducerEntry> {
+  return decodeProducers(readFileSync(path))
+}

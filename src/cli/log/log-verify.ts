@@ -8,12 +8,28 @@ import * as batch from '../../records/batch.ts'
 import { epochFault, offsetFault, offsetInSegment } from '../../storage/batch-format.ts'
 import { EPOCH_FILE } from '../../storage/checkpoint-format.ts'
 import {
-  CLEAN_SHUTDOWN_FILE, CLEANED_OFFSETS_FILE, LOG_STARTS_FILE, LOG_SUFFIX, parseOffsetFileName, parsePartitionDir,
-  partitionDirName, RECOVERY_POINTS_FILE, SNAPSHOT_SUFFIX, unfinishedReplacements
+  CLEAN_SHUTDOWN_FILE,
+  CLEANED_OFFSETS_FILE,
+  LOG_STARTS_FILE,
+  LOG_SUFFIX,
+  parseOffsetFileName,
+  parsePartitionDir,
+  partitionDirName,
+  RECOVERY_POINTS_FILE,
+  SNAPSHOT_SUFFIX,
+  unfinishedReplacements
 } from '../../storage/file-names.ts'
 import {
-  batchesOfFile, readEpochs, readOffsetIndex, readOffsets, readProducers, readTimeIndex, type Entries,
-  type FoundBatch, type IndexedPosition, type IndexedTimestamp
+  batchesOfFile,
+  readEpochs,
+  readOffsetIndex,
+  readOffsets,
+  readProducers,
+  readTimeIndex,
+  type Entries,
+  type FoundBatch,
+  type IndexedPosition,
+  type IndexedTimestamp
 } from './log-files.ts'
 
 export interface PartitionVerdict {
@@ -45,7 +61,9 @@ export function partitionDirs(dir: string): readonly string[] {
   return found.sort()
 }
 
-function isLog(name: string): boolean { return parseOffsetFileName(name)?.suffix === LOG_SUFFIX }
+function isLog(name: string): boolean {
+  return parseOffsetFileName(name)?.suffix === LOG_SUFFIX
+}
 
 export function verifyPartition(dir: string): PartitionVerdict {
   return new Verification(dir).run()
@@ -84,9 +102,15 @@ class Verification {
     this.#ends()
     this.#smallFiles()
     return {
-      dir: this.#dir, segments: segments.length, batches: this.#batches, records: this.#records, bytes: this.#bytes,
-      startOffset: Math.max(this.#startOffset, 0), endOffset: Math.max(this.#nextOffset, 0),
-      problems: this.#problems, warnings: this.#warnings
+      dir: this.#dir,
+      segments: segments.length,
+      batches: this.#batches,
+      records: this.#records,
+      bytes: this.#bytes,
+      startOffset: Math.max(this.#startOffset, 0),
+      endOffset: Math.max(this.#nextOffset, 0),
+      problems: this.#problems,
+      warnings: this.#warnings
     }
   }
 
@@ -95,7 +119,8 @@ class Verification {
     const names = readdirSync(this.#dir)
     const replacements = unfinishedReplacements(names)
     const replaced = new Set(replacements.flatMap((replacement) => replacement.replaced))
-    const segments = names.filter((name) => isLog(name) && !replaced.has(name))
+    const segments = names
+      .filter((name) => isLog(name) && !replaced.has(name))
       .map((name) => ({ name, base: parseOffsetFileName(name)!.offset }))
     for (const { file, target } of replacements) {
       segments.push({ name: file, base: parseOffsetFileName(target)!.offset })
@@ -131,8 +156,7 @@ class Verification {
     }
   }
 
-  #batch(name: string, segmentBase: number, isLast: boolean, found: FoundBatch,
-    indexes: IndexCheck | undefined): void {
+  #batch(name: string, segmentBase: number, isLast: boolean, found: FoundBatch, indexes: IndexCheck | undefined): void {
     const { bytes, at, position, size, problem } = found
     this.#bytes += size
     if (problem !== undefined) {
@@ -147,9 +171,13 @@ class Verification {
     const isGap = !this.#isCompacted && first > this.#nextOffset
     const epoch = batch.partitionLeaderEpoch(bytes, at)
     const faults = [
-      this.#gap ? undefined : isGap ? `base offset ${first} where ${this.#nextOffset} must follow`
-        : offsetFault(bytes, at, place),
-      epochFault(epoch, this.#leaderEpoch)]
+      this.#gap
+        ? undefined
+        : isGap
+          ? `base offset ${first} where ${this.#nextOffset} must follow`
+          : offsetFault(bytes, at, place),
+      epochFault(epoch, this.#leaderEpoch)
+    ]
     this.#problems.push(...faults.filter((fault) => fault !== undefined).map((fault) => `${where}: ${fault}`))
     this.#leaderEpoch = Math.max(epoch, this.#leaderEpoch)
     this.#gap = false
@@ -183,8 +211,12 @@ class Verification {
   #smallFiles(): void {
     for (const name of readdirSync(this.#dir)) {
       const path = join(this.#dir, name)
-      const problem = name === EPOCH_FILE ? readEpochs(path).problem
-        : parseOffsetFileName(name)?.suffix === SNAPSHOT_SUFFIX ? readProducers(path).problem : undefined
+      const problem =
+        name === EPOCH_FILE
+          ? readEpochs(path).problem
+          : parseOffsetFileName(name)?.suffix === SNAPSHOT_SUFFIX
+            ? readProducers(path).problem
+            : undefined
       if (problem !== undefined) this.#problems.push(`${name}: ${problem}`)
     }
   }
@@ -245,17 +277,23 @@ class IndexCheck {
     if (this.#times.entries[this.#timeAt]?.offset === last) {
       const { timestamp } = this.#times.entries[this.#timeAt]!
       if (timestamp !== this.#largestTimestamp) {
-        this.#fault(this.#paths.time,
-          `entry ${this.#timeAt} says ${timestamp} up to offset ${last}, the batches say ${this.#largestTimestamp}`)
+        this.#fault(
+          this.#paths.time,
+          `entry ${this.#timeAt} says ${timestamp} up to offset ${last}, the batches say ${this.#largestTimestamp}`
+        )
       }
       this.#timeAt++
     }
   }
 
-  #fault(path: string, what: string): void { this.#faults.push(`${basename(path)}: ${what}`) }
+  #fault(path: string, what: string): void {
+    this.#faults.push(`${basename(path)}: ${what}`)
+  }
 
   /** Stops comparing: after a damaged batch the expected entries are unknown. */
-  giveUp(): void { this.#givenUp = true }
+  giveUp(): void {
+    this.#givenUp = true
+  }
 
   /**
    * Call it after the last batch. An entry that matches no batch is reported once, not again for each entry after it.
@@ -264,8 +302,10 @@ class IndexCheck {
     if (this.#givenUp) return this.#faults
     const offset = this.#offsets.entries[this.#offsetAt]
     if (offset !== undefined) {
-      this.#fault(this.#paths.offset,
-        `entry ${this.#offsetAt} points at byte ${offset.position}, where no batch begins`)
+      this.#fault(
+        this.#paths.offset,
+        `entry ${this.#offsetAt} points at byte ${offset.position}, where no batch begins`
+      )
     }
     const time = this.#times.entries[this.#timeAt]
     if (time !== undefined) {

@@ -10,17 +10,36 @@ export function groupText(group: GroupDescription): string {
   const { assignor, coordinator, members, partitions, rebalances, state, type } = group
   const hostOf = new Map(members.map(({ clientId, host, memberId }) => [memberId, { clientId, host }]))
   return [
-    facts([['group', group.group], ['state', state], ['protocol', type], ['assignor', assignor],
-      ['coordinator', `broker ${coordinator}`], ['members', members.length]]),
-    table(['topic', 'partition', 'committed', 'end', 'lag', 'behind', 'state', 'client', 'host'],
+    facts([
+      ['group', group.group],
+      ['state', state],
+      ['protocol', type],
+      ['assignor', assignor],
+      ['coordinator', `broker ${coordinator}`],
+      ['members', members.length]
+    ]),
+    table(
+      ['topic', 'partition', 'committed', 'end', 'lag', 'behind', 'state', 'client', 'host'],
       partitions.map((one) => {
         const { highWatermark, memberId, offset, partition, topic } = one
         const member = hostOf.get(memberId)
-        return [topic, partition, orNothing(offset), orNothing(highWatermark), orNothing(one.records), behindText(one),
-          lagState(one), member?.clientId ?? '', member?.host ?? '']
-      })),
-    table(['member', 'client', 'host', 'instance', 'partitions'], members.map((one) => (
-      [one.memberId, one.clientId, one.host, one.instanceId, one.partitions.length]))),
+        return [
+          topic,
+          partition,
+          orNothing(offset),
+          orNothing(highWatermark),
+          orNothing(one.records),
+          behindText(one),
+          lagState(one),
+          member?.clientId ?? '',
+          member?.host ?? ''
+        ]
+      })
+    ),
+    table(
+      ['member', 'client', 'host', 'instance', 'partitions'],
+      members.map((one) => [one.memberId, one.clientId, one.host, one.instanceId, one.partitions.length])
+    ),
     table(['rebalance', 'cause', 'took', 'members', 'member'], rebalances.slice(-REBALANCES_SHOWN).map(rebalanceRow))
   ].join('\n')
 }
@@ -34,7 +53,9 @@ export function lagState({ error, highWatermark, logStartOffset, offset, records
   return records === 0 ? 'idle' : 'behind'
 }
 
-function orNothing(number: number): number | undefined { return number < 0 ? undefined : number }
+function orNothing(number: number): number | undefined {
+  return number < 0 ? undefined : number
+}
 
 function behindText({ behindMs, records }: GroupLag): string {
   return behindMs < 0 || records <= 0 ? '' : durationText(behindMs)
@@ -46,7 +67,11 @@ function rebalanceRow({ cause, durationMs, memberId, members, started }: Rebalan
 }
 
 const UNITS: readonly (readonly [name: string, ms: number])[] = [
-  ['d', 86_400_000], ['h', 3_600_000], ['min', 60_000], ['s', 1_000]]
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['min', 60_000],
+  ['s', 1_000]
+]
 
 /** In the largest unit of which there are two, so that the number says enough. */
 export function durationText(ms: number): string {

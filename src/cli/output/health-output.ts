@@ -5,27 +5,50 @@ import { facts } from './table.ts'
 
 /** Without a quorum the counts are unknown, and left out. */
 export function healthDocument(report: HealthReport): Readonly<Record<string, unknown>> {
-  const { healthy, problems, warnings, observation: { metadata } } = report
+  const {
+    healthy,
+    problems,
+    warnings,
+    observation: { metadata }
+  } = report
   if (metadata === undefined) return { healthy, controllerId: -1, problems, warnings }
-  const { cluster: { brokers, controllerId, controllers, health }, offsetsReplicas } = metadata
+  const {
+    cluster: { brokers, controllerId, controllers, health },
+    offsetsReplicas
+  } = metadata
   return {
-    healthy, controllerId, ...health, brokers: brokers.length,
+    healthy,
+    controllerId,
+    ...health,
+    brokers: brokers.length,
     inactive: brokers.filter(({ state }) => state !== 'active').map(({ id, state }) => ({ id, state })),
     full: brokers.filter(({ full }) => full).map(({ id }) => id),
-    failed: brokers.filter(({ failedReplicas }) => failedReplicas > 0)
+    failed: brokers
+      .filter(({ failedReplicas }) => failedReplicas > 0)
       .map(({ id, failedReplicas }) => ({ id, replicas: failedReplicas })),
     nearlyFull: controllers.filter(({ nearlyFull }) => nearlyFull).map(({ id }) => id),
     damaged: brokers.flatMap(({ id, damaged = [] }) => damaged.map((range) => ({ broker: id, ...range }))),
-    offsetsReplicas, problems, warnings }
+    offsetsReplicas,
+    problems,
+    warnings
+  }
 }
 
 export function healthText(report: HealthReport): string {
-  const { healthy, problems, warnings, observation: { metadata } } = report
-  return facts([['health', healthy ? 'good' : 'not good'], ...summaryOf(report)])
-    + problems.map(({ message }) => `problem: ${message}\n`).join('')
-    + warnings.map(({ message }) => `warning: ${message}\n`).join('')
-    + (healthy || metadata === undefined ? ''
+  const {
+    healthy,
+    problems,
+    warnings,
+    observation: { metadata }
+  } = report
+  return (
+    facts([['health', healthy ? 'good' : 'not good'], ...summaryOf(report)]) +
+    problems.map(({ message }) => `problem: ${message}\n`).join('') +
+    warnings.map(({ message }) => `warning: ${message}\n`).join('') +
+    (healthy || metadata === undefined
+      ? ''
       : 'details: `weir partition list --unhealthy`, `weir node list`, `weir quorum status`\n')
+  )
 }
 
 function summaryOf({ observation: { metadata, probes } }: HealthReport): (readonly [string, string | number])[] {
@@ -34,15 +57,25 @@ function summaryOf({ observation: { metadata, probes } }: HealthReport): (readon
       const nodes = probes.filter((probe) => probe.kind === kind)
       return nodes.length === 0 ? 'unknown' : `${share(nodes, ({ error }) => error === undefined)} reachable`
     }
-    return [['active controller', 'none'], ['controllers', reachable('controller')], ['brokers', reachable('broker')]]
+    return [
+      ['active controller', 'none'],
+      ['controllers', reachable('controller')],
+      ['brokers', reachable('broker')]
+    ]
   }
-  const { cluster: { brokers, controllerId, health }, quorum } = metadata
+  const {
+    cluster: { brokers, controllerId, health },
+    quorum
+  } = metadata
   return [
     ['active controller', controllerId],
     ['controllers', `${share(quorum.voters, ({ role }) => role !== 'unknown')} up`],
     ['brokers', `${share(brokers, ({ state }) => state === 'active')} active`],
-    ['partitions', health.partitions], ['  without a leader', health.leaderless],
-    ['  under-replicated', health.underReplicated], ['  below min.insync.replicas', health.underMinIsr]]
+    ['partitions', health.partitions],
+    ['  without a leader', health.leaderless],
+    ['  under-replicated', health.underReplicated],
+    ['  below min.insync.replicas', health.underMinIsr]
+  ]
 }
 
 function share<T>(items: readonly T[], counts: (item: T) => boolean): string {

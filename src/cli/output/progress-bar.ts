@@ -26,11 +26,18 @@ export interface ProgressOptions {
 
 export async function startProgress(options: ProgressOptions): Promise<Progress> {
   if (!options.terminal || options.total === undefined) return new Lines(options)
-  const { default: { SingleBar } } = await import('cli-progress')
+  const {
+    default: { SingleBar }
+  } = await import('cli-progress')
   // The bar moves the cursor, so it writes to stderr itself and its texts are escaped here.
   const bar = new SingleBar({
-    format: `${printable(options.what)} {bar} {percentage}% {shown} {detail}`, hideCursor: false,
-    clearOnComplete: true, stopOnComplete: false, noTTYOutput: false, barsize: 30, stream: process.stderr
+    format: `${printable(options.what)} {bar} {percentage}% {shown} {detail}`,
+    hideCursor: false,
+    clearOnComplete: true,
+    stopOnComplete: false,
+    noTTYOutput: false,
+    barsize: 30,
+    stream: process.stderr
   })
   bar.start(options.total, 0, { shown: options.show(0), detail: '' })
   return new Bar(bar, options)
@@ -53,7 +60,9 @@ class Bar implements Progress {
     this.#bar.update(done, { shown: this.#options.show(done), detail: printable(detail) })
   }
 
-  stop(): void { this.#bar.stop() }
+  stop(): void {
+    this.#bar.stop()
+  }
 }
 
 class Lines implements Progress {
@@ -74,7 +83,9 @@ class Lines implements Progress {
     write(`${what}: ${show(done)}${of}${detail === '' ? '' : ` ${detail}`}\n`)
   }
 
-  stop(): void { /* lines leave nothing to take away */ }
+  stop(): void {
+    /* lines leave nothing to take away */
+  }
 }
 
 /** `1.5 MiB` for people. */

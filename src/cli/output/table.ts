@@ -8,13 +8,19 @@ export type Cell = string | number | boolean | null | undefined
 export function table(heads: readonly string[], rows: readonly (readonly Cell[])[]): string {
   const texts = rows.map((row) => heads.map((_, column) => textOf(row[column])))
   const widths = heads.map((head, column) =>
-    texts.reduce((widest, row) => Math.max(widest, width(row[column]!)), width(head)))
-  const numeric = heads.map((_, column) =>
-    rows.length > 0 && rows.every((row) => typeof row[column] === 'number' || isNothing(row[column])))
-  const line = (cells: readonly string[]) => cells.map((cell, column) => {
-    const fill = ' '.repeat(widths[column]! - width(cell))
-    return numeric[column] === true ? fill + cell : cell + fill
-  }).join('  ').trimEnd()
+    texts.reduce((widest, row) => Math.max(widest, width(row[column]!)), width(head))
+  )
+  const numeric = heads.map(
+    (_, column) => rows.length > 0 && rows.every((row) => typeof row[column] === 'number' || isNothing(row[column]))
+  )
+  const line = (cells: readonly string[]) =>
+    cells
+      .map((cell, column) => {
+        const fill = ' '.repeat(widths[column]! - width(cell))
+        return numeric[column] === true ? fill + cell : cell + fill
+      })
+      .join('  ')
+      .trimEnd()
   return [line(heads.map((head) => head.toUpperCase())), ...texts.map(line), ''].join('\n')
 }
 
@@ -24,11 +30,15 @@ export function facts(pairs: readonly (readonly [string, Cell])[]): string {
   return pairs.map(([name, value]) => `${name}${' '.repeat(widest - width(name))}  ${textOf(value)}\n`).join('')
 }
 
-function isNothing(cell: Cell): boolean { return cell === undefined || cell === null || cell === '' }
+function isNothing(cell: Cell): boolean {
+  return cell === undefined || cell === null || cell === ''
+}
 
 function textOf(cell: Cell): string {
   return isNothing(cell) ? '-' : printable(String(cell))
 }
 
 /** Approximate width on a terminal: the number of code points. */
-function width(text: string): number { return Array.from(text).length }
+function width(text: string): number {
+  return Array.from(text).length
+}

@@ -16,12 +16,17 @@ const SHOWN_MAX = 100
 /** Longest open first. A broker of an earlier release knows none. */
 export async function openTransactions(admin: Admin, topic: string): Promise<readonly OpenTransaction[]> {
   try {
-    const open = (await admin.listTransactions()).filter(({ startTime }) => startTime >= 0)
-      .sort((a, b) => a.startTime - b.startTime).slice(0, SHOWN_MAX)
+    const open = (await admin.listTransactions())
+      .filter(({ startTime }) => startTime >= 0)
+      .sort((a, b) => a.startTime - b.startTime)
+      .slice(0, SHOWN_MAX)
     const described = await Promise.all(open.map(({ transactionalId }) => admin.describeTransaction(transactionalId)))
-    return described.flatMap(({ partitions, startTime, transactionalId }) => (
-      partitions.filter((one) => one.topic === topic && startTime >= 0)
-        .map(({ partition }) => ({ partition, transactionalId, startTime }))))
+    return described
+      .flatMap(({ partitions, startTime, transactionalId }) =>
+        partitions
+          .filter((one) => one.topic === topic && startTime >= 0)
+          .map(({ partition }) => ({ partition, transactionalId, startTime }))
+      )
       .sort((a, b) => a.startTime - b.startTime)
   } catch (error) {
     if (error instanceof WeirError) return []

@@ -52,8 +52,10 @@ export class ArraySplitter {
 
   end(): void {
     if (this.#state === 'behind') return
-    throw new UsageError(`line ${this.#startLine ?? this.#line}: the array of records has no end`,
-      'a `]` is missing, or a quote or brace before it')
+    throw new UsageError(
+      `line ${this.#startLine ?? this.#line}: the array of records has no end`,
+      'a `]` is missing, or a quote or brace before it'
+    )
   }
 
   #string(byte: number): void {

@@ -10,7 +10,9 @@ export class OutputBuffer {
   #buffer = Buffer.allocUnsafeSlow(INITIAL_BYTES)
   #length = 0
 
-  get length(): number { return this.#length }
+  get length(): number {
+    return this.#length
+  }
 
   bytes(bytes: Uint8Array): void {
     const { length } = bytes

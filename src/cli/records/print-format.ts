@@ -12,12 +12,24 @@ const EQUALS = Buffer.from('=')
 const PERCENT = Buffer.from('%')
 
 const PARTS: Readonly<Record<string, PrintRecord>> = {
-  t: ({ topic }, out) => { out.text(topic) },
-  p: ({ partition }, out) => { out.integer(partition) },
-  o: ({ offset }, out) => { out.integer(offset) },
-  T: ({ timestamp }, out) => { out.integer(timestamp) },
-  k: ({ key }, out, nullText) => { out.bytes(key ?? nullText) },
-  v: ({ value }, out, nullText) => { out.bytes(value ?? nullText) },
+  t: ({ topic }, out) => {
+    out.text(topic)
+  },
+  p: ({ partition }, out) => {
+    out.integer(partition)
+  },
+  o: ({ offset }, out) => {
+    out.integer(offset)
+  },
+  T: ({ timestamp }, out) => {
+    out.integer(timestamp)
+  },
+  k: ({ key }, out, nullText) => {
+    out.bytes(key ?? nullText)
+  },
+  v: ({ value }, out, nullText) => {
+    out.bytes(value ?? nullText)
+  },
   h: ({ headers }, out, nullText) => {
     for (const [index, { key, value }] of headers.entries()) {
       if (index > 0) out.bytes(COMMA)
@@ -26,7 +38,9 @@ const PARTS: Readonly<Record<string, PrintRecord>> = {
       out.bytes(value ?? nullText)
     }
   },
-  '%': (_, out) => { out.bytes(PERCENT) }
+  '%': (_, out) => {
+    out.bytes(PERCENT)
+  }
 }
 
 /** Throws UsageError for a `%` that means nothing. */
@@ -35,9 +49,13 @@ export function parsePrintFormat(format: string): PrintRecord {
   for (const [, letter, plain] of unescaped(format).matchAll(/%(.?)|([^%]+)/gsu)) {
     if (plain !== undefined) {
       const bytes = Buffer.from(plain)
-      parts.push((_, out) => { out.bytes(bytes) })
+      parts.push((_, out) => {
+        out.bytes(bytes)
+      })
     } else if (letter !== undefined && Object.hasOwn(PARTS, letter)) parts.push(PARTS[letter]!)
     else throw new UsageError(`${quoted(`%${letter ?? ''}`)} means nothing`, '%t %p %o %T %k %v %h or %%')
   }
-  return (record, out, nullText) => { for (const part of parts) part(record, out, nullText) }
+  return (record, out, nullText) => {
+    for (const part of parts) part(record, out, nullText)
+  }
 }

@@ -14,10 +14,16 @@ type Summary = SendSummary & { readonly ms: number }
 type Range = readonly [first: number, last: number]
 
 export function summaryText(topic: string, summary: Summary): string {
-  const rows = Object.entries(summary.partitions).map(([partition, { baseOffset, lastOffset, records }]) =>
-    [Number(partition), baseOffset < 0 ? undefined : baseOffset, lastOffset < 0 ? undefined : lastOffset, records])
-  return `${summary.records} records (${bytesText(summary.bytes)}) to ${topic} in ${summary.ms} ms\n`
-    + (rows.length === 0 ? '' : table(['partition', 'first offset', 'last offset', 'records'], rows))
+  const rows = Object.entries(summary.partitions).map(([partition, { baseOffset, lastOffset, records }]) => [
+    Number(partition),
+    baseOffset < 0 ? undefined : baseOffset,
+    lastOffset < 0 ? undefined : lastOffset,
+    records
+  ])
+  return (
+    `${summary.records} records (${bytesText(summary.bytes)}) to ${topic} in ${summary.ms} ms\n` +
+    (rows.length === 0 ? '' : table(['partition', 'first offset', 'last offset', 'records'], rows))
+  )
 }
 
 export interface Stop {
@@ -39,14 +45,21 @@ export async function reportStop(run: CommandRun, stop: Stop): Promise<ExitCode>
   const isTail = failedLines.length === 1 && last![1] === sender.lastLine
   const skipLines = isTail ? failedLines[0]![0] - 1 : sender.lastLine
   const [first] = failures
-  const code = await run.fail(first === undefined ? stop.wrong : named(first.error, `${noun} ${first.line}`, rules),
-    { ...summary, skipLines, ...(failedLines.length === 0 ? {} : { failedLines }) })
+  const code = await run.fail(first === undefined ? stop.wrong : named(first.error, `${noun} ${first.line}`, rules), {
+    ...summary,
+    skipLines,
+    ...(failedLines.length === 0 ? {} : { failedLines })
+  })
   if (failedLines.length === 0 || isTail) {
-    run.note(`  ${summary.records} records before it are in ${rules.topic}`
-      + (skipLines === 0 ? '' : `: to go on, repeat with --skip-lines ${skipLines}`))
+    run.note(
+      `  ${summary.records} records before it are in ${rules.topic}` +
+        (skipLines === 0 ? '' : `: to go on, repeat with --skip-lines ${skipLines}`)
+    )
   } else {
-    run.note(`  up to ${noun} ${sender.lastLine} all are in ${rules.topic} but ${rangesText(noun, failedLines)}: `
-      + `to go on behind them, repeat with --skip-lines ${skipLines}`)
+    run.note(
+      `  up to ${noun} ${sender.lastLine} all are in ${rules.topic} but ${rangesText(noun, failedLines)}: ` +
+        `to go on behind them, repeat with --skip-lines ${skipLines}`
+    )
   }
   if (first !== undefined && code === 3) run.note('  records without an answer may have arrived all the same')
   return code
@@ -56,12 +69,17 @@ export async function reportStop(run: CommandRun, stop: Stop): Promise<ExitCode>
 function named(error: unknown, line: string, { maxMessageBytes, topic }: TopicRules): unknown {
   if (error instanceof UsageError) return new UsageError(`${line}: ${error.message}`, error.hint)
   if (!(error instanceof WeirError)) return error
-  const { hint, message } = error.name !== 'MESSAGE_TOO_LARGE' ? error : {
-    message: `the record is too large for topic ${topic}: max.message.bytes is ${maxMessageBytes}`,
-    hint: `\`weir topic alter ${topic} --set max.message.bytes=N\` raises it`
-  }
+  const { hint, message } =
+    error.name !== 'MESSAGE_TOO_LARGE'
+      ? error
+      : {
+          message: `the record is too large for topic ${topic}: max.message.bytes is ${maxMessageBytes}`,
+          hint: `\`weir topic alter ${topic} --set max.message.bytes=N\` raises it`
+        }
   return new WeirError(
-    { code: error.code, message: `${line}: ${message}`, ...(hint === undefined ? {} : { hint }) }, error)
+    { code: error.code, message: `${line}: ${message}`, ...(hint === undefined ? {} : { hint }) },
+    error
+  )
 }
 
 /** Ascending numbers as ranges. */
@@ -76,7 +94,10 @@ function rangesOf(numbers: readonly number[]): readonly Range[] {
 }
 
 function rangesText(noun: string, ranges: readonly Range[]): string {
-  const shown = ranges.slice(0, RANGES_SHOWN).map(([from, to]) => from === to ? `${from}` : `${from}-${to}`).join(', ')
+  const shown = ranges
+    .slice(0, RANGES_SHOWN)
+    .map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`))
+    .join(', ')
   const more = ranges.length > RANGES_SHOWN ? ` and ${ranges.length - RANGES_SHOWN} more ranges` : ''
   return `${noun}${ranges.length === 1 && ranges[0]![0] === ranges[0]![1] ? '' : 's'} ${shown}${more}`
 }

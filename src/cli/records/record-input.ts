@@ -49,17 +49,21 @@ export class RecordInput {
     this.#noun = options.form === 'lines' && options.recordSeparator !== undefined ? 'record' : 'line'
   }
 
-  get noun(): 'line' | 'record' { return this.#noun }
+  get noun(): 'line' | 'record' {
+    return this.#noun
+  }
 
   /**
    * Gives the records to `sink`, and yields after each chunk of the input. Throws UsageError at the first line that is
    * none.
    */
-  async* read(chunks: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
+  async *read(chunks: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
     const { encoding, form } = this.#options
     if (form === 'whole') {
       const value = await wholeOf(chunks)
-      this.#take(1, () => { sink.parts(this.#split(value, 0, value.length), 1) })
+      this.#take(1, () => {
+        sink.parts(this.#split(value, 0, value.length), 1)
+      })
       return
     }
     const text = encoding === BINARY ? chunks : utf8Of(chunks, encoding)
@@ -96,26 +100,29 @@ export class RecordInput {
 
   // ---- lines of text ----------------------------------------------------------------------------------------
 
-  async* #readText(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
+  async *#readText(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
     const { encoding, recordSeparator: separator, skipLines } = this.#options
     let line = 0
     let emptyLines = 0
     /** Whether this chunk, or the one before, may have something else than UTF-8. */
     let isOdd = false
     let hasCr = false
-    const splitter = new LineSplitter((bytes, start, end) => {
-      line++
-      emptyLines = start === end ? emptyLines + 1 : 0
-      if (line <= skipLines) return
-      if (isOdd && !this.#warned) this.#warnUnlessUtf8(bytes.subarray(start, end), line)
-      if (line === 1) hasCr = bytes.subarray(start, end - 1).includes(CR)
-      // As `#take` does, but without a closure for each line.
-      try {
-        sink.parts(this.#split(bytes, start, end), line)
-      } catch (error) {
-        throw located(error, `${this.#noun} ${line}`)
-      }
-    }, { ...(separator === undefined ? {} : { separator }), dropCr: encoding !== BINARY && separator === undefined })
+    const splitter = new LineSplitter(
+      (bytes, start, end) => {
+        line++
+        emptyLines = start === end ? emptyLines + 1 : 0
+        if (line <= skipLines) return
+        if (isOdd && !this.#warned) this.#warnUnlessUtf8(bytes.subarray(start, end), line)
+        if (line === 1) hasCr = bytes.subarray(start, end - 1).includes(CR)
+        // As `#take` does, but without a closure for each line.
+        try {
+          sink.parts(this.#split(bytes, start, end), line)
+        } catch (error) {
+          throw located(error, `${this.#noun} ${line}`)
+        }
+      },
+      { ...(separator === undefined ? {} : { separator }), dropCr: encoding !== BINARY && separator === undefined }
+    )
     let wasOdd = false
     for await (const chunk of text) {
       const isChunkOdd = encoding === undefined && !isUtf8(chunk)
@@ -148,15 +155,19 @@ export class RecordInput {
   #warnUnlessUtf8(text: Uint8Array, line: number): void {
     if (isUtf8(text)) return
     this.#warned = true
-    this.#options.warn(`${this.#noun} ${line} is no UTF-8, and is sent as it is: `
-      + '--encoding windows-1252, or what it is, converts the input; --encoding binary if it shall be so')
+    this.#options.warn(
+      `${this.#noun} ${line} is no UTF-8, and is sent as it is: ` +
+        '--encoding windows-1252, or what it is, converts the input; --encoding binary if it shall be so'
+    )
   }
 
   /** Says when the input was sent as it is although it may have been meant otherwise. */
   #warnOfLines(emptyLines: number, hasOnlyCr: boolean): void {
     if (hasOnlyCr) {
-      this.#options.warn('the input has \\r but no \\n, and is one record: '
-        + "if each \\r ends a line, as on old Macs, use --record-separator '\\r'")
+      this.#options.warn(
+        'the input has \\r but no \\n, and is one record: ' +
+          "if each \\r ends a line, as on old Macs, use --record-separator '\\r'"
+      )
     }
     if (emptyLines > 0) {
       this.#options.warn(`the input ends with empty lines, which are ${emptyLines} records with an empty value`)
@@ -166,13 +177,17 @@ export class RecordInput {
 
   // ---- JSON -------------------------------------------------------------------------------------------------
 
-  async* #readJson(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
+  async *#readJson(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
     let number = 0
     const take = (json: Uint8Array, name?: string) => {
-      this.#take(number, () => {
-        const content = textOf(json)
-        if (content.trim() !== '') sink.record(recordOfLine(content), number)
-      }, name)
+      this.#take(
+        number,
+        () => {
+          const content = textOf(json)
+          if (content.trim() !== '') sink.record(recordOfLine(content), number)
+        },
+        name
+      )
     }
     const lines = new LineSplitter((bytes, start, end) => {
       number++
@@ -214,8 +229,10 @@ function textOf(bytes: Uint8Array): string {
     return decoder.decode(bytes)
   } catch (error) {
     if (!(error instanceof TypeError)) throw error
-    throw new UsageError('no UTF-8',
-      '--encoding windows-1252, or what it is, converts the input; bytes that are no text are written {"base64": "…"}')
+    throw new UsageError(
+      'no UTF-8',
+      '--encoding windows-1252, or what it is, converts the input; bytes that are no text are written {"base64": "…"}'
+    )
   }
 }
 

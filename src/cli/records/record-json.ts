@@ -17,9 +17,11 @@ const LONE_SURROGATE = /\p{Surrogate}/u
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
 /** One record, ready for `produce`. */
-export type RecordLine = Omit<OutgoingRecord, 'topic'> & { readonly key: Uint8Array | null
+export type RecordLine = Omit<OutgoingRecord, 'topic'> & {
+  readonly key: Uint8Array | null
   readonly value: Uint8Array | null
-  readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[] }
+  readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
+}
 
 export function jsonOfBytes(bytes: Uint8Array | null): JsonBytes {
   if (bytes === null) return null
@@ -45,13 +47,19 @@ export function bytesOfJson(json: unknown, what: string): Uint8Array | null {
   throw new UsageError(`${what} is ${quoted(JSON.stringify(json))}`, 'expected a string, null, or {"base64": "…"}')
 }
 
-export function printJson(record: ConsumedRecord, out: OutputBuffer): void { out.text(lineOfRecord(record)) }
+export function printJson(record: ConsumedRecord, out: OutputBuffer): void {
+  out.text(lineOfRecord(record))
+}
 
 /** One line, without its end. */
 export function lineOfRecord(record: ConsumedRecord): string {
   return JSON.stringify({
-    topic: record.topic, partition: record.partition, offset: record.offset, timestamp: record.timestamp,
-    key: jsonOfBytes(record.key), value: jsonOfBytes(record.value),
+    topic: record.topic,
+    partition: record.partition,
+    offset: record.offset,
+    timestamp: record.timestamp,
+    key: jsonOfBytes(record.key),
+    value: jsonOfBytes(record.value),
     headers: record.headers.map(({ key, value }) => ({ key, value: jsonOfBytes(value) }))
   })
 }
@@ -70,17 +78,21 @@ export function recordOfLine(line: string): RecordLine {
   for (const name of Object.keys(json)) {
     if ((FIELDS as readonly string[]).includes(name)) continue
     const near = nearest(FIELDS, name)
-    throw new UsageError(`unknown field ${quoted(name)}`,
-      near === undefined ? `the fields are ${FIELDS.join(', ')}` : `did you mean ${near}?`)
+    throw new UsageError(
+      `unknown field ${quoted(name)}`,
+      near === undefined ? `the fields are ${FIELDS.join(', ')}` : `did you mean ${near}?`
+    )
   }
   // What `consume` prints has an offset, and is copied as it is.
   if (json['offset'] === undefined) checkUnit(json['timestamp'])
   const timestamp = integerOf(json, 'timestamp')
   const partition = integerOf(json, 'partition')
   return {
-    key: bytesOfJson(json['key'], 'the key'), value: bytesOfJson(json['value'], 'the value'),
+    key: bytesOfJson(json['key'], 'the key'),
+    value: bytesOfJson(json['value'], 'the value'),
     headers: headersOf(json['headers']),
-    ...(timestamp === undefined ? {} : { timestamp }), ...(partition === undefined ? {} : { partition })
+    ...(timestamp === undefined ? {} : { timestamp }),
+    ...(partition === undefined ? {} : { partition })
   }
 }
 
@@ -93,9 +105,12 @@ function parsed(line: string): unknown {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
     // A `\r` is a space in JSON, and never part of a string.
-    throw new UsageError(`no JSON: ${error.message}`, /\r\s*\S/.test(line)
-      ? "its lines end in \\r alone, as on old Macs: `tr '\\r' '\\n'` converts them"
-      : 'one record per line, like {"key":"k","value":"v"}: `jq -c .` writes it so')
+    throw new UsageError(
+      `no JSON: ${error.message}`,
+      /\r\s*\S/.test(line)
+        ? "its lines end in \\r alone, as on old Macs: `tr '\\r' '\\n'` converts them"
+        : 'one record per line, like {"key":"k","value":"v"}: `jq -c .` writes it so'
+    )
   }
 }
 
@@ -103,8 +118,11 @@ function headersOf(json: unknown): RecordLine['headers'] {
   if (json === null || json === undefined) return []
   if (Array.isArray(json)) {
     return json.map((header: unknown, index) => {
-      if (!isMap(header) || typeof header['key'] !== 'string'
-        || Object.keys(header).some((name) => name !== 'key' && name !== 'value')) {
+      if (
+        !isMap(header) ||
+        typeof header['key'] !== 'string' ||
+        Object.keys(header).some((name) => name !== 'key' && name !== 'value')
+      ) {
         throw new UsageError(`header ${index} is ${quoted(JSON.stringify(header))}`, 'expected {"key": …, "value": …}')
       }
       return headerOf(header['key'], header['value'])
@@ -122,13 +140,16 @@ function headerOf(key: string, value: unknown): RecordLine['headers'][number] {
 function integerOf(json: Readonly<Record<string, unknown>>, name: 'timestamp' | 'partition'): number | undefined {
   const value = json[name]
   if (value === null || value === undefined) return undefined
-  if (Number.isSafeInteger(value) && value as number >= 0) return value as number
+  if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number
   throw new UsageError(`${name} is ${quoted(JSON.stringify(value))}`, 'expected a whole number from 0')
 }
 
 /** What a timestamp of this century is divided by to be milliseconds, by the name of its unit. */
 const UNITS: readonly (readonly [name: string, perMs: number])[] = [
-  ['seconds', 1e-3], ['microseconds', 1e3], ['nanoseconds', 1e6]]
+  ['seconds', 1e-3],
+  ['microseconds', 1e3],
+  ['nanoseconds', 1e6]
+]
 const [YEAR_2001_MS, YEAR_2286_MS] = [1e12, 1e13]
 
 /** Taken as milliseconds, seconds would be in 1970, and retention would delete the record at once. */
@@ -137,8 +158,10 @@ function checkUnit(timestamp: unknown): void {
   const unit = UNITS.find(([, perMs]) => timestamp / perMs >= YEAR_2001_MS && timestamp / perMs < YEAR_2286_MS)
   if (unit === undefined) return
   const [name, perMs] = unit
-  throw new UsageError(`timestamp ${timestamp} looks like ${name} since 1970, not milliseconds`,
-    `write ${Math.round(timestamp / perMs)}`)
+  throw new UsageError(
+    `timestamp ${timestamp} looks like ${name} since 1970, not milliseconds`,
+    `write ${Math.round(timestamp / perMs)}`
+  )
 }
 
 function isMap(json: unknown): json is Readonly<Record<string, unknown>> {

@@ -23,15 +23,22 @@ export interface Selection {
  * Rejects at once when a topic or partition is missing, instead of waiting until it is created, and when no partition
  * has as many records as `from` says. `note` gets what people should know about the selection.
  */
-export async function selectRecords(weir: Weir, names: readonly string[], options: SelectionOptions,
-  note: (text: string) => void): Promise<Selection> {
+export async function selectRecords(
+  weir: Weir,
+  names: readonly string[],
+  options: SelectionOptions,
+  note: (text: string) => void
+): Promise<Selection> {
   const { from, group, partition, until } = options
   if (group !== undefined && partition !== undefined) {
     throw new UsageError('a group shares out whole topics', 'leave out --group or --partition')
   }
   const topics = options.regex === true ? await matching(weir, names) : [...new Set(names)]
   for (const topic of topics) await checkTopic(weir, topic, partition)
-  for (const [name, position] of [['from', from], ['until', until]] as const) {
+  for (const [name, position] of [
+    ['from', from],
+    ['until', until]
+  ] as const) {
     if (isTime(position)) note(`${name} ${timeText(position.timestamp)}`)
   }
   // Times need not ascend with the offsets, so a record before `until` may be anywhere. A group would commit the ones
@@ -42,11 +49,13 @@ export async function selectRecords(weir: Weir, names: readonly string[], option
     await checkStart(weir, topics, partition, from, note)
   }
   return {
-    topics, includes: byTime === undefined ? undefined : within(isTime(from) ? from.timestamp : 0, byTime.timestamp),
+    topics,
+    includes: byTime === undefined ? undefined : within(isTime(from) ? from.timestamp : 0, byTime.timestamp),
     consumer: {
       ...(partition === undefined ? { topics } : { partitions: topics.map((topic) => ({ topic, partition })) }),
       from: from ?? (until === undefined && group === undefined ? 'end' : 'start'),
-      ...(end === undefined ? {} : { until: end }), ...(group === undefined ? {} : { group })
+      ...(end === undefined ? {} : { until: end }),
+      ...(group === undefined ? {} : { group })
     }
   }
 }
@@ -63,11 +72,17 @@ function within(fromMs: number, untilMs: number): (record: ConsumedRecord) => bo
 async function matching(weir: Weir, patterns: readonly string[]): Promise<readonly string[]> {
   const expressions = patterns.map(wholeName)
   const known = await weir.admin.listTopics()
-  const topics = known.filter(({ internal, name }) => internal ? patterns.includes(name)
-    : expressions.some((expression) => expression.test(name))).map(({ name }) => name)
+  const topics = known
+    .filter(({ internal, name }) =>
+      internal ? patterns.includes(name) : expressions.some((expression) => expression.test(name))
+    )
+    .map(({ name }) => name)
   if (topics.length > 0) return topics
-  throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `no topic matches ${patterns.join(' or ')}`,
-    '`weir topic list` shows them; a pattern must match the whole name')
+  throw weirError(
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    `no topic matches ${patterns.join(' or ')}`,
+    '`weir topic list` shows them; a pattern must match the whole name'
+  )
 }
 
 function wholeName(pattern: string): RegExp {
@@ -82,20 +97,31 @@ function wholeName(pattern: string): RegExp {
 async function checkTopic(weir: Weir, topic: string, partition: number | undefined): Promise<void> {
   const { partitions } = await weir.admin.describeTopic(topic)
   if (partition === undefined || partition < partitions.length) return
-  throw weirError('UNKNOWN_TOPIC_OR_PARTITION',
-    `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`)
+  throw weirError(
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`
+  )
 }
 
 /** Without an end, the leaders refuse to read from beyond it. With one there would be just nothing to print. */
-async function checkStart(weir: Weir, topics: readonly string[], partition: number | undefined, from: number,
-  note: (text: string) => void): Promise<void> {
+async function checkStart(
+  weir: Weir,
+  topics: readonly string[],
+  partition: number | undefined,
+  from: number,
+  note: (text: string) => void
+): Promise<void> {
   const wanted = partition === undefined ? undefined : [partition]
-  const ends = (await Promise.all(topics.map(async (topic) => (
-    (await weir.admin.offsets(topic, 'end', wanted)).map((end) => ({ ...end, topic })))))).flat()
+  const ends = (
+    await Promise.all(
+      topics.map(async (topic) => (await weir.admin.offsets(topic, 'end', wanted)).map((end) => ({ ...end, topic })))
+    )
+  ).flat()
   const short = ends.filter(({ offset }) => offset < from)
   if (short.length === 0) return
-  const text = `offset ${from} is beyond the end of `
-    + short.map((end) => `${end.topic}-${end.partition} (${end.offset})`).join(', ')
+  const text =
+    `offset ${from} is beyond the end of ` +
+    short.map((end) => `${end.topic}-${end.partition} (${end.offset})`).join(', ')
   if (short.length < ends.length) note(text)
   else throw weirError('OFFSET_OUT_OF_RANGE', text, 'start from `start`, or -N records before the end')
 }

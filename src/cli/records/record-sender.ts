@@ -29,7 +29,11 @@ export interface Destination {
   readonly rules: TopicRules
 }
 
-export interface PartitionSummary { baseOffset: number; lastOffset: number; records: number }
+export interface PartitionSummary {
+  baseOffset: number
+  lastOffset: number
+  records: number
+}
 
 export interface SendSummary {
   readonly records: number
@@ -38,7 +42,10 @@ export interface SendSummary {
   readonly partitions: Readonly<Record<string, PartitionSummary>>
 }
 
-export interface Failure { readonly line: number; readonly error: unknown }
+export interface Failure {
+  readonly line: number
+  readonly error: unknown
+}
 
 interface OpenGroup {
   readonly partition: number
@@ -73,8 +80,12 @@ export class RecordSender implements RecordSink {
   #ready: Deferred<void> | undefined
 
   /** The first `skippedLines` of the input were sent before. `nowMs` is a monotonic clock. */
-  constructor({ producer, partitions, rules }: Destination, additions: Additions, skippedLines: number,
-    nowMs: () => number) {
+  constructor(
+    { producer, partitions, rules }: Destination,
+    additions: Additions,
+    skippedLines: number,
+    nowMs: () => number
+  ) {
     this.#nowMs = nowMs
     this.#producer = producer
     this.#chooser = partitions
@@ -85,29 +96,43 @@ export class RecordSender implements RecordSink {
     this.#lastLine = skippedLines
   }
 
-  get failed(): boolean { return this.#failures.length > 0 }
+  get failed(): boolean {
+    return this.#failures.length > 0
+  }
   /** In the order of their lines; complete after `flush`. No more than were in flight at the first one. */
-  get failures(): readonly Failure[] { return this.#failures.toSorted((a, b) => a.line - b.line) }
-  get acknowledged(): number { return this.#records }
+  get failures(): readonly Failure[] {
+    return this.#failures.toSorted((a, b) => a.line - b.line)
+  }
+  get acknowledged(): number {
+    return this.#records
+  }
   /** Line of the last record taken. */
-  get lastLine(): number { return this.#lastLine }
+  get lastLine(): number {
+    return this.#lastLine
+  }
   /** True when records wait for others to be sent with: `send` sends them now. */
-  get hasOpen(): boolean { return this.#open.size > 0 }
+  get hasOpen(): boolean {
+    return this.#open.size > 0
+  }
 
   parts(parts: RecordParts, line: number): void {
     const { bytes, keyEnd, keyStart, valueEnd, valueStart } = parts
-    const partition = this.#additions.partition
-      ?? (keyStart < 0 ? this.#partitionWithoutKey() : partitionForKey(bytes, this.#chooser.count(), keyStart, keyEnd))
+    const partition =
+      this.#additions.partition ??
+      (keyStart < 0 ? this.#partitionWithoutKey() : partitionForKey(bytes, this.#chooser.count(), keyStart, keyEnd))
     const group = this.#groupFor(partition)
     group.records.appendParts(parts, this.#additions.headers, group.timestamp)
-    this.#added(group, line, this.#headerBytes + (keyStart < 0 ? 0 : keyEnd - keyStart)
-      + (valueStart < 0 ? 0 : valueEnd - valueStart))
+    this.#added(
+      group,
+      line,
+      this.#headerBytes + (keyStart < 0 ? 0 : keyEnd - keyStart) + (valueStart < 0 ? 0 : valueEnd - valueStart)
+    )
   }
 
   record(record: RecordLine, line: number): void {
     const { headers, key, value } = record
-    const partition = record.partition
-      ?? (key === null ? this.#partitionWithoutKey() : partitionForKey(key, this.#chooser.count()))
+    const partition =
+      record.partition ?? (key === null ? this.#partitionWithoutKey() : partitionForKey(key, this.#chooser.count()))
     const group = this.#groupFor(partition)
     group.records.append({ key, value, headers, timestamp: record.timestamp ?? group.timestamp })
     this.#added(group, line, headersBytes(headers) + (key?.length ?? 0) + (value?.length ?? 0))
@@ -120,7 +145,9 @@ export class RecordSender implements RecordSink {
   }
 
   /** Sends the records that wait for others. */
-  send(): void { for (const group of this.#open.values()) this.#send(group) }
+  send(): void {
+    for (const group of this.#open.values()) this.#send(group)
+  }
 
   /** Resolves when more may be sent. */
   ready(): Promise<void> {
@@ -140,13 +167,21 @@ export class RecordSender implements RecordSink {
     return { records: this.#records, bytes: this.#bytes, partitions: Object.fromEntries(byPartition) }
   }
 
-  #partitionWithoutKey(): number { return this.#withoutKey ??= this.#chooser.withoutKey() }
+  #partitionWithoutKey(): number {
+    return (this.#withoutKey ??= this.#chooser.withoutKey())
+  }
 
   #groupFor(partition: number): OpenGroup {
     let group = this.#open.get(partition)
     if (group === undefined) {
       group = {
-        partition, records: new BatchBuilder(), timestamp: Date.now(), openedMs: this.#nowMs(), lines: [], bytes: [] }
+        partition,
+        records: new BatchBuilder(),
+        timestamp: Date.now(),
+        openedMs: this.#nowMs(),
+        lines: [],
+        bytes: []
+      }
       this.#open.set(partition, group)
     }
     return group
@@ -168,13 +203,18 @@ export class RecordSender implements RecordSink {
     if (partition === this.#withoutKey) this.#withoutKey = undefined
     this.#inflightBytes += sizeBytes
     let left = count
-    this.#producer.sendGroup({ topic, partition }, {
-      records, settled: (first, settledCount, result) => {
-        if (result instanceof Error) this.#failed(group, first, settledCount, result)
-        else this.#acknowledged(group, first, settledCount, result)
-        left -= settledCount
-        if (left === 0) this.#free(sizeBytes)
-      } })
+    this.#producer.sendGroup(
+      { topic, partition },
+      {
+        records,
+        settled: (first, settledCount, result) => {
+          if (result instanceof Error) this.#failed(group, first, settledCount, result)
+          else this.#acknowledged(group, first, settledCount, result)
+          left -= settledCount
+          if (left === 0) this.#free(sizeBytes)
+        }
+      }
+    )
   }
 
   #free(bytes: number): void {

@@ -37,8 +37,10 @@ export function parseEncoding(text: string): string {
  * Yields the input as UTF-8, without a byte-order mark. Without `encoding`, the mark decides, and bytes without one are
  * yielded as they are. Throws UsageError for other kinds of input.
  */
-export async function* utf8Of(chunks: AsyncIterable<Uint8Array>, encoding: string | undefined):
-  AsyncGenerator<Uint8Array, void, undefined> {
+export async function* utf8Of(
+  chunks: AsyncIterable<Uint8Array>,
+  encoding: string | undefined
+): AsyncGenerator<Uint8Array, void, undefined> {
   let head: Uint8Array | undefined = new Uint8Array(0)
   let decoder: Decoder | undefined
   for await (const chunk of chunks) {
@@ -66,8 +68,10 @@ function isStartOfMark(head: Uint8Array): boolean {
   return MARKS.some(({ bytes }) => head.length < bytes.length && startsWith(bytes, head))
 }
 
-function begin(head: Uint8Array, encoding: string | undefined):
-  { readonly text: Uint8Array; readonly decoder: Decoder | undefined } {
+function begin(
+  head: Uint8Array,
+  encoding: string | undefined
+): { readonly text: Uint8Array; readonly decoder: Decoder | undefined } {
   const mark = MARKS.find(({ bytes }) => startsWith(head, bytes))
   const found = encoding ?? (mark === undefined ? 'utf-8' : mark.encoding)
   if (found === undefined) throw new UsageError('the input is UTF-32', 'convert it, as `iconv -f UTF-32 -t UTF-8` does')
@@ -83,8 +87,10 @@ function refuseNoText(head: Uint8Array): void {
   if (known !== undefined) throw new UsageError(`the input is ${known.what}`, `${known.hint}; ${AS_BINARY}`)
   const encoding = unmarkedUtf16(head)
   if (encoding === undefined) return
-  throw new UsageError(`the input looks like ${encoding.toUpperCase()} without a byte-order mark`,
-    `--encoding ${encoding} reads it; ${AS_BINARY}`)
+  throw new UsageError(
+    `the input looks like ${encoding.toUpperCase()} without a byte-order mark`,
+    `--encoding ${encoding} reads it; ${AS_BINARY}`
+  )
 }
 
 /** Most text has many characters below U+0100, each of which has one zero byte in UTF-16. */
@@ -115,9 +121,13 @@ class Decoder {
     this.#decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true })
   }
 
-  decode(chunk: Uint8Array): Uint8Array { return this.#checked(() => this.#decoder.decode(chunk, { stream: true })) }
+  decode(chunk: Uint8Array): Uint8Array {
+    return this.#checked(() => this.#decoder.decode(chunk, { stream: true }))
+  }
 
-  end(): Uint8Array { return this.#checked(() => this.#decoder.decode()) }
+  end(): Uint8Array {
+    return this.#checked(() => this.#decoder.decode())
+  }
 
   #checked(decode: () => string): Uint8Array {
     try {

@@ -24,15 +24,19 @@ export interface TopicRules {
 export async function topicRules(weir: Weir, topic: string, partition: number | undefined): Promise<TopicRules> {
   const [{ partitions }, configs] = await Promise.all([weir.admin.describeTopic(topic), configsOf(weir, topic)])
   if (partition !== undefined && partition >= partitions.length) {
-    throw weirError('UNKNOWN_TOPIC_OR_PARTITION',
+    throw weirError(
+      'UNKNOWN_TOPIC_OR_PARTITION',
       `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`,
-      '`weir topic add-partitions` adds some')
+      '`weir topic add-partitions` adds some'
+    )
   }
   const value = (name: string) => configs.find(({ key }) => key === name)?.value
   const limit = (name: string) => Number(value(name) ?? Infinity)
   const isAppendTime = value('message.timestamp.type') === 'LogAppendTime'
   return {
-    topic, partitions: partitions.length, maxMessageBytes: limit('max.message.bytes'),
+    topic,
+    partitions: partitions.length,
+    maxMessageBytes: limit('max.message.bytes'),
     isCompacted: value('cleanup.policy')?.includes('compact') === true,
     beforeMaxMs: isAppendTime ? Infinity : limit('message.timestamp.before.max.ms'),
     afterMaxMs: isAppendTime ? Infinity : limit('message.timestamp.after.max.ms')
@@ -70,7 +74,8 @@ export class RecordChecker implements RecordSink {
     this.#rules = rules
     this.#additions = additions
     this.#next = next
-    this.#largeBytes = compressed ? Infinity
+    this.#largeBytes = compressed
+      ? Infinity
       : rules.maxMessageBytes - BATCH_HEADER_BYTES - recordSizeUpperBound(null, null, additions.headers)
   }
 
@@ -82,19 +87,28 @@ export class RecordChecker implements RecordSink {
 
   parts(parts: RecordParts, line: number): void {
     const { bytes, keyEnd, keyStart, valueEnd, valueStart } = parts
-    const isPlain = (keyEnd >= 0 || this.#additions.key === undefined)
-      && (keyStart >= 0 || !this.#rules.isCompacted) && keyEnd - keyStart + valueEnd - valueStart <= this.#largeBytes
+    const isPlain =
+      (keyEnd >= 0 || this.#additions.key === undefined) &&
+      (keyStart >= 0 || !this.#rules.isCompacted) &&
+      keyEnd - keyStart + valueEnd - valueStart <= this.#largeBytes
     if (isPlain) return this.#next.parts(parts, line)
-    this.record({
-      key: keyStart >= 0 ? bytes.subarray(keyStart, keyEnd) : keyEnd >= 0 ? null : this.#additions.key ?? null,
-      value: valueStart < 0 ? null : bytes.subarray(valueStart, valueEnd), headers: [] }, line)
+    this.record(
+      {
+        key: keyStart >= 0 ? bytes.subarray(keyStart, keyEnd) : keyEnd >= 0 ? null : (this.#additions.key ?? null),
+        value: valueStart < 0 ? null : bytes.subarray(valueStart, valueEnd),
+        headers: []
+      },
+      line
+    )
   }
 
   record(given: RecordLine, line: number): void {
     const { headers, key, partition } = this.#additions
     const record = {
-      ...given, key: given.key ?? key ?? null, headers: headers.length === 0 ? given.headers
-        : [...given.headers, ...headers], ...(partition === undefined ? {} : { partition })
+      ...given,
+      key: given.key ?? key ?? null,
+      headers: headers.length === 0 ? given.headers : [...given.headers, ...headers],
+      ...(partition === undefined ? {} : { partition })
     }
     this.#check(record)
     this.#next.record(record, line)
@@ -104,12 +118,16 @@ export class RecordChecker implements RecordSink {
     const { isCompacted, partitions, topic } = this.#rules
     const { headers, key, partition, timestamp, value } = record
     if (partition !== undefined && partition >= partitions) {
-      throw new UsageError(`topic ${topic} has partitions 0 to ${partitions - 1}, not ${partition}`,
-        '--partition sends everything to one')
+      throw new UsageError(
+        `topic ${topic} has partitions 0 to ${partitions - 1}, not ${partition}`,
+        '--partition sends everything to one'
+      )
     }
     if (key === null && isCompacted) {
-      throw new UsageError(`a record without a key, and topic ${topic} is compacted (cleanup.policy)`,
-        'give it one, for example with --key-separator or --key')
+      throw new UsageError(
+        `a record without a key, and topic ${topic} is compacted (cleanup.policy)`,
+        'give it one, for example with --key-separator or --key'
+      )
     }
     if (recordSizeUpperBound(key, value, headers) > this.#largeBytes) this.#checkSize(record)
     if (timestamp !== undefined) this.#checkTime(timestamp)
@@ -119,16 +137,21 @@ export class RecordChecker implements RecordSink {
     const { maxMessageBytes, topic } = this.#rules
     const bytes = buildBatch([{ ...record, timestamp: 0 }]).length
     if (bytes <= maxMessageBytes) return
-    throw new UsageError(`a record of ${bytes} bytes, max.message.bytes of topic ${topic} is ${maxMessageBytes}`,
-      `\`weir topic alter ${topic} --set max.message.bytes=N\` raises it`)
+    throw new UsageError(
+      `a record of ${bytes} bytes, max.message.bytes of topic ${topic} is ${maxMessageBytes}`,
+      `\`weir topic alter ${topic} --set max.message.bytes=N\` raises it`
+    )
   }
 
   #checkTime(timestamp: number): void {
     const { afterMaxMs, beforeMaxMs, topic } = this.#rules
     const aheadMs = timestamp - Date.now()
-    const [side, limit] = aheadMs > 0 ? ['after', afterMaxMs] as const : ['before', beforeMaxMs] as const
+    const [side, limit] = aheadMs > 0 ? (['after', afterMaxMs] as const) : (['before', beforeMaxMs] as const)
     if (Math.abs(aheadMs) <= limit) return
-    throw new UsageError(`timestamp ${timestamp} is ${Math.abs(aheadMs)} ms in the ${aheadMs > 0 ? 'future' : 'past'}, `
-      + `message.timestamp.${side}.max.ms of topic ${topic} is ${limit}`, 'timestamps are milliseconds since 1970')
+    throw new UsageError(
+      `timestamp ${timestamp} is ${Math.abs(aheadMs)} ms in the ${aheadMs > 0 ? 'future' : 'past'}, ` +
+        `message.timestamp.${side}.max.ms of topic ${topic} is ${limit}`,
+      'timestamps are milliseconds since 1970'
+    )
   }
 }

@@ -7,9 +7,17 @@ import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 
 import {
-  AuthorityKeyIdentifierExtension, BasicConstraintsExtension, ExtendedKeyUsage, ExtendedKeyUsageExtension,
-  KeyUsageFlags, KeyUsagesExtension, SubjectAlternativeNameExtension, SubjectKeyIdentifierExtension, X509Certificate,
-  X509CertificateGenerator, type JsonGeneralName
+  AuthorityKeyIdentifierExtension,
+  BasicConstraintsExtension,
+  ExtendedKeyUsage,
+  ExtendedKeyUsageExtension,
+  KeyUsageFlags,
+  KeyUsagesExtension,
+  SubjectAlternativeNameExtension,
+  SubjectKeyIdentifierExtension,
+  X509Certificate,
+  X509CertificateGenerator,
+  type JsonGeneralName
 } from '@peculiar/x509'
 
 import { weirError } from '../../base/error-code.ts'
@@ -63,8 +71,11 @@ export class CertificateAuthority {
     const [file, keyFile] = [resolve(dir, CA_FILE), resolve(dir, CA_KEY_FILE)]
     const missing = [file, keyFile].filter((path) => !existsSync(path))
     if (missing.length > 0) {
-      throw weirError('INVALID_CONFIG', `cannot sign certificates without ${missing.join(' and ')}`,
-        'restore what is missing for this command; for a new CA, run `weir secure init` with an empty directory')
+      throw weirError(
+        'INVALID_CONFIG',
+        `cannot sign certificates without ${missing.join(' and ')}`,
+        'restore what is missing for this command; for a new CA, run `weir secure init` with an empty directory'
+      )
     }
     try {
       const [pem, privateKey] = [readFileSync(file, 'utf8'), createPrivateKey(readFileSync(keyFile))]
@@ -75,8 +86,11 @@ export class CertificateAuthority {
       const key = await webcrypto.subtle.importKey('pkcs8', der, ALGORITHM, true, ['sign'])
       return new CertificateAuthority(file, new X509Certificate(pem), key)
     } catch (error) {
-      throw weirError('INVALID_CONFIG', `cannot sign with ${file} and ${keyFile}: ${(error as Error).message}`,
-        'restore the files that `weir secure init` created')
+      throw weirError(
+        'INVALID_CONFIG',
+        `cannot sign with ${file} and ${keyFile}: ${(error as Error).message}`,
+        'restore the files that `weir secure init` created'
+      )
     }
   }
 
@@ -88,16 +102,25 @@ export class CertificateAuthority {
     const { extensions, notAfter, notBefore, publicKey, subject } = this.#certificate
     if (!subject.startsWith(`CN=${CA_NAME} `) || this.#keyId !== undefined) return false
     const certificate = await X509CertificateGenerator.create({
-      serialNumber: serialNumber(), subject, issuer: subject, notBefore, notAfter, signingAlgorithm: ALGORITHM,
-      publicKey, signingKey: this.#key,
-      extensions: [...extensions, await SubjectKeyIdentifierExtension.create(publicKey)] })
+      serialNumber: serialNumber(),
+      subject,
+      issuer: subject,
+      notBefore,
+      notAfter,
+      signingAlgorithm: ALGORITHM,
+      publicKey,
+      signingKey: this.#key,
+      extensions: [...extensions, await SubjectKeyIdentifierExtension.create(publicKey)]
+    })
     const temporary = `${this.file}.tmp`
     writeFileSync(temporary, readFileSync(this.file, 'utf8').replace(FIRST_CERTIFICATE, certificate.toString('pem')))
     renameSync(temporary, this.file)
     return true
   }
 
-  get #keyId(): string | undefined { return this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId }
+  get #keyId(): string | undefined {
+    return this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId
+  }
 
   /** Writes a new private key and its certificate to `file`, in place of former ones. */
   async issue(file: string, { hosts, name, uri }: Subject, days: number): Promise<void> {
@@ -106,14 +129,23 @@ export class CertificateAuthority {
     if (uri !== undefined) names.push({ type: 'url', value: uri })
     const caKeyId = this.#keyId ?? (await SubjectKeyIdentifierExtension.create(this.#certificate.publicKey)).keyId
     const certificate = await X509CertificateGenerator.create({
-      serialNumber: serialNumber(), subject: [{ CN: [name] }], issuer: this.#certificate.subject,
-      ...validity(days), signingAlgorithm: ALGORITHM, publicKey: keys.publicKey, signingKey: this.#key,
+      serialNumber: serialNumber(),
+      subject: [{ CN: [name] }],
+      issuer: this.#certificate.subject,
+      ...validity(days),
+      signingAlgorithm: ALGORITHM,
+      publicKey: keys.publicKey,
+      signingKey: this.#key,
       extensions: [
         new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-        new ExtendedKeyUsageExtension(
-          [ExtendedKeyUsage.clientAuth, ...uri === undefined ? [] : [ExtendedKeyUsage.serverAuth]]),
-        await SubjectKeyIdentifierExtension.create(keys.publicKey), new AuthorityKeyIdentifierExtension(caKeyId),
-        ...names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)]]
+        new ExtendedKeyUsageExtension([
+          ExtendedKeyUsage.clientAuth,
+          ...(uri === undefined ? [] : [ExtendedKeyUsage.serverAuth])
+        ]),
+        await SubjectKeyIdentifierExtension.create(keys.publicKey),
+        new AuthorityKeyIdentifierExtension(caKeyId),
+        ...(names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)])
+      ]
     })
     writeFileSync(file, `${pemOf(keys.privateKey)}${certificate.toString('pem')}\n`, { mode: SECRET })
   }
@@ -123,12 +155,16 @@ async function newAuthority(): Promise<{ readonly certificate: X509Certificate; 
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
   const certificate = await X509CertificateGenerator.createSelfSigned({
     // Two authorities with the same name would be taken for each other.
-    serialNumber: serialNumber(), name: [{ CN: [`${CA_NAME} ${randomBytes(4).toString('hex')}`] }],
-    ...validity(AUTHORITY_DAYS), signingAlgorithm: ALGORITHM, keys,
+    serialNumber: serialNumber(),
+    name: [{ CN: [`${CA_NAME} ${randomBytes(4).toString('hex')}`] }],
+    ...validity(AUTHORITY_DAYS),
+    signingAlgorithm: ALGORITHM,
+    keys,
     extensions: [
       new BasicConstraintsExtension(true, 0, true),
       new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
-      await SubjectKeyIdentifierExtension.create(keys.publicKey)]
+      await SubjectKeyIdentifierExtension.create(keys.publicKey)
+    ]
   })
   return { certificate, key: keys.privateKey }
 }
@@ -139,7 +175,9 @@ function validity(days: number): { readonly notBefore: Date; readonly notAfter: 
 }
 
 /** Positive, and new each time. */
-function serialNumber(): string { return `01${randomBytes(15).toString('hex')}` }
+function serialNumber(): string {
+  return `01${randomBytes(15).toString('hex')}`
+}
 
 function pemOf(key: webcrypto.CryptoKey): string {
   return KeyObject.from(key).export({ type: 'pkcs8', format: 'pem' }) as string

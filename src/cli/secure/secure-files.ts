@@ -31,7 +31,11 @@ export type NodeSettings = Readonly<Record<string, string>>
  * authority if there is none. `onUpgraded` is called with the path of its certificate if that got a key identifier.
  */
 export async function secureNodes(
-  dir: string, clusterId: string, nodes: readonly SecuredNode[], days: number, onUpgraded?: (caFile: string) => void
+  dir: string,
+  clusterId: string,
+  nodes: readonly SecuredNode[],
+  days: number,
+  onUpgraded?: (caFile: string) => void
 ): Promise<ReadonlyMap<string, NodeSettings>> {
   const authority = await authorityIn(dir, { create: true })
   if (await authority.addKeyIdentifier()) onUpgraded?.(authority.file)
@@ -40,23 +44,41 @@ export async function secureNodes(
 
 /** As `secureNodes`, but the authority must exist, and no file other than that of `node` is written. */
 export async function secureNode(
-  dir: string, clusterId: string, node: SecuredNode, days: number): Promise<ReadonlyMap<string, NodeSettings>> {
+  dir: string,
+  clusterId: string,
+  node: SecuredNode,
+  days: number
+): Promise<ReadonlyMap<string, NodeSettings>> {
   return new Map([await issueForNode(await authorityIn(dir, { create: false }), dir, clusterId, node, days)])
 }
 
 async function issueForNode(
-  authority: CertificateAuthority, dir: string, clusterId: string, { hosts, id, kind }: SecuredNode, days: number
+  authority: CertificateAuthority,
+  dir: string,
+  clusterId: string,
+  { hosts, id, kind }: SecuredNode,
+  days: number
 ): Promise<readonly [name: string, NodeSettings]> {
   const name = `${kind}-${id}`
   const file = resolve(dir, `${name}.pem`)
   await authority.issue(file, { name, hosts, uri: nodeUri(clusterId, kind, id) }, days)
-  return [name, {
-    'tls.mode': 'required', 'tls.cert.file': file, 'tls.ca.file': authority.file, 'super.users': `User:${ADMIN}` }]
+  return [
+    name,
+    {
+      'tls.mode': 'required',
+      'tls.cert.file': file,
+      'tls.ca.file': authority.file,
+      'super.users': `User:${ADMIN}`
+    }
+  ]
 }
 
 /** Writes a certificate for a client, and what its programs need. Returns the path of the client file. */
 export async function secureClient(
-  dir: string, name: string, { bootstrap, kafkaBootstrap }: Addresses, days: number
+  dir: string,
+  name: string,
+  { bootstrap, kafkaBootstrap }: Addresses,
+  days: number
 ): Promise<string> {
   const authority = await authorityIn(dir, { create: false })
   const own = join(dir, CLIENTS)

@@ -4,11 +4,25 @@ import type { Method } from '../../ports.ts'
 import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import type {
-  AccessAdmin, AccessAnswer, AccessQuestion, Acl, AclFilter, NewAcl, Quota, QuotaEntity
+  AccessAdmin,
+  AccessAnswer,
+  AccessQuestion,
+  Acl,
+  AclFilter,
+  NewAcl,
+  Quota,
+  QuotaEntity
 } from './access-types.ts'
 
 const EVERYTHING: Acl = {
-  resourceType: '', resourceName: '', patternType: '', principal: '', host: '', operation: '', permission: '' }
+  resourceType: '',
+  resourceName: '',
+  patternType: '',
+  principal: '',
+  host: '',
+  operation: '',
+  permission: ''
+}
 const BY_DEFAULT = { patternType: 'LITERAL', host: '*', permission: 'ALLOW' }
 /** Names of the parts on the wire. */
 const PARTS = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
@@ -17,7 +31,9 @@ export interface Calls {
   call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res>
   /** Adds the id by which a request that changes something is carried out once. */
   change<Req extends { readonly requestId: string }, Res>(
-    method: Method<Req, Res>, request: Omit<Req, 'requestId'>): Promise<Res>
+    method: Method<Req, Res>,
+    request: Omit<Req, 'requestId'>
+  ): Promise<Res>
 }
 
 export class WeirAccessAdmin implements AccessAdmin {
@@ -33,13 +49,15 @@ export class WeirAccessAdmin implements AccessAdmin {
 
   async addAcls(acls: readonly NewAcl[]): Promise<void> {
     const added = await this.#calls.change(methods.admin.createAcls, {
-      acls: acls.map((acl) => ({ ...BY_DEFAULT, ...acl })) })
+      acls: acls.map((acl) => ({ ...BY_DEFAULT, ...acl }))
+    })
     throwFirst(added.acls)
   }
 
   async removeAcls(filter: AclFilter): Promise<readonly Acl[]> {
     const { filters } = await this.#calls.change(methods.admin.deleteAcls, {
-      filters: [{ ...EVERYTHING, ...filter }] })
+      filters: [{ ...EVERYTHING, ...filter }]
+    })
     throwFirst(filters.map(({ status }) => status))
     return filters.flatMap(({ acls }) => acls)
   }
@@ -52,9 +70,14 @@ export class WeirAccessAdmin implements AccessAdmin {
   async listQuotas(): Promise<readonly Quota[]> {
     const { quotas } = await this.#calls.call(methods.admin.describeQuotas, {})
     return quotas.map(({ entity, limits }) => ({
-      entity: Object.fromEntries(entity.map(({ name, type }) => (
-        [Object.entries(PARTS).find(([, wire]) => wire === type)?.[0] ?? type, name ?? null]))),
-      limits: Object.fromEntries(limits.map(({ key, value }) => [key, value])) }))
+      entity: Object.fromEntries(
+        entity.map(({ name, type }) => [
+          Object.entries(PARTS).find(([, wire]) => wire === type)?.[0] ?? type,
+          name ?? null
+        ])
+      ),
+      limits: Object.fromEntries(limits.map(({ key, value }) => [key, value]))
+    }))
   }
 
   async setQuota(entity: QuotaEntity, limits: Readonly<Record<string, number | null>>): Promise<void> {
@@ -63,10 +86,15 @@ export class WeirAccessAdmin implements AccessAdmin {
       return name === undefined ? [] : [name === null ? { type } : { type, name }]
     })
     const altered = await this.#calls.change(methods.admin.alterQuotas, {
-      validateOnly: false, quotas: [{
-        entity: parts,
-        set: Object.entries(limits).flatMap(([key, value]) => (value === null ? [] : [{ key, value }])),
-        unset: Object.keys(limits).filter((key) => limits[key] === null) }] })
+      validateOnly: false,
+      quotas: [
+        {
+          entity: parts,
+          set: Object.entries(limits).flatMap(([key, value]) => (value === null ? [] : [{ key, value }])),
+          unset: Object.keys(limits).filter((key) => limits[key] === null)
+        }
+      ]
+    })
     throwFirst(altered.quotas)
   }
 }

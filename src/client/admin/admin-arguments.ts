@@ -2,13 +2,31 @@
 
 import { weirError } from '../../base/error-code.ts'
 import {
-  applyRule, BOOLEAN, CHECKED_ON_USE, dictionaryOf, INTEGER, listOf, NUMBER, required, STRING, wrongValue, type Rule
+  applyRule,
+  BOOLEAN,
+  CHECKED_ON_USE,
+  dictionaryOf,
+  INTEGER,
+  listOf,
+  NUMBER,
+  required,
+  STRING,
+  wrongValue,
+  type Rule
 } from '../arguments/argument-rules.ts'
 import { shape, type Fields, type ShapeOptions } from '../arguments/argument-shape.ts'
 import { POSITION } from '../arguments/arguments.ts'
 import type {
-  AccessQuestion, Acl, Admin, ConfigChange, ConfigResource, CreateTopicOptions, GroupResetOptions, NewTopic,
-  QuotaEntity, TopicPartition
+  AccessQuestion,
+  Acl,
+  Admin,
+  ConfigChange,
+  ConfigResource,
+  CreateTopicOptions,
+  GroupResetOptions,
+  NewTopic,
+  QuotaEntity,
+  TopicPartition
 } from '../types.ts'
 
 const NAME = required(STRING)
@@ -21,33 +39,53 @@ const DRY_RUN = { dryRun: { key: 'validateOnly', harmless: [false] } } as const
 
 /** NaN, which `Number` returns for an environment variable that is not set, is encoded as 0: the default. */
 const COUNT: Rule = {
-  check: (value, call, path) => { if (!Number.isNaN(value)) applyRule(INTEGER, value, call, path) }
+  check: (value, call, path) => {
+    if (!Number.isNaN(value)) applyRule(INTEGER, value, call, path)
+  }
 }
 
 const TOPIC_FIELDS: Fields<NewTopic> = {
-  name: NAME, partitions: COUNT, replicationFactor: COUNT, configs: SETTINGS, assignment: listOf(listOf(INTEGER)) }
+  name: NAME,
+  partitions: COUNT,
+  replicationFactor: COUNT,
+  configs: SETTINGS,
+  assignment: listOf(listOf(INTEGER))
+}
 const TOPIC_OPTIONS = {
   // Those of a topic that was listed or created.
   ignored: ['topicId', 'internal', 'error'],
   aliases: {
-    topic: 'name', topics: 'name', numPartitions: 'partitions', partitionCount: 'partitions',
-    replicas: 'replicationFactor', replication: 'replicationFactor', configEntries: 'configs', settings: 'configs',
-    replicaAssignment: 'assignment', retentionMs: 'configs', cleanupPolicy: 'configs', minInsyncReplicas: 'configs'
+    topic: 'name',
+    topics: 'name',
+    numPartitions: 'partitions',
+    partitionCount: 'partitions',
+    replicas: 'replicationFactor',
+    replication: 'replicationFactor',
+    configEntries: 'configs',
+    settings: 'configs',
+    replicaAssignment: 'assignment',
+    retentionMs: 'configs',
+    cleanupPolicy: 'configs',
+    minInsyncReplicas: 'configs'
   }
 } as const satisfies ShapeOptions<NewTopic>
 
-export const NEW_TOPIC = shape<NewTopic>(
-  TOPIC_FIELDS, { ...TOPIC_OPTIONS, aliases: { ...TOPIC_OPTIONS.aliases, ...NO_DRY_RUN } })
+export const NEW_TOPIC = shape<NewTopic>(TOPIC_FIELDS, {
+  ...TOPIC_OPTIONS,
+  aliases: { ...TOPIC_OPTIONS.aliases, ...NO_DRY_RUN }
+})
 const NEW_TOPIC_WITH_OPTIONS = shape<NewTopic & CreateTopicOptions>(
   { ...TOPIC_FIELDS, validateOnly: BOOLEAN, ifNotExists: BOOLEAN },
-  { ...TOPIC_OPTIONS, aliases: { ...TOPIC_OPTIONS.aliases, ...DRY_RUN } })
+  { ...TOPIC_OPTIONS, aliases: { ...TOPIC_OPTIONS.aliases, ...DRY_RUN } }
+)
 
 /** Many results name a partition, and can be passed on as they are. */
 const PARTITION_FIELDS: Fields<TopicPartition> = { topic: NAME, partition: ID }
 const PARTITION = required(shape<TopicPartition>(PARTITION_FIELDS, { unknownKeys: 'ignore' }))
 const MOVE = shape<Parameters<Admin['movePartitions']>[0][number]>(
   { ...PARTITION_FIELDS, replicas: listOf(INTEGER) },
-  { unknownKeys: 'ignore', aliases: { brokers: 'replicas', to: 'replicas' } })
+  { unknownKeys: 'ignore', aliases: { brokers: 'replicas', to: 'replicas' } }
+)
 
 /** Every scope but 'topic' is sent as 'broker', which without a name stands for the cluster. */
 const SCOPE: Rule = {
@@ -59,7 +97,9 @@ const SCOPE: Rule = {
 
 function configResource(unknownKeys: 'warn' | 'reject'): Rule {
   const fields = shape<ConfigResource>(
-    { scope: required(SCOPE), name: STRING }, { unknownKeys, aliases: { type: 'scope', id: 'name', brokerId: 'name' } })
+    { scope: required(SCOPE), name: STRING },
+    { unknownKeys, aliases: { type: 'scope', id: 'name', brokerId: 'name' } }
+  )
   return required({
     check: (value, call, path) => {
       fields.check(value, call, path)
@@ -70,36 +110,66 @@ function configResource(unknownKeys: 'warn' | 'reject'): Rule {
   })
 }
 
-const CHANGE = required(shape<ConfigChange>({ set: SETTINGS, unset: listOf(STRING), validateOnly: BOOLEAN }, {
-  content: ['set', 'unset'],
-  aliases: { ...DRY_RUN, configs: 'set', configEntries: 'set', delete: 'unset', remove: 'unset' }
-}))
+const CHANGE = required(
+  shape<ConfigChange>(
+    { set: SETTINGS, unset: listOf(STRING), validateOnly: BOOLEAN },
+    {
+      content: ['set', 'unset'],
+      aliases: { ...DRY_RUN, configs: 'set', configEntries: 'set', delete: 'unset', remove: 'unset' }
+    }
+  )
+)
 
 const ACL_FIELDS: Fields<Acl> = {
-  resourceType: STRING, resourceName: STRING, patternType: STRING, principal: STRING, host: STRING, operation: STRING,
-  permission: STRING }
+  resourceType: STRING,
+  resourceName: STRING,
+  patternType: STRING,
+  principal: STRING,
+  host: STRING,
+  operation: STRING,
+  permission: STRING
+}
 const ACL_ALIASES: ShapeOptions<Acl>['aliases'] = {
-  permissionType: 'permission', resourcePatternType: 'patternType', resourcePatternTypeFilter: 'patternType',
-  user: 'principal', name: 'resourceName', resource: 'resourceName', topic: 'resourceName' }
+  permissionType: 'permission',
+  resourcePatternType: 'patternType',
+  resourcePatternTypeFilter: 'patternType',
+  user: 'principal',
+  name: 'resourceName',
+  resource: 'resourceName',
+  topic: 'resourceName'
+}
 const NEW_ACL = shape<Acl>(ACL_FIELDS, {
   aliases: {
-    ...ACL_ALIASES, permissionType: { key: 'permission', harmless: ['ALLOW'] },
-    resourcePatternType: { key: 'patternType', harmless: ['LITERAL'] }, deny: { key: 'permission', harmless: [false] } }
+    ...ACL_ALIASES,
+    permissionType: { key: 'permission', harmless: ['ALLOW'] },
+    resourcePatternType: { key: 'patternType', harmless: ['LITERAL'] },
+    deny: { key: 'permission', harmless: [false] }
+  }
 })
 const LISTING_FILTER = shape<Acl>(ACL_FIELDS, { aliases: ACL_ALIASES })
 const REMOVAL_FILTER = shape<Acl>(ACL_FIELDS, { unknownKeys: 'reject', aliases: ACL_ALIASES })
 const ACCESS_QUESTION = shape<AccessQuestion>(
   { principal: STRING, operation: STRING, resourceType: STRING, resourceName: STRING, host: STRING },
-  { ignored: Object.keys(ACL_FIELDS) })
+  { ignored: Object.keys(ACL_FIELDS) }
+)
 
 const QUOTA_ENTITY = shape<QuotaEntity>(
-  { user: STRING, clientId: STRING, ip: STRING }, { unknownKeys: 'reject', aliases: { client: 'clientId' } })
+  { user: STRING, clientId: STRING, ip: STRING },
+  { unknownKeys: 'reject', aliases: { client: 'clientId' } }
+)
 
-const RESET_OPTIONS = shape<GroupResetOptions>({
-  partitions: listOf(shape<NonNullable<GroupResetOptions['partitions']>[number]>(
-    { topic: NAME, partition: INTEGER }, { unknownKeys: 'ignore' })),
-  execute: BOOLEAN
-}, { aliases: { topic: 'partitions', topics: 'partitions', dryRun: { key: 'execute', harmless: [true] } } })
+const RESET_OPTIONS = shape<GroupResetOptions>(
+  {
+    partitions: listOf(
+      shape<NonNullable<GroupResetOptions['partitions']>[number]>(
+        { topic: NAME, partition: INTEGER },
+        { unknownKeys: 'ignore' }
+      )
+    ),
+    execute: BOOLEAN
+  },
+  { aliases: { topic: 'partitions', topics: 'partitions', dryRun: { key: 'execute', harmless: [true] } } }
+)
 
 /** An object that follows the last parameter. */
 const EXTRA_ARGUMENT = shape<object>({}, { aliases: NO_DRY_RUN })
@@ -111,21 +181,33 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admi
   createTopic: [['topic', required(NEW_TOPIC_WITH_OPTIONS)]],
   createTopics: [
     ['topics', required(listOf(NEW_TOPIC))],
-    ['options', shape<NonNullable<Parameters<Admin['createTopics']>[1]>>(
-      { validateOnly: BOOLEAN }, { aliases: DRY_RUN })]],
+    [
+      'options',
+      shape<NonNullable<Parameters<Admin['createTopics']>[1]>>({ validateOnly: BOOLEAN }, { aliases: DRY_RUN })
+    ]
+  ],
   deleteTopic: [['name', NAME]],
   listTopics: [],
   describeTopic: [['name', NAME]],
-  addPartitions: [['name', NAME], ['total', ID]],
+  addPartitions: [
+    ['name', NAME],
+    ['total', ID]
+  ],
   describeConfigs: [['resource', configResource('warn')]],
-  alterConfigs: [['resource', configResource('reject')], ['change', CHANGE]],
+  alterConfigs: [
+    ['resource', configResource('reject')],
+    ['change', CHANGE]
+  ],
   describeCluster: [],
   describeHealth: [],
-  listPartitions: [['topics', listOf(STRING)], ['onlyUnhealthy', BOOLEAN]],
+  listPartitions: [
+    ['topics', listOf(STRING)],
+    ['onlyUnhealthy', BOOLEAN]
+  ],
   electLeaders: [
     ['partitions', required(listOf(PARTITION))],
-    ['options', shape<NonNullable<Parameters<Admin['electLeaders']>[1]>>(
-      { unclean: BOOLEAN }, { aliases: NO_DRY_RUN })]],
+    ['options', shape<NonNullable<Parameters<Admin['electLeaders']>[1]>>({ unclean: BOOLEAN }, { aliases: NO_DRY_RUN })]
+  ],
   movePartitions: [['moves', required(listOf(MOVE))]],
   listMoves: [['topics', listOf(STRING)]],
   drainBroker: [['id', ID]],
@@ -135,35 +217,60 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admi
   describeProducers: [['partition', PARTITION]],
   describeQuorum: [],
   listUsers: [],
-  setUser: [['name', NAME], ['password', required(CHECKED_ON_USE)]],
+  setUser: [
+    ['name', NAME],
+    ['password', required(CHECKED_ON_USE)]
+  ],
   removeUser: [['name', NAME]],
   transferLeadership: [['to', ID]],
-  offsets: [['topic', NAME], ['position', required(POSITION)], ['partitions', listOf(INTEGER)]],
-  trimPartition: [['partition', PARTITION], ['before', required(POSITION)]],
+  offsets: [
+    ['topic', NAME],
+    ['position', required(POSITION)],
+    ['partitions', listOf(INTEGER)]
+  ],
+  trimPartition: [
+    ['partition', PARTITION],
+    ['before', required(POSITION)]
+  ],
   listGroups: [],
   describeGroup: [['group', NAME]],
-  resetGroup: [['group', NAME], ['to', required(POSITION)], ['options', RESET_OPTIONS]],
+  resetGroup: [
+    ['group', NAME],
+    ['to', required(POSITION)],
+    ['options', RESET_OPTIONS]
+  ],
   deleteGroup: [['group', NAME]],
   listTransactions: [],
   describeTransaction: [['transactionalId', NAME]],
   abortTransaction: [['transactionalId', NAME]],
-  abortHangingTransaction: [['partition', PARTITION], ['producerId', ID]],
-  waitForTopic: [['name', NAME], ['timeoutMs', NUMBER]],
+  abortHangingTransaction: [
+    ['partition', PARTITION],
+    ['producerId', ID]
+  ],
+  waitForTopic: [
+    ['name', NAME],
+    ['timeoutMs', NUMBER]
+  ],
   listAcls: [['filter', LISTING_FILTER]],
   addAcls: [['acls', required(listOf(NEW_ACL))]],
   removeAcls: [['filter', required(REMOVAL_FILTER)]],
   explainAccess: [['question', required(ACCESS_QUESTION)]],
   listQuotas: [],
-  setQuota: [['entity', required(QUOTA_ENTITY)], ['limits', required(dictionaryOf(NUMBER))]]
+  setQuota: [
+    ['entity', required(QUOTA_ENTITY)],
+    ['limits', required(dictionaryOf(NUMBER))]
+  ]
 }
 
 /** An `Admin` whose calls check their arguments and then go to `admin`. */
 export function withArgumentChecks(admin: Admin): Admin {
-  const calls = Object.entries<readonly Parameter[]>(PARAMETERS).map(([call, parameters]) => (
-    [call, async (...values: unknown[]): Promise<unknown> => {
+  const calls = Object.entries<readonly Parameter[]>(PARAMETERS).map(([call, parameters]) => [
+    call,
+    async (...values: unknown[]): Promise<unknown> => {
       checkArguments(call, parameters, values)
       return await Reflect.apply(admin[call as keyof Admin], admin, values)
-    }]))
+    }
+  ])
   return Object.fromEntries(calls) as Admin
 }
 

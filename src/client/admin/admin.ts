@@ -18,12 +18,43 @@ import { resolvePositions } from '../consumer/offset-lookup.ts'
 import { TransactionAdmin } from './transaction-admin.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type {
-  AccessAnswer, AccessQuestion, Acl, AclFilter, ActiveProducer, Admin, ClusterDescription, ConfigChange, ConfigResource,
-  ConfigValue, CreatedTopic, CreateTopicOptions, Decommission, GroupDescription, GroupListing, GroupReset,
-  GroupResetOptions, HealthReport, LogDirDescription,
-  NewAcl, NewTopic, Outcome, PartitionDescription, PartitionListing, PartitionMove, PartitionOffset, Position,
-  QuorumDescription, Quota, QuotaEntity, ResetTarget, TopicDescription, TopicListing, TopicPartition,
-  TransactionDescription, TransactionListing, User
+  AccessAnswer,
+  AccessQuestion,
+  Acl,
+  AclFilter,
+  ActiveProducer,
+  Admin,
+  ClusterDescription,
+  ConfigChange,
+  ConfigResource,
+  ConfigValue,
+  CreatedTopic,
+  CreateTopicOptions,
+  Decommission,
+  GroupDescription,
+  GroupListing,
+  GroupReset,
+  GroupResetOptions,
+  HealthReport,
+  LogDirDescription,
+  NewAcl,
+  NewTopic,
+  Outcome,
+  PartitionDescription,
+  PartitionListing,
+  PartitionMove,
+  PartitionOffset,
+  Position,
+  QuorumDescription,
+  Quota,
+  QuotaEntity,
+  ResetTarget,
+  TopicDescription,
+  TopicListing,
+  TopicPartition,
+  TransactionDescription,
+  TransactionListing,
+  User
 } from '../types.ts'
 
 const TOPIC_SCOPE = 0
@@ -43,7 +74,8 @@ export class WeirAdmin implements Admin {
     this.#transactions = new TransactionAdmin(cluster)
     this.#access = new WeirAccessAdmin({
       call: (method, request) => this.#call(method, request),
-      change: (method, request) => this.#change(method, request) })
+      change: (method, request) => this.#change(method, request)
+    })
   }
 
   async createTopic(topic: NewTopic & CreateTopicOptions): Promise<CreatedTopic> {
@@ -56,12 +88,21 @@ export class WeirAdmin implements Admin {
     return { name, topicId, partitions: partitions.length, replicationFactor }
   }
 
-  async createTopics(topics: readonly NewTopic[], options: { readonly validateOnly?: boolean } = {}):
-    Promise<readonly Outcome<CreatedTopic>[]> {
+  async createTopics(
+    topics: readonly NewTopic[],
+    options: { readonly validateOnly?: boolean } = {}
+  ): Promise<readonly Outcome<CreatedTopic>[]> {
     const response = await this.#change(methods.admin.createTopics, {
-      topics: topics.map(wireTopic), validateOnly: options.validateOnly ?? false })
-    return response.topics.map(({ name, status, topicId, partitions, replicationFactor }) => (
-      { name, topicId, partitions, replicationFactor, error: errorOf(status) }))
+      topics: topics.map(wireTopic),
+      validateOnly: options.validateOnly ?? false
+    })
+    return response.topics.map(({ name, status, topicId, partitions, replicationFactor }) => ({
+      name,
+      topicId,
+      partitions,
+      replicationFactor,
+      error: errorOf(status)
+    }))
   }
 
   async deleteTopic(name: string): Promise<void> {
@@ -72,8 +113,14 @@ export class WeirAdmin implements Admin {
   async listTopics(): Promise<readonly TopicListing[]> {
     return (await this.#call(methods.admin.listTopics, {})).topics.map(
       ({ name, topicId, partitions, replicationFactor, maxReplicationFactor, internal }) => ({
-        name, topicId, partitions, replicationFactor, internal,
-        ...maxReplicationFactor > replicationFactor ? { maxReplicationFactor } : {} }))
+        name,
+        topicId,
+        partitions,
+        replicationFactor,
+        internal,
+        ...(maxReplicationFactor > replicationFactor ? { maxReplicationFactor } : {})
+      })
+    )
   }
 
   async describeTopic(name: string): Promise<TopicDescription> {
@@ -81,7 +128,9 @@ export class WeirAdmin implements Admin {
     if (topic === null) throw weirError('UNKNOWN_SERVER_ERROR', `no description of topic ${name} in the answer`)
     throwIf(errorOf(topic.status))
     return {
-      name: topic.name, topicId: topic.topicId, internal: topic.internal,
+      name: topic.name,
+      topicId: topic.topicId,
+      internal: topic.internal,
       partitions: topic.partitions.map(describePartition),
       configs: Object.fromEntries(configs.map(({ key, value }) => [key, value]))
     }
@@ -89,7 +138,9 @@ export class WeirAdmin implements Admin {
 
   async addPartitions(name: string, total: number): Promise<void> {
     const response = await this.#change(methods.admin.addPartitions, {
-      topics: [{ name, total, assignment: [] }], validateOnly: false })
+      topics: [{ name, total, assignment: [] }],
+      validateOnly: false
+    })
     throwIf(errorOf(only(response.topics).status))
   }
 
@@ -103,7 +154,7 @@ export class WeirAdmin implements Admin {
   async alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void> {
     const response = await this.#change(methods.admin.alterConfigs, {
       validateOnly: change.validateOnly ?? false,
-      resources: [{ resource: wireResource(resource), set: entries(change.set), unset: [...change.unset ?? []] }]
+      resources: [{ resource: wireResource(resource), set: entries(change.set), unset: [...(change.unset ?? [])] }]
     })
     throwIf(errorOf(only(response.resources).status))
   }
@@ -118,21 +169,28 @@ export class WeirAdmin implements Admin {
 
   async listPartitions(topics: readonly string[] = [], onlyUnhealthy = false): Promise<readonly PartitionListing[]> {
     const response = await this.#call(methods.admin.listPartitions, { topics: [...topics], onlyUnhealthy })
-    return response.partitions.flatMap(({ topic, partition }) => (
-      partition === null ? [] : [{ topic, ...describePartition(partition) }]))
+    return response.partitions.flatMap(({ topic, partition }) =>
+      partition === null ? [] : [{ topic, ...describePartition(partition) }]
+    )
   }
 
-  async electLeaders(partitions: readonly TopicPartition[], options: { readonly unclean?: boolean } = {}):
-    Promise<readonly Outcome<TopicPartition>[]> {
+  async electLeaders(
+    partitions: readonly TopicPartition[],
+    options: { readonly unclean?: boolean } = {}
+  ): Promise<readonly Outcome<TopicPartition>[]> {
     const response = await this.#change(methods.admin.electLeaders, {
-      partitions: partitions.map(({ topic, partition }) => ({ topic, partition })), unclean: options.unclean ?? false })
+      partitions: partitions.map(({ topic, partition }) => ({ topic, partition })),
+      unclean: options.unclean ?? false
+    })
     return response.partitions.map(({ topic, partition, status }) => ({ topic, partition, error: errorOf(status) }))
   }
 
-  async movePartitions(moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]):
-    Promise<readonly Outcome<TopicPartition>[]> {
+  async movePartitions(
+    moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]
+  ): Promise<readonly Outcome<TopicPartition>[]> {
     const response = await this.#change(methods.admin.movePartitions, {
-      partitions: moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas })) })
+      partitions: moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas }))
+    })
     return response.partitions.map(({ topic, partition, status }) => ({ topic, partition, error: errorOf(status) }))
   }
 
@@ -153,8 +211,11 @@ export class WeirAdmin implements Admin {
     const reply = await this.#change(methods.admin.decommissionBroker, { id })
     const { remaining, forgotten, leaderless } = reply
     return {
-      remaining, forgotten, leaderless,
-      firstLeaderless: reply.firstLeaderless.map(({ topic, partition, isr }) => ({ topic, partition, isr })) }
+      remaining,
+      forgotten,
+      leaderless,
+      firstLeaderless: reply.firstLeaderless.map(({ topic, partition, isr }) => ({ topic, partition, isr }))
+    }
   }
 
   async describeLogDir(brokerId: number): Promise<LogDirDescription> {
@@ -163,13 +224,21 @@ export class WeirAdmin implements Admin {
     if (broker === undefined) {
       throw weirError('BROKER_ID_NOT_REGISTERED', `broker ${brokerId} is not registered`, '`weir node list`')
     }
-    return this.#cluster.callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - this.#cluster.nowMs)
-      .catch((error: unknown) => { throw asWeirError(error) })
+    return this.#cluster
+      .callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - this.#cluster.nowMs)
+      .catch((error: unknown) => {
+        throw asWeirError(error)
+      })
   }
 
   async describeProducers(partition: TopicPartition): Promise<readonly ActiveProducer[]> {
-    const { producers } = await callLeader(this.#cluster, partition, methods.data.describeProducers,
-      () => ({ topic: partition.topic, partition: partition.partition }), this.#deadlineMs)
+    const { producers } = await callLeader(
+      this.#cluster,
+      partition,
+      methods.data.describeProducers,
+      () => ({ topic: partition.topic, partition: partition.partition }),
+      this.#deadlineMs
+    )
     return producers
   }
 
@@ -187,19 +256,30 @@ export class WeirAdmin implements Admin {
   async removeUser(name: string): Promise<void> {
     const remove = (await this.listUsers()).find((user) => user.name === name)?.mechanisms ?? [MECHANISMS[0]]
     const response = await this.#change(methods.admin.alterUsers, {
-      users: [{ user: name, set: [], remove: [...remove] }] })
+      users: [{ user: name, set: [], remove: [...remove] }]
+    })
     throwIf(errorOf(only(response.users).status))
   }
 
-  listAcls(filter?: AclFilter): Promise<readonly Acl[]> { return this.#access.listAcls(filter) }
+  listAcls(filter?: AclFilter): Promise<readonly Acl[]> {
+    return this.#access.listAcls(filter)
+  }
 
-  addAcls(acls: readonly NewAcl[]): Promise<void> { return this.#access.addAcls(acls) }
+  addAcls(acls: readonly NewAcl[]): Promise<void> {
+    return this.#access.addAcls(acls)
+  }
 
-  removeAcls(filter: AclFilter): Promise<readonly Acl[]> { return this.#access.removeAcls(filter) }
+  removeAcls(filter: AclFilter): Promise<readonly Acl[]> {
+    return this.#access.removeAcls(filter)
+  }
 
-  explainAccess(question: AccessQuestion): Promise<AccessAnswer> { return this.#access.explainAccess(question) }
+  explainAccess(question: AccessQuestion): Promise<AccessAnswer> {
+    return this.#access.explainAccess(question)
+  }
 
-  listQuotas(): Promise<readonly Quota[]> { return this.#access.listQuotas() }
+  listQuotas(): Promise<readonly Quota[]> {
+    return this.#access.listQuotas()
+  }
 
   setQuota(entity: QuotaEntity, limits: Readonly<Record<string, number | null>>): Promise<void> {
     return this.#access.setQuota(entity, limits)
@@ -214,44 +294,67 @@ export class WeirAdmin implements Admin {
     return { leaderId }
   }
 
-  async offsets(topic: string, position: Position, partitions?: readonly number[]):
-    Promise<readonly PartitionOffset[]> {
+  async offsets(
+    topic: string,
+    position: Position,
+    partitions?: readonly number[]
+  ): Promise<readonly PartitionOffset[]> {
     const deadlineMs = this.#deadlineMs
     const { length } = (await this.#cluster.followLatest(topic, deadlineMs)).partitions
     const wanted = partitions ?? Array.from({ length }, (_, index) => index)
     const places = await resolvePositions(
-      this.#cluster, wanted.map((partition) => ({ topic, partition, position })), deadlineMs)
+      this.#cluster,
+      wanted.map((partition) => ({ topic, partition, position })),
+      deadlineMs
+    )
     return places.map(({ offset, timestamp }, index) => ({ partition: wanted[index]!, offset, timestamp }))
   }
 
-  async trimPartition({ topic, partition }: TopicPartition, before: Position):
-    Promise<{ readonly logStartOffset: number }> {
+  async trimPartition(
+    { topic, partition }: TopicPartition,
+    before: Position
+  ): Promise<{ readonly logStartOffset: number }> {
     const deadlineMs = this.#deadlineMs
     const [place] = await resolvePositions(this.#cluster, [{ topic, partition, position: before }], deadlineMs)
     // An offset that was looked up must not be applied to a later topic of the same name.
     const topicId = typeof before === 'number' ? undefined : this.#cluster.topic(topic)?.topicId
-    const { logStartOffset } = await callLeader(this.#cluster, { topic, partition }, methods.data.trimPartition,
-      (leaderEpoch) => ({ topic, topicId, partition, leaderEpoch, beforeOffset: place!.offset }), deadlineMs)
+    const { logStartOffset } = await callLeader(
+      this.#cluster,
+      { topic, partition },
+      methods.data.trimPartition,
+      (leaderEpoch) => ({ topic, topicId, partition, leaderEpoch, beforeOffset: place!.offset }),
+      deadlineMs
+    )
     return { logStartOffset }
   }
 
-  listGroups(): Promise<readonly GroupListing[]> { return this.#groups.list() }
+  listGroups(): Promise<readonly GroupListing[]> {
+    return this.#groups.list()
+  }
 
-  describeGroup(group: string): Promise<GroupDescription> { return this.#groups.describe(group) }
+  describeGroup(group: string): Promise<GroupDescription> {
+    return this.#groups.describe(group)
+  }
 
   resetGroup(group: string, to: ResetTarget, options?: GroupResetOptions): Promise<GroupReset> {
     return this.#groups.reset(group, to, options)
   }
 
-  deleteGroup(group: string): Promise<void> { return this.#groups.delete(group) }
+  deleteGroup(group: string): Promise<void> {
+    return this.#groups.delete(group)
+  }
 
-  listTransactions(): Promise<readonly TransactionListing[]> { return this.#transactions.list() }
+  listTransactions(): Promise<readonly TransactionListing[]> {
+    return this.#transactions.list()
+  }
 
   describeTransaction(transactionalId: string): Promise<TransactionDescription> {
     return this.#transactions.describe(transactionalId)
   }
 
-  abortTransaction(transactionalId: string): Promise<void> { return this.#transactions.abort(transactionalId) }
+  abortTransaction(transactionalId: string): Promise<void> {
+    return this.#transactions.abort(transactionalId)
+  }
 
   abortHangingTransaction(partition: TopicPartition, producerId: number): Promise<void> {
     return this.#transactions.abortHanging(partition, producerId)
@@ -268,15 +371,20 @@ export class WeirAdmin implements Admin {
       if (known?.partitions.every(({ address }) => address !== '') === true) return this.describeTopic(name)
       if (cluster.nowMs >= deadlineMs) {
         const without = known?.partitions.filter(({ address }) => address === '').length
-        throw weirError('REQUEST_TIMED_OUT', `topic ${name} was not ready within ${timeoutMs} ms: ` +
-          (without === undefined ? 'no broker knows it' : `${without} partitions have no leader`),
-          '`weir partition list --unhealthy` shows them')
+        throw weirError(
+          'REQUEST_TIMED_OUT',
+          `topic ${name} was not ready within ${timeoutMs} ms: ` +
+            (without === undefined ? 'no broker knows it' : `${without} partitions have no leader`),
+          '`weir partition list --unhealthy` shows them'
+        )
       }
       await cluster.lifetime.sleep(WAIT_POLL_MS)
     }
   }
 
-  get #deadlineMs(): number { return this.#cluster.nowMs + this.#cluster.timeoutMs }
+  get #deadlineMs(): number {
+    return this.#cluster.nowMs + this.#cluster.timeoutMs
+  }
 
   #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {
     return this.#cluster.callAny(method, request, this.#deadlineMs)
@@ -284,7 +392,9 @@ export class WeirAdmin implements Admin {
 
   /** Every attempt carries the same id, so the cluster applies the change once. */
   #change<Req extends { readonly requestId: string }, Res>(
-    method: Method<Req, Res>, request: Omit<Req, 'requestId'>): Promise<Res> {
+    method: Method<Req, Res>,
+    request: Omit<Req, 'requestId'>
+  ): Promise<Res> {
     return this.#call(method, { ...request, requestId: this.#cluster.ports.random.id() } as Req)
   }
 }
@@ -301,7 +411,9 @@ function only<T>(items: readonly T[]): T {
 
 function wireTopic(topic: NewTopic): WireTopic {
   return {
-    name: topic.name, partitions: topic.partitions ?? 0, replicationFactor: topic.replicationFactor ?? 0,
+    name: topic.name,
+    partitions: topic.partitions ?? 0,
+    replicationFactor: topic.replicationFactor ?? 0,
     configs: entries(topic.configs),
     assignment: (topic.assignment ?? []).map((brokers) => ({ brokers: [...brokers] }))
   }

@@ -5,5 +5,7 @@ import type { ClusterDescription } from '../types.ts'
 
 export function clusterDescription({ health, ...cluster }: DescribeClusterResponse): ClusterDescription {
   return {
-    ...cluster, health: health ?? { topics: 0, partitions: 0, leaderless: 0, underReplicated: 0, underMinIsr: 0 } }
+    ...cluster,
+    health: health ?? { topics: 0, partitions: 0, leaderless: 0, underReplicated: 0, underMinIsr: 0 }
+  }
 }

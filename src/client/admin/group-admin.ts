@@ -7,7 +7,13 @@ import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import { checkPosition } from '../consumer/offset-lookup.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
-import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, ResetTarget } from '../group/group-types.ts'
+import type {
+  GroupDescription,
+  GroupListing,
+  GroupReset,
+  GroupResetOptions,
+  ResetTarget
+} from '../group/group-types.ts'
 
 const END = -1
 const START = -2
@@ -26,28 +32,40 @@ export class GroupAdmin {
   }
 
   async describe(group: string): Promise<GroupDescription> {
-    const { groups: [found] } = await this.#call(methods.groups.describeGroups, { groups: [group] })
+    const {
+      groups: [found]
+    } = await this.#call(methods.groups.describeGroups, { groups: [group] })
     throwIf(errorOf(found?.status))
     if (found === undefined || found.listing === null) {
       throw weirError('UNKNOWN_SERVER_ERROR', `no description of group ${group} in the answer`)
     }
     const { assignor, listing, members, partitions, rebalances } = found
     return {
-      ...listing, assignor, members, rebalances,
-      partitions: partitions.map(({ status, ...lag }) => ({ ...lag, error: errorOf(status) })) }
+      ...listing,
+      assignor,
+      members,
+      rebalances,
+      partitions: partitions.map(({ status, ...lag }) => ({ ...lag, error: errorOf(status) }))
+    }
   }
 
   async reset(group: string, to: ResetTarget, { execute, partitions }: GroupResetOptions = {}): Promise<GroupReset> {
     const answer = await this.#call(methods.groups.resetOffsets, {
-      group, execute: execute ?? false, ...target(to),
-      partitions: (partitions ?? []).map(({ partition, topic }) => ({ topic, partition: partition ?? ALL })) })
+      group,
+      execute: execute ?? false,
+      ...target(to),
+      partitions: (partitions ?? []).map(({ partition, topic }) => ({ topic, partition: partition ?? ALL }))
+    })
     return {
       members: answer.members,
-      partitions: answer.partitions.map(({ status, ...moved }) => ({ ...moved, error: errorOf(status) })) }
+      partitions: answer.partitions.map(({ status, ...moved }) => ({ ...moved, error: errorOf(status) }))
+    }
   }
 
   async delete(group: string): Promise<void> {
-    const { groups: [deleted] } = await this.#call(methods.groups.deleteGroups, { groups: [group] })
+    const {
+      groups: [deleted]
+    } = await this.#call(methods.groups.deleteGroups, { groups: [group] })
     throwIf(errorOf(deleted?.status))
   }
 

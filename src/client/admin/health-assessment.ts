@@ -2,25 +2,42 @@
 
 import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
 import type {
-  BrokerDescription, ClusterDescription, ClusterObservation, HealthFinding, HealthProblemCode, HealthReport,
-  HealthWarningCode, NodeProbe, QuorumDescription
+  BrokerDescription,
+  ClusterDescription,
+  ClusterObservation,
+  HealthFinding,
+  HealthProblemCode,
+  HealthReport,
+  HealthWarningCode,
+  NodeProbe,
+  QuorumDescription
 } from '../types.ts'
 
 type Problem = HealthFinding<HealthProblemCode>
 
 const NO_BROKERS: Problem = {
-  code: 'no-brokers', message: 'no broker is registered: start the brokers, or check their logs' }
+  code: 'no-brokers',
+  message: 'no broker is registered: start the brokers, or check their logs'
+}
 
 export function assessHealth(observation: ClusterObservation): HealthReport {
   const { metadata, probes } = observation
-  const problems = metadata === undefined ? problemsWithoutQuorum(probes) : [
-    ...controllerProblems(metadata.cluster, metadata.quorum),
-    ...metadata.cluster.brokers.length === 0 ? [NO_BROKERS] : [],
-    ...metadata.cluster.brokers.flatMap((broker) => brokerProblems(broker, probes)),
-    ...disconnectedPairs(probes), ...partitionProblems(metadata.cluster)]
+  const problems =
+    metadata === undefined
+      ? problemsWithoutQuorum(probes)
+      : [
+          ...controllerProblems(metadata.cluster, metadata.quorum),
+          ...(metadata.cluster.brokers.length === 0 ? [NO_BROKERS] : []),
+          ...metadata.cluster.brokers.flatMap((broker) => brokerProblems(broker, probes)),
+          ...disconnectedPairs(probes),
+          ...partitionProblems(metadata.cluster)
+        ]
   return {
-    healthy: problems.length === 0, problems, warnings: metadata === undefined ? [] : warningsOf(metadata),
-    observation }
+    healthy: problems.length === 0,
+    problems,
+    warnings: metadata === undefined ? [] : warningsOf(metadata),
+    observation
+  }
 }
 
 // ---- controllers --------------------------------------------------------------------------------------------
@@ -28,11 +45,15 @@ export function assessHealth(observation: ClusterObservation): HealthReport {
 function problemsWithoutQuorum(probes: readonly NodeProbe[]): Problem[] {
   const controllers = probes.filter(({ kind }) => kind === 'controller')
   const reachable = controllers.filter(({ error }) => error === undefined).length
-  const counts = controllers.length === 0 ? '' : `: ${reachable} of ${controllers.length} controllers are reachable, `
-    + `and a quorum needs ${Math.floor(controllers.length / 2) + 1}`
+  const counts =
+    controllers.length === 0
+      ? ''
+      : `: ${reachable} of ${controllers.length} controllers are reachable, ` +
+        `and a quorum needs ${Math.floor(controllers.length / 2) + 1}`
   return [
     { code: 'no-quorum', message: `no active controller responds${counts}` },
-    ...probes.flatMap((probe) => (probe.error === undefined ? stallProblems(probe) : [unreachable(probe)]))]
+    ...probes.flatMap((probe) => (probe.error === undefined ? stallProblems(probe) : [unreachable(probe)]))
+  ]
 }
 
 function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescription): Problem[] {
@@ -40,8 +61,12 @@ function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescripti
     const name = `controller ${id} (${address})`
     if (role === 'unknown') {
       const since = lastContactMs < 0 ? 'since its own start' : `for ${lastContactMs} ms`
-      return [{
-        code: 'controller-down', message: `${name} is down: the active controller has had no contact ${since}` }]
+      return [
+        {
+          code: 'controller-down',
+          message: `${name} is down: the active controller has had no contact ${since}`
+        }
+      ]
     }
     if (nonVoting !== true && matchIndex >= Math.min(cluster.metadataOffset, quorum.commitIndex)) return []
     return [{ code: 'controller-behind', message: `${name} is catching up and cannot replace another controller yet` }]
@@ -60,7 +85,7 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
   const probe = probes.find((one) => one.kind === 'broker' && one.id === id)
   const problems: Problem[] = []
   // The broker itself notices some changes before the controller does, and the other way round.
-  const worstState = state === 'active' ? probe?.node?.state ?? state : state
+  const worstState = state === 'active' ? (probe?.node?.state ?? state) : state
   if (worstState !== 'active') {
     problems.push({ code: 'broker-inactive', message: `broker ${id} (${address}) is ${worstState}` })
   } else if (probe?.error !== undefined) {
@@ -71,13 +96,16 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
   if (failedReplicas > 0) {
     problems.push({
       code: 'replicas-failed',
-      message: `broker ${id} cannot use the files of ${count(failedReplicas, 'replica', 'replicas')}: see its log` })
+      message: `broker ${id} cannot use the files of ${count(failedReplicas, 'replica', 'replicas')}: see its log`
+    })
   }
   for (const { firstOffset, lastOffset, noGoodCopy, partition, topic } of damaged) {
     problems.push({
       code: 'records-corrupt',
-      message: `corrupt records at offsets ${firstOffset} to ${lastOffset} of ${topic}-${partition} on broker ${id}: `
-        + (noGoodCopy ? 'no replica has a good copy' : 'they are being fetched from another replica') })
+      message:
+        `corrupt records at offsets ${firstOffset} to ${lastOffset} of ${topic}-${partition} on broker ${id}: ` +
+        (noGoodCopy ? 'no replica has a good copy' : 'they are being fetched from another replica')
+    })
   }
   return problems
 }
@@ -85,7 +113,8 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
 function unreachable({ kind, id, address, error }: NodeProbe): Problem {
   return {
     code: kind === 'broker' ? 'broker-unreachable' : 'controller-down',
-    message: `${kind} ${id} (${address}) is unreachable from this client: ${error}` }
+    message: `${kind} ${id} (${address}) is unreachable from this client: ${error}`
+  }
 }
 
 function stallProblems({ id, node }: NodeProbe): Problem[] {
@@ -93,30 +122,43 @@ function stallProblems({ id, node }: NodeProbe): Problem[] {
   if (node !== undefined && node.stalledPartitions > 0) {
     problems.push({
       code: 'partitions-stalled',
-      message: `broker ${id} leads ${count(node.stalledPartitions, 'partition that commits', 'partitions that commit')}`
-        + ' no records: check the disks and connections of the replicas' })
+      message:
+        `broker ${id} leads ${count(node.stalledPartitions, 'partition that commits', 'partitions that commit')}` +
+        ' no records: check the disks and connections of the replicas'
+    })
   }
   if (node !== undefined && node.unavailableCoordinators > 0) {
     problems.push({
       code: 'coordinators-unavailable',
-      message: `broker ${id} has ${count(node.unavailableCoordinators, 'coordinator', 'coordinators')} of groups or `
-        + 'transactions that failed or did not finish loading: see its log' })
+      message:
+        `broker ${id} has ${count(node.unavailableCoordinators, 'coordinator', 'coordinators')} of groups or ` +
+        'transactions that failed or did not finish loading: see its log'
+    })
   }
   if (node?.metadataStalled === true) {
     problems.push({
-      code: 'metadata-stalled', message: `broker ${id} is stalled applying a metadata change: check its disk` })
+      code: 'metadata-stalled',
+      message: `broker ${id} is stalled applying a metadata change: check its disk`
+    })
   }
   return problems
 }
 
 /** A broker that is down is named by the others but names nobody, and is reported for itself. */
 function disconnectedPairs(probes: readonly NodeProbe[]): Problem[] {
-  const lost = new Map(probes.filter(({ kind }) => kind === 'broker')
-    .map(({ id, node }) => [id, node?.disconnectedBrokers ?? []]))
-  return [...lost].flatMap(([id, others]) => others
-    .filter((other) => id < other && lost.get(other)?.includes(id) === true)
-    .map((other): Problem => (
-      { code: 'brokers-disconnected', message: `brokers ${id} and ${other} cannot reach each other` })))
+  const lost = new Map(
+    probes.filter(({ kind }) => kind === 'broker').map(({ id, node }) => [id, node?.disconnectedBrokers ?? []])
+  )
+  return [...lost].flatMap(([id, others]) =>
+    others
+      .filter((other) => id < other && lost.get(other)?.includes(id) === true)
+      .map(
+        (other): Problem => ({
+          code: 'brokers-disconnected',
+          message: `brokers ${id} and ${other} cannot reach each other`
+        })
+      )
+  )
 }
 
 // ---- partitions ---------------------------------------------------------------------------------------------
@@ -125,32 +167,55 @@ function partitionProblems({ health }: ClusterDescription): Problem[] {
   const counts = [
     ['leaderless', health.leaderless, 'has no leader', 'have no leader'],
     ['under-min-isr', health.underMinIsr, 'is below min.insync.replicas', 'are below min.insync.replicas'],
-    ['under-replicated', health.underReplicated, 'is under-replicated', 'are under-replicated']] as const
+    ['under-replicated', health.underReplicated, 'is under-replicated', 'are under-replicated']
+  ] as const
   return [
-    ...counts.filter(([, partitions]) => partitions > 0).map(([code, partitions, one, many]) => (
-      { code, message: count(partitions, `partition ${one}`, `partitions ${many}`) })),
-    ...(health.unavailableInternalTopics ?? []).map((topic): Problem => ({
-      code: 'internal-topic-unavailable',
-      message: `${topic} has partitions that reject writes: some `
-        + `${topic === OFFSETS_TOPIC ? 'consumer groups' : 'transactional producers'} cannot commit` }))]
+    ...counts
+      .filter(([, partitions]) => partitions > 0)
+      .map(([code, partitions, one, many]) => ({
+        code,
+        message: count(partitions, `partition ${one}`, `partitions ${many}`)
+      })),
+    ...(health.unavailableInternalTopics ?? []).map(
+      (topic): Problem => ({
+        code: 'internal-topic-unavailable',
+        message:
+          `${topic} has partitions that reject writes: some ` +
+          `${topic === OFFSETS_TOPIC ? 'consumer groups' : 'transactional producers'} cannot commit`
+      })
+    )
+  ]
 }
 
-function warningsOf({ cluster, offsetsReplicas }: NonNullable<ClusterObservation['metadata']>):
-  HealthFinding<HealthWarningCode>[] {
-  const warnings = cluster.controllers.filter(({ nearlyFull }) => nearlyFull).map(
-    ({ id }): HealthFinding<HealthWarningCode> => (
-      { code: 'controller-disk-low', message: `the volume of controller ${id} is nearly full: free space there` }))
+function warningsOf({
+  cluster,
+  offsetsReplicas
+}: NonNullable<ClusterObservation['metadata']>): HealthFinding<HealthWarningCode>[] {
+  const warnings = cluster.controllers
+    .filter(({ nearlyFull }) => nearlyFull)
+    .map(
+      ({ id }): HealthFinding<HealthWarningCode> => ({
+        code: 'controller-disk-low',
+        message: `the volume of controller ${id} is nearly full: free space there`
+      })
+    )
   if (cluster.health.open === true) {
     warnings.push({
-      code: 'open-access', message: 'everybody who reaches these nodes may do everything: set tls.mode=required' })
+      code: 'open-access',
+      message: 'everybody who reaches these nodes may do everything: set tls.mode=required'
+    })
   }
   if (offsetsReplicas !== undefined) {
     warnings.push({
       code: 'few-offsets-replicas',
-      message: `${OFFSETS_TOPIC} has ${offsetsReplicas.now} of ${offsetsReplicas.wanted} replicas `
-        + '(offsets.topic.replication.factor): it gets the others when there are more brokers' })
+      message:
+        `${OFFSETS_TOPIC} has ${offsetsReplicas.now} of ${offsetsReplicas.wanted} replicas ` +
+        '(offsets.topic.replication.factor): it gets the others when there are more brokers'
+    })
   }
   return warnings
 }
 
-function count(number: number, one: string, many: string): string { return `${number} ${number === 1 ? one : many}` }
+function count(number: number, one: string, many: string): string {
+  return `${number} ${number === 1 ? one : many}`
+}

@@ -23,11 +23,18 @@ const QUORUM_POLL_MS = 50
 const BROKER_SCOPE = 1
 /** These say nothing about a node's health: it runs an earlier release, or rejects the caller. */
 const NEUTRAL_ERRORS: ReadonlySet<number> = new Set([
-  ErrorCode.UNSUPPORTED_VERSION, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, ErrorCode.SASL_AUTHENTICATION_FAILED])
+  ErrorCode.UNSUPPORTED_VERSION,
+  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  ErrorCode.SASL_AUTHENTICATION_FAILED
+])
 
 type Metadata = NonNullable<ClusterObservation['metadata']>
 /** Has neither `node` nor `error` after one of `NEUTRAL_ERRORS`. */
-interface Reply { readonly responded: boolean; readonly node?: DescribeNodeResponse; readonly error?: string }
+interface Reply {
+  readonly responded: boolean
+  readonly node?: DescribeNodeResponse
+  readonly error?: string
+}
 
 /** One observation. */
 export class HealthObserver {
@@ -49,10 +56,12 @@ export class HealthObserver {
     for (const other of addresses) void this.#ask(other)
     const metadata = await this.#readMetadata([address, ...addresses, ...this.#client.knownAddresses])
     // With a quorum, the active controller is the judge of the other controllers: clients need not reach them.
-    const { controllers, brokers } = metadata === undefined ? await this.#knownNodes(known)
-      : { controllers: [], brokers: metadata.cluster.brokers }
+    const { controllers, brokers } =
+      metadata === undefined ? await this.#knownNodes(known) : { controllers: [], brokers: metadata.cluster.brokers }
     const probes = await Promise.all([
-      ...controllers.map((one) => this.#probe('controller', one)), ...brokers.map((one) => this.#probe('broker', one))])
+      ...controllers.map((one) => this.#probe('controller', one)),
+      ...brokers.map((one) => this.#probe('broker', one))
+    ])
     this.#client.lifetime.check()
     return metadata === undefined ? { probes } : { metadata, probes }
   }
@@ -62,19 +71,24 @@ export class HealthObserver {
     const deadlineMs = client.nowMs + client.timeoutMs
     for (let attempt = 0; ; attempt++) {
       try {
-        return await Promise.any(client.knownAddresses.map(async (address) => {
-          const reply = await this.#ask(address, Math.min(this.#stepMs, deadlineMs - client.nowMs))
-          if (!reply.responded) throw new Error(`${address}: ${reply.error}`)
-          return { ...reply, address }
-        }))
+        return await Promise.any(
+          client.knownAddresses.map(async (address) => {
+            const reply = await this.#ask(address, Math.min(this.#stepMs, deadlineMs - client.nowMs))
+            if (!reply.responded) throw new Error(`${address}: ${reply.error}`)
+            return { ...reply, address }
+          })
+        )
       } catch (error) {
         if (!(error instanceof AggregateError)) throw error
         this.#replies.clear()
         const reasons = (error.errors as Error[]).map(({ message }) => message).join('; ')
         await client.pause(attempt, deadlineMs, undefined).catch(() => {
           client.lifetime.check()
-          throw weirError('REQUEST_TIMED_OUT', `no node responded within ${client.timeoutMs} ms (${reasons})`,
-            'check the bootstrap addresses, that the nodes are running, and the TLS settings of this client')
+          throw weirError(
+            'REQUEST_TIMED_OUT',
+            `no node responded within ${client.timeoutMs} ms (${reasons})`,
+            'check the bootstrap addresses, that the nodes are running, and the TLS settings of this client'
+          )
         })
       }
     }
@@ -91,7 +105,8 @@ export class HealthObserver {
   #ask(address: string, timeoutMs = this.#stepMs): Promise<Reply> {
     let reply = this.#replies.get(address)
     if (reply === undefined) {
-      reply = this.#client.callAt(address, methods.node.describeNode, {}, timeoutMs)
+      reply = this.#client
+        .callAt(address, methods.node.describeNode, {}, timeoutMs)
         .then((node) => ({ responded: true, node }), failedReply)
       this.#replies.set(address, reply)
     }
@@ -106,7 +121,8 @@ export class HealthObserver {
     const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } = node
     return {
       ...probe,
-      node: { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } }
+      node: { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators }
+    }
   }
 
   /** Undefined when none of these nodes reaches an active controller in time. */
@@ -156,7 +172,8 @@ export class HealthObserver {
     const broker = brokers.find(({ state }) => state === 'active')
     if (now === undefined || broker === undefined) return undefined
     const { resources } = await this.#call(address, methods.admin.describeConfigs, {
-      resources: [{ scope: BROKER_SCOPE, name: String(broker.id) }] })
+      resources: [{ scope: BROKER_SCOPE, name: String(broker.id) }]
+    })
     const wanted = Number(resources[0]?.values.find(({ key }) => key === 'offsets.topic.replication.factor')?.value)
     return now < wanted ? { now, wanted } : undefined
   }

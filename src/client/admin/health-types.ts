@@ -42,10 +42,22 @@ export interface ClusterObservation {
 
 /** Later releases may add codes. */
 export type HealthProblemCode =
-  | 'no-quorum' | 'controller-down' | 'controller-behind'
-  | 'no-brokers' | 'broker-inactive' | 'broker-unreachable' | 'brokers-disconnected' | 'metadata-stalled'
-  | 'disk-full' | 'replicas-failed' | 'records-corrupt'
-  | 'leaderless' | 'under-min-isr' | 'under-replicated' | 'partitions-stalled' | 'internal-topic-unavailable'
+  | 'no-quorum'
+  | 'controller-down'
+  | 'controller-behind'
+  | 'no-brokers'
+  | 'broker-inactive'
+  | 'broker-unreachable'
+  | 'brokers-disconnected'
+  | 'metadata-stalled'
+  | 'disk-full'
+  | 'replicas-failed'
+  | 'records-corrupt'
+  | 'leaderless'
+  | 'under-min-isr'
+  | 'under-replicated'
+  | 'partitions-stalled'
+  | 'internal-topic-unavailable'
   | 'coordinators-unavailable'
 
 export type HealthWarningCode = 'controller-disk-low' | 'open-access' | 'few-offsets-replicas'

@@ -21,8 +21,9 @@ export class TransactionAdmin {
   }
 
   async describe(transactionalId: string): Promise<TransactionDescription> {
-    const { transactions: [found] } = await this.#call(
-      methods.transactions.describeTransactions, { transactionalIds: [transactionalId] })
+    const {
+      transactions: [found]
+    } = await this.#call(methods.transactions.describeTransactions, { transactionalIds: [transactionalId] })
     const error = errorOf(found?.status)
     if (error !== undefined) throw error
     if (found === undefined || found.listing === null) {
@@ -37,8 +38,13 @@ export class TransactionAdmin {
   }
 
   async abortHanging({ partition, topic }: TopicPartition, producerId: number): Promise<void> {
-    await callLeader(this.#cluster, { topic, partition }, methods.transactions.abortHangingTransaction,
-      () => ({ topic, partition, producerId }), this.#cluster.nowMs + this.#cluster.timeoutMs)
+    await callLeader(
+      this.#cluster,
+      { topic, partition },
+      methods.transactions.abortHangingTransaction,
+      () => ({ topic, partition, producerId }),
+      this.#cluster.nowMs + this.#cluster.timeoutMs
+    )
   }
 
   #call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res> {

@@ -20,9 +20,13 @@ export function applyRule({ check, isRequired }: Rule, value: unknown, call: str
   else if (isRequired === true) throw weirError('INVALID_REQUEST', `${call}: ${path} is missing`)
 }
 
-export function required(rule: Rule): Rule { return { ...rule, isRequired: true } }
+export function required(rule: Rule): Rule {
+  return { ...rule, isRequired: true }
+}
 
-export function tuning(rule: Rule): Rule { return { ...rule, isTuning: true } }
+export function tuning(rule: Rule): Rule {
+  return { ...rule, isTuning: true }
+}
 
 /** For a value that is validated where it is used. */
 export const CHECKED_ON_USE: Rule = {}
@@ -40,10 +44,15 @@ export const INTEGER = satisfying('an integer', (value) => Number.isSafeInteger(
 export const NUMBER = satisfying('a number', (value) => !Number.isNaN(toNumber(value)))
 export const FUNCTION = satisfying('a function', (value) => typeof value === 'function')
 /** The string 'false' is the dangerous case: it is truthy. */
-export const BOOLEAN = satisfying('true or false', (value) => (
-  typeof value === 'boolean' || value === 0 || value === 1 || value === 'true' || value === '1' || value === ''))
-export const ABORT_SIGNAL = satisfying('an AbortSignal', (value) => (
-  typeof (value as Partial<AbortSignal>).addEventListener === 'function'))
+export const BOOLEAN = satisfying(
+  'true or false',
+  (value) =>
+    typeof value === 'boolean' || value === 0 || value === 1 || value === 'true' || value === '1' || value === ''
+)
+export const ABORT_SIGNAL = satisfying(
+  'an AbortSignal',
+  (value) => typeof (value as Partial<AbortSignal>).addEventListener === 'function'
+)
 
 /** An array or another iterable. A string is iterable too, and would be read letter by letter. */
 export function listOf(item: Rule): Rule {
@@ -51,8 +60,12 @@ export function listOf(item: Rule): Rule {
   return {
     check: (value, call, path) => {
       if (!isIterable(value)) {
-        const meant = typeof value === 'string' ? value.split(',').map((part) => part.trim())
-          : typeof value === 'number' ? [value] : undefined
+        const meant =
+          typeof value === 'string'
+            ? value.split(',').map((part) => part.trim())
+            : typeof value === 'number'
+              ? [value]
+              : undefined
         throw wrongValue(call, path, 'an array', value, meant && JSON.stringify(meant))
       }
       // Other iterables may be readable only once.
@@ -76,19 +89,30 @@ export function dictionaryOf(item: Rule): Rule {
 
 /** Rejects arrays, maps and promises too: their content is not in their properties. */
 export function checkObject(
-  value: unknown, call: string, path: string): asserts value is Readonly<Record<string, unknown>> {
+  value: unknown,
+  call: string,
+  path: string
+): asserts value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null || isIterable(value) || value instanceof Promise) {
     throw wrongValue(call, path, 'an object', value)
   }
 }
 
 export function wrongValue(call: string, path: string, expected: string, value: unknown, meant?: string): WeirError {
-  return weirError('INVALID_REQUEST', `${call}: ${path}: expected ${expected}, got ${describe(value)}${
-    meant === undefined ? '' : `; did you mean ${meant}?`}`)
+  return weirError(
+    'INVALID_REQUEST',
+    `${call}: ${path}: expected ${expected}, got ${describe(value)}${
+      meant === undefined ? '' : `; did you mean ${meant}?`
+    }`
+  )
 }
 
 function satisfying(expected: string, isValid: (value: unknown) => boolean): Rule {
-  return { check: (value, call, path) => { if (!isValid(value)) throw wrongValue(call, path, expected, value) } }
+  return {
+    check: (value, call, path) => {
+      if (!isValid(value)) throw wrongValue(call, path, expected, value)
+    }
+  }
 }
 
 function toNumber(value: unknown): number {

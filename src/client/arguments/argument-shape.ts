@@ -24,7 +24,7 @@ interface Alias<Key> {
 
 export interface ShapeOptions<T> {
   /** Names that other clients use. Case and the separators `.`, `_` and `-` do not matter. */
-  readonly aliases?: Readonly<Record<string, keyof T & string | Alias<keyof T & string>>>
+  readonly aliases?: Readonly<Record<string, (keyof T & string) | Alias<keyof T & string>>>
   /** Keys that are ignored without a warning, because the results of other calls have them. */
   readonly ignored?: readonly string[]
   /**
@@ -38,7 +38,7 @@ export interface ShapeOptions<T> {
 
 export function shape<T>(fields: Fields<T>, options: ShapeOptions<T> = {}): Rule & { readonly check: Check } {
   const rules = new Map<string, Rule>(Object.entries(fields))
-  const known = new Set([...rules.keys(), ...options.ignored ?? []])
+  const known = new Set([...rules.keys(), ...(options.ignored ?? [])])
   const checked = [...rules].filter(([, { check, isRequired }]) => check !== undefined || isRequired === true)
   const unknownKeys = new UnknownKeys(rules, options)
   return {
@@ -78,16 +78,20 @@ class UnknownKeys {
     const isNew = !this.#seen.has(key)
     const alias = isNew ? this.#findAlias(key) : this.#seen.get(key)
     if (this.#losesMeaning(object, key, alias)) {
-      const keys = this.#rules.size === 0 ? 'the call has no such argument'
-        : `the keys are ${[...this.#rules.keys()].join(', ')}`
-      throw weirError('INVALID_REQUEST',
-        `${call}: unknown key ${path}.${key}; ${alias?.key === undefined ? keys : `did you mean ${alias.key}?`}`)
+      const keys =
+        this.#rules.size === 0 ? 'the call has no such argument' : `the keys are ${[...this.#rules.keys()].join(', ')}`
+      throw weirError(
+        'INVALID_REQUEST',
+        `${call}: unknown key ${path}.${key}; ${alias?.key === undefined ? keys : `did you mean ${alias.key}?`}`
+      )
     }
     if (!isNew || this.#seen.size >= UNKNOWN_KEYS_MAX) return
     this.#seen.set(key, alias)
     if (this.#policy === 'ignore') return
-    emitWarning('WEIR_UNKNOWN_KEY',
-      `${call}: unknown key ${path}.${key} is ignored${alias?.key === undefined ? '' : `; did you mean ${alias.key}?`}`)
+    emitWarning(
+      'WEIR_UNKNOWN_KEY',
+      `${call}: unknown key ${path}.${key} is ignored${alias?.key === undefined ? '' : `; did you mean ${alias.key}?`}`
+    )
   }
 
   #findAlias(key: string): Alias<string> | undefined {
@@ -113,4 +117,6 @@ class UnknownKeys {
   }
 }
 
-function normalize(name: string): string { return name.toLowerCase().replaceAll(/[._-]/g, '') }
+function normalize(name: string): string {
+  return name.toLowerCase().replaceAll(/[._-]/g, '')
+}

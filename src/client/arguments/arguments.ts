@@ -4,13 +4,31 @@ import { types } from 'node:util'
 
 import { weirError } from '../../base/error-code.ts'
 import {
-  ABORT_SIGNAL, applyRule, BOOLEAN, CHECKED_ON_USE, dictionaryOf, FUNCTION, listOf, NUMBER, required, STRING, tuning,
-  wrongValue, type Rule
+  ABORT_SIGNAL,
+  applyRule,
+  BOOLEAN,
+  CHECKED_ON_USE,
+  dictionaryOf,
+  FUNCTION,
+  listOf,
+  NUMBER,
+  required,
+  STRING,
+  tuning,
+  wrongValue,
+  type Rule
 } from './argument-rules.ts'
 import { shape, type Fields, type ShapeOptions } from './argument-shape.ts'
 import type {
-  ClientTls, ConnectOptions, ConsumedHeader, ConsumedRecord, ConsumerOptions, GroupConsumerOptions, OutgoingRecord,
-  ProducerOptions, TransactionalProducerOptions
+  ClientTls,
+  ConnectOptions,
+  ConsumedHeader,
+  ConsumedRecord,
+  ConsumerOptions,
+  GroupConsumerOptions,
+  OutgoingRecord,
+  ProducerOptions,
+  TransactionalProducerOptions
 } from '../types.ts'
 
 const TUNING = tuning(CHECKED_ON_USE)
@@ -26,62 +44,86 @@ const PEM_PATH: Rule = {
 
 const TLS = shape<ClientTls>({ ca: PEM_PATH, cert: PEM_PATH, key: PEM_PATH })
 
-const CONNECT = required(shape<ConnectOptions>({
-  bootstrap: required(listOf(STRING)),
-  // `tls: true` has the effect of `tls: {}`.
-  tls: { check: (value, call, path) => { if (value !== true) TLS.check(value, call, path) } },
-  user: CHECKED_ON_USE,
-  password: CHECKED_ON_USE,
-  token: CHECKED_ON_USE,
-  timeoutMs: TUNING,
-  lazy: BOOLEAN,
-  signal: ABORT_SIGNAL,
-  ports: TUNING
-}, {
-  aliases: {
-    brokers: 'bootstrap', bootstrapServers: 'bootstrap', bootstrapBrokers: 'bootstrap',
-    ssl: { key: 'tls', harmless: [false, null] }, sasl: { key: 'password', harmless: [false, null] }, username: 'user',
-    abortSignal: 'signal', timeout: 'timeoutMs'
-  }
-}))
+const CONNECT = required(
+  shape<ConnectOptions>(
+    {
+      bootstrap: required(listOf(STRING)),
+      // `tls: true` has the effect of `tls: {}`.
+      tls: {
+        check: (value, call, path) => {
+          if (value !== true) TLS.check(value, call, path)
+        }
+      },
+      user: CHECKED_ON_USE,
+      password: CHECKED_ON_USE,
+      token: CHECKED_ON_USE,
+      timeoutMs: TUNING,
+      lazy: BOOLEAN,
+      signal: ABORT_SIGNAL,
+      ports: TUNING
+    },
+    {
+      aliases: {
+        brokers: 'bootstrap',
+        bootstrapServers: 'bootstrap',
+        bootstrapBrokers: 'bootstrap',
+        ssl: { key: 'tls', harmless: [false, null] },
+        sasl: { key: 'password', harmless: [false, null] },
+        username: 'user',
+        abortSignal: 'signal',
+        timeout: 'timeoutMs'
+      }
+    }
+  )
+)
 
-export function checkConnectOptions(options: ConnectOptions): void { applyRule(CONNECT, options, 'connect', 'options') }
+export function checkConnectOptions(options: ConnectOptions): void {
+  applyRule(CONNECT, options, 'connect', 'options')
+}
 
 // ---- producers --------------------------------------------------------------------------------------------
 
 /** Both kinds of producer, so that a misspelled `transactionalId` is recognized. */
-const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>({
-  lingerMs: TUNING,
-  batchBytes: TUNING,
-  compression: TUNING,
-  maxBufferedBytes: TUNING,
-  maxBlockMs: TUNING,
-  deliveryTimeoutMs: TUNING,
-  requestTimeoutMs: TUNING,
-  maxInFlight: TUNING,
-  retryBackoffMs: TUNING,
-  metadataMaxAgeMs: TUNING,
-  partitioner: FUNCTION,
-  // The defaults of these two give the strongest guarantee.
-  acks: TUNING,
-  idempotent: tuning(BOOLEAN),
-  transactionalId: CHECKED_ON_USE,
-  transactionTimeoutMs: TUNING
-}, {
-  // An option of a topic, which resembles `partitioner` by chance.
-  ignored: ['partitions'],
-  aliases: {
-    createPartitioner: 'partitioner', batchSize: 'batchBytes', compressionType: 'compression',
-    enableIdempotence: 'idempotent', maxInFlightRequests: 'maxInFlight', transactionTimeout: 'transactionTimeoutMs'
+const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>(
+  {
+    lingerMs: TUNING,
+    batchBytes: TUNING,
+    compression: TUNING,
+    maxBufferedBytes: TUNING,
+    maxBlockMs: TUNING,
+    deliveryTimeoutMs: TUNING,
+    requestTimeoutMs: TUNING,
+    maxInFlight: TUNING,
+    retryBackoffMs: TUNING,
+    metadataMaxAgeMs: TUNING,
+    partitioner: FUNCTION,
+    // The defaults of these two give the strongest guarantee.
+    acks: TUNING,
+    idempotent: tuning(BOOLEAN),
+    transactionalId: CHECKED_ON_USE,
+    transactionTimeoutMs: TUNING
+  },
+  {
+    // An option of a topic, which resembles `partitioner` by chance.
+    ignored: ['partitions'],
+    aliases: {
+      createPartitioner: 'partitioner',
+      batchSize: 'batchBytes',
+      compressionType: 'compression',
+      enableIdempotence: 'idempotent',
+      maxInFlightRequests: 'maxInFlight',
+      transactionTimeout: 'transactionTimeoutMs'
+    }
   }
-})
+)
 
 export function checkProducerOptions(options: ProducerOptions): void {
   PRODUCER.check(options, 'producer', 'options')
 }
 
-const HEADER_LIST = listOf(shape<ConsumedHeader>(
-  { key: required(STRING), value: CHECKED_ON_USE }, { aliases: { name: 'key', val: 'value' } }))
+const HEADER_LIST = listOf(
+  shape<ConsumedHeader>({ key: required(STRING), value: CHECKED_ON_USE }, { aliases: { name: 'key', val: 'value' } })
+)
 const HEADER_DICTIONARY = dictionaryOf(CHECKED_ON_USE)
 
 /** What a consumed record has in addition: it can be passed to `send` as it is. */
@@ -103,18 +145,31 @@ const RECORD_OPTIONS = {
   ignored: Object.keys(CONSUMED_ONLY),
   content: ['key', 'value', 'headers'],
   aliases: {
-    messages: 'value', message: 'value', records: 'value', record: 'value', payload: 'value', body: 'value',
-    data: 'value', content: 'value', val: 'value', msg: 'value', topicName: 'topic',
+    messages: 'value',
+    message: 'value',
+    records: 'value',
+    record: 'value',
+    payload: 'value',
+    body: 'value',
+    data: 'value',
+    content: 'value',
+    val: 'value',
+    msg: 'value',
+    topicName: 'topic',
     // An option of the topic, from an object that is used for both.
     partitions: { key: 'partition', isRedundant: () => true }
   }
 } as const satisfies ShapeOptions<OutgoingRecord>
 
-const RECORD = shape<OutgoingRecord>(
-  RECORD_FIELDS, { ...RECORD_OPTIONS, aliases: { ...RECORD_OPTIONS.aliases, partitionKey: 'key' } })
+const RECORD = shape<OutgoingRecord>(RECORD_FIELDS, {
+  ...RECORD_OPTIONS,
+  aliases: { ...RECORD_OPTIONS.aliases, partitionKey: 'key' }
+})
 /** A partitioner gets the whole record, and may read keys of the caller's own, such as `partitionId`. */
 const RECORD_FOR_PARTITIONER = shape<OutgoingRecord>(
-  { ...RECORD_FIELDS, partition: TUNING }, { ...RECORD_OPTIONS, unknownKeys: 'ignore' })
+  { ...RECORD_FIELDS, partition: TUNING },
+  { ...RECORD_OPTIONS, unknownKeys: 'ignore' }
+)
 
 export function checkRecord(record: OutgoingRecord, hasPartitioner: boolean): void {
   const rule = hasPartitioner ? RECORD_FOR_PARTITIONER : RECORD
@@ -128,7 +183,10 @@ export function checkTransactionFunction(run: unknown): void {
 // ---- consumers --------------------------------------------------------------------------------------------
 
 const POSITION_NAMES: ReadonlyMap<unknown, string> = new Map([
-  ['earliest', '\'start\''], ['beginning', '\'start\''], ['latest', '\'end\'']])
+  ['earliest', "'start'"],
+  ['beginning', "'start'"],
+  ['latest', "'end'"]
+])
 
 /** Checks the form only; `checkPosition` checks the number in it. */
 export const POSITION: Rule = {
@@ -136,15 +194,23 @@ export const POSITION: Rule = {
     if (value === 'start' || value === 'end' || typeof value === 'number') return
     const isDate = types.isDate(value)
     if (typeof value === 'object' && !isDate) return
-    throw wrongValue(call, path, '\'start\', \'end\', an offset or an object such as { timestamp }', value,
-      isDate ? '{ timestamp: date.getTime() }' : POSITION_NAMES.get(value))
+    throw wrongValue(
+      call,
+      path,
+      "'start', 'end', an offset or an object such as { timestamp }",
+      value,
+      isDate ? '{ timestamp: date.getTime() }' : POSITION_NAMES.get(value)
+    )
   }
 }
 
 type AssignedPartition = NonNullable<ConsumerOptions['partitions']>[number]
 
 const PARTITION_FIELDS: Fields<AssignedPartition> = {
-  topic: required(STRING), partition: required(CHECKED_ON_USE), from: POSITION }
+  topic: required(STRING),
+  partition: required(CHECKED_ON_USE),
+  from: POSITION
+}
 /** Only warns about an `offset` that is no offset, such as -1 for "none stored": a `seek` may follow. */
 const UNUSABLE_OFFSET = shape<Pick<AssignedPartition, 'from'>>({ from: TUNING }, { aliases: { offset: 'from' } })
 
@@ -170,46 +236,60 @@ const COMMON_CONSUMER_FIELDS: Fields<Omit<ConsumerOptions, 'raw'>> = {
 }
 
 const COMMON_CONSUMER_ALIASES = {
-  groupId: 'group', consumerGroup: 'group', offset: 'from', fromOffset: 'from', abortSignal: 'signal'
+  groupId: 'group',
+  consumerGroup: 'group',
+  offset: 'from',
+  fromOffset: 'from',
+  abortSignal: 'signal'
 } as const
 
-const CONSUMER = shape<ConsumerOptions>({ ...COMMON_CONSUMER_FIELDS, raw: BOOLEAN }, {
-  aliases: {
-    ...COMMON_CONSUMER_ALIASES,
-    topic: { key: 'topics', isRedundant: namesTopicInPartitions },
-    fromBeginning: { key: 'from', harmless: [false] },
-    autoOffsetReset: { key: 'from', harmless: ['latest'] },
-    isolationLevel: { key: 'isolation', harmless: ['read_uncommitted'] },
-    readUncommitted: { key: 'isolation', harmless: [true] }
+const CONSUMER = shape<ConsumerOptions>(
+  { ...COMMON_CONSUMER_FIELDS, raw: BOOLEAN },
+  {
+    aliases: {
+      ...COMMON_CONSUMER_ALIASES,
+      topic: { key: 'topics', isRedundant: namesTopicInPartitions },
+      fromBeginning: { key: 'from', harmless: [false] },
+      autoOffsetReset: { key: 'from', harmless: ['latest'] },
+      isolationLevel: { key: 'isolation', harmless: ['read_uncommitted'] },
+      readUncommitted: { key: 'isolation', harmless: [true] }
+    }
   }
-})
+)
 
-const GROUP_CONSUMER = shape<GroupConsumerOptions & Pick<ConsumerOptions, 'partitions'>>({
-  ...COMMON_CONSUMER_FIELDS,
-  group: required(STRING),
-  delivery: CHECKED_ON_USE,
-  autoCommit: BOOLEAN,
-  commitIntervalMs: TUNING,
-  onAssigned: FUNCTION,
-  onRevoked: FUNCTION,
-  onCommitError: FUNCTION,
-  onCoordinatorTimeout: FUNCTION,
-  rebalanceTimeoutMs: TUNING,
-  sessionTimeoutMs: TUNING,
-  instanceId: STRING,
-  clientId: TUNING
-}, {
-  aliases: {
-    ...COMMON_CONSUMER_ALIASES,
-    fromBeginning: { key: 'from', harmless: [true] },
-    autoOffsetReset: { key: 'from', harmless: ['earliest'] },
-    isolationLevel: { key: 'isolation', harmless: ['read_committed'] },
-    readUncommitted: { key: 'isolation', harmless: [false] },
-    enableAutoCommit: { key: 'autoCommit', harmless: [true] },
-    groupInstanceId: 'instanceId', onPartitionsAssigned: 'onAssigned', onPartitionsRevoked: 'onRevoked',
-    autoCommitInterval: 'commitIntervalMs', rebalanceTimeout: 'rebalanceTimeoutMs', sessionTimeout: 'sessionTimeoutMs'
+const GROUP_CONSUMER = shape<GroupConsumerOptions & Pick<ConsumerOptions, 'partitions'>>(
+  {
+    ...COMMON_CONSUMER_FIELDS,
+    group: required(STRING),
+    delivery: CHECKED_ON_USE,
+    autoCommit: BOOLEAN,
+    commitIntervalMs: TUNING,
+    onAssigned: FUNCTION,
+    onRevoked: FUNCTION,
+    onCommitError: FUNCTION,
+    onCoordinatorTimeout: FUNCTION,
+    rebalanceTimeoutMs: TUNING,
+    sessionTimeoutMs: TUNING,
+    instanceId: STRING,
+    clientId: TUNING
+  },
+  {
+    aliases: {
+      ...COMMON_CONSUMER_ALIASES,
+      fromBeginning: { key: 'from', harmless: [true] },
+      autoOffsetReset: { key: 'from', harmless: ['earliest'] },
+      isolationLevel: { key: 'isolation', harmless: ['read_committed'] },
+      readUncommitted: { key: 'isolation', harmless: [false] },
+      enableAutoCommit: { key: 'autoCommit', harmless: [true] },
+      groupInstanceId: 'instanceId',
+      onPartitionsAssigned: 'onAssigned',
+      onPartitionsRevoked: 'onRevoked',
+      autoCommitInterval: 'commitIntervalMs',
+      rebalanceTimeout: 'rebalanceTimeoutMs',
+      sessionTimeout: 'sessionTimeoutMs'
+    }
   }
-})
+)
 
 export function checkConsumerOptions(options: ConsumerOptions | undefined): void {
   applyRule(required(options?.group === undefined ? CONSUMER : GROUP_CONSUMER), options, 'consumer', 'options')

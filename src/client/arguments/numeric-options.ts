@@ -13,8 +13,11 @@ export interface IntegerRange {
 export function integerOption(value: number | undefined, range: IntegerRange): number {
   if (value === undefined) return range.byDefault
   if (Number.isSafeInteger(value) && value >= range.min && value <= range.max) return value
-  throw weirError('INVALID_REQUEST', `${range.name}=${value}: expected an integer from ${range.min} to ${range.max}`,
-    `leave it out for the default, ${range.byDefault}`)
+  throw weirError(
+    'INVALID_REQUEST',
+    `${range.name}=${value}: expected an integer from ${range.min} to ${range.max}`,
+    `leave it out for the default, ${range.byDefault}`
+  )
 }
 
 export const TIMEOUT_MS: Omit<IntegerRange, 'name' | 'byDefault'> = { min: 1, max: 24 * 3_600_000 }

@@ -54,21 +54,31 @@ export class ClusterClient {
     this.#refreshedMs = this.nowMs
   }
 
-  get nowMs(): number { return this.ports.clock.monotonicMs() }
-  get brokerCount(): number { return Math.max(this.#view.brokerCount, 1) }
+  get nowMs(): number {
+    return this.ports.clock.monotonicMs()
+  }
+  get brokerCount(): number {
+    return Math.max(this.#view.brokerCount, 1)
+  }
 
   /** Time since the last refresh ended, with or without success, ms. */
-  get metadataAgeMs(): number { return this.nowMs - this.#refreshedMs }
+  get metadataAgeMs(): number {
+    return this.nowMs - this.#refreshedMs
+  }
 
   /** Address of the broker to ask when any will do; undefined while none is known. */
-  get healthiestBroker(): string | undefined { return this.#byHealth(this.#view.brokerAddresses())[0] }
+  get healthiestBroker(): string | undefined {
+    return this.#byHealth(this.#view.brokerAddresses())[0]
+  }
 
   /** Addresses of the known brokers and of `bootstrap`, those that failed last at the end. */
   get knownAddresses(): readonly string[] {
     return this.#byHealth([...this.#view.brokerAddresses(), ...this.#bootstrap])
   }
 
-  topic(name: string): TopicView | undefined { return this.#view.topic(name) }
+  topic(name: string): TopicView | undefined {
+    return this.#view.topic(name)
+  }
   partition(topic: string, index: number): PartitionView | undefined {
     return this.#view.topic(topic)?.partitions[index]
   }
@@ -76,7 +86,9 @@ export class ClusterClient {
   /** Calls `onChange` with the name of each topic whose partitions or leaders changed, until the result is called. */
   watch(onChange: (topic: string) => void): () => void {
     this.#watchers.add(onChange)
-    return () => { this.#watchers.delete(onChange) }
+    return () => {
+      this.#watchers.delete(onChange)
+    }
   }
 
   /** Applies the leader named in an error response. */
@@ -85,7 +97,9 @@ export class ClusterClient {
   }
 
   /** Notes that a node did not answer in time or broke its connection: others are asked first until it answers. */
-  suspect(address: string): void { this.#failedMs.set(address, this.nowMs) }
+  suspect(address: string): void {
+    this.#failedMs.set(address, this.nowMs)
+  }
 
   /** Joins the running refresh or starts one. Rejects when no node answered. */
   refresh(): Promise<void> {
@@ -97,12 +111,16 @@ export class ClusterClient {
   }
 
   /** Starts a refresh unless one is running, and ignores its failure. */
-  refreshInBackground(): void { if (this.#round === undefined) this.refresh().catch(noop) }
+  refreshInBackground(): void {
+    if (this.#round === undefined) this.refresh().catch(noop)
+  }
 
   /** As `refresh`, for the brokers and the topics that are not known yet. */
   #lookUp(): Promise<void> {
     const unknown = () => [...this.#topics].filter((name) => this.#view.topic(name) === undefined)
-    this.#lookup ??= this.#refresh(unknown).finally(() => { this.#lookup = undefined })
+    this.#lookup ??= this.#refresh(unknown).finally(() => {
+      this.#lookup = undefined
+    })
     return this.#lookup
   }
 
@@ -133,15 +151,18 @@ export class ClusterClient {
     for (let attempt = 0; ; attempt++) {
       const known = this.#view.topic(name)
       if (known !== undefined) return known
-      let failure = weirError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${JSON.stringify(name)}`,
-        '`weir topic list` shows all; `weir topic create` makes one')
+      let failure = weirError(
+        'UNKNOWN_TOPIC_OR_PARTITION',
+        `there is no topic ${JSON.stringify(name)}`,
+        '`weir topic list` shows all; `weir topic create` makes one'
+      )
       try {
         await this.#lookUpBefore(deadlineMs, 'metadata', failure)
         if (this.#view.topic(name) !== undefined) continue
         const refused = this.#view.refusal(name)
         if (refused !== undefined) throw refused
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
-          if (await this.#confirmedPartitions(name, deadlineMs) === 0) throw failure
+          if ((await this.#confirmedPartitions(name, deadlineMs)) === 0) throw failure
           // The one that was asked has old metadata, as while it makes the logs of a large topic.
           const asked = this.healthiestBroker
           if (asked !== undefined) this.suspect(asked)
@@ -165,8 +186,11 @@ export class ClusterClient {
     if (partition < topic.partitions.length) return topic
     const count = Math.min(await this.#confirmedPartitions(name, deadlineMs), partition + 1)
     for (let attempt = 0; topic.partitions.length < count; attempt++) {
-      await this.pause(attempt, deadlineMs,
-        weirError('UNKNOWN_TOPIC_OR_PARTITION', `the brokers do not know ${name}-${count - 1} yet`))
+      await this.pause(
+        attempt,
+        deadlineMs,
+        weirError('UNKNOWN_TOPIC_OR_PARTITION', `the brokers do not know ${name}-${count - 1} yet`)
+      )
       await this.#refreshBriefly(deadlineMs)
       topic = await this.follow(name, deadlineMs)
     }
@@ -176,15 +200,18 @@ export class ClusterClient {
   /** Never rejects: the known metadata remains usable while no node responds. */
   #refreshBriefly(deadlineMs: number): Promise<void> {
     const atMs = Math.min(deadlineMs, this.nowMs + UPDATE_WAIT_MS)
-    return this.lifetime.within(this.refresh(), { atMs, error: () => this.#timeoutError('metadata', undefined) })
+    return this.lifetime
+      .within(this.refresh(), { atMs, error: () => this.#timeoutError('metadata', undefined) })
       .catch(noop)
   }
 
   /** The number of partitions that the active controller knows; 0 also when no controller answers. */
   #confirmedPartitions(name: string, deadlineMs: number): Promise<number> {
     const untilMs = Math.min(deadlineMs, this.nowMs + ASK_TIMEOUT_MS)
-    return this.callAny(methods.admin.describeTopics, { names: [name] }, untilMs)
-      .then(({ topics }) => topics[0]?.topic?.partitions.length ?? 0, () => 0)
+    return this.callAny(methods.admin.describeTopics, { names: [name] }, untilMs).then(
+      ({ topics }) => topics[0]?.topic?.partitions.length ?? 0,
+      () => 0
+    )
   }
 
   /** Calls a broker, and another one after a retriable failure. */
@@ -223,7 +250,11 @@ export class ClusterClient {
   /** Sleeps before the next attempt; rejects with the last failure when the deadline leaves no time for one. */
   async pause(attempt: number, deadlineMs: number, failure: unknown): Promise<void> {
     const waitMs = backoffMs({
-      attempt, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS, unit: this.ports.random.uint32() / 2 ** 32 })
+      attempt,
+      firstMs: RETRY_FIRST_MS,
+      maxMs: RETRY_MAX_MS,
+      unit: this.ports.random.uint32() / 2 ** 32
+    })
     if (this.nowMs + waitMs >= deadlineMs) throw this.#timeoutError('the operation', failure)
     await this.lifetime.sleep(waitMs)
   }
@@ -232,8 +263,14 @@ export class ClusterClient {
     const known = asWeirError(failure)
     if (known instanceof Error && !worthRetrying(known)) return known
     const reason = known instanceof Error ? `: ${known.message}` : ''
-    return Object.assign(weirError('REQUEST_TIMED_OUT', `no success with ${what} before the deadline${reason}`,
-      'raise timeoutMs, or look why: `weir cluster health`'), { cause: known })
+    return Object.assign(
+      weirError(
+        'REQUEST_TIMED_OUT',
+        `no success with ${what} before the deadline${reason}`,
+        'raise timeoutMs, or look why: `weir cluster health`'
+      ),
+      { cause: known }
+    )
   }
 
   close(cause?: unknown): void {
@@ -243,8 +280,12 @@ export class ClusterClient {
     this.#watchers.clear()
   }
 
-  async #call<Req, Res>(method: Method<Req, Res>, request: Req, deadlineMs: number,
-    nodes: () => readonly string[]): Promise<Res> {
+  async #call<Req, Res>(
+    method: Method<Req, Res>,
+    request: Req,
+    deadlineMs: number,
+    nodes: () => readonly string[]
+  ): Promise<Res> {
     let failure: unknown
     for (let attempt = 0; ; attempt++) {
       const address = this.#byHealth(nodes())[0]
@@ -291,8 +332,15 @@ export class ClusterClient {
     const cluster = await this.callAt(address, methods.admin.describeCluster, {}, ASK_TIMEOUT_MS)
     if (!this.#view.isOf(cluster.clusterId)) throw this.#wrongCluster(address, cluster.clusterId)
     this.#controllers.add(address)
-    this.#view.takeBrokers(cluster.metadataOffset, cluster.brokers.map((broker) => ({
-      id: broker.id, address: broker.address, rack: broker.rack, fenced: broker.state === 'fenced' })))
+    this.#view.takeBrokers(
+      cluster.metadataOffset,
+      cluster.brokers.map((broker) => ({
+        id: broker.id,
+        address: broker.address,
+        rack: broker.rack,
+        fenced: broker.state === 'fenced'
+      }))
+    )
     return this.#byHealth(this.#view.brokerAddresses())
   }
 
@@ -308,9 +356,11 @@ export class ClusterClient {
   }
 
   #wrongCluster(address: string, clusterId: string): WeirError {
-    return weirError('INCONSISTENT_CLUSTER_ID',
+    return weirError(
+      'INCONSISTENT_CLUSTER_ID',
       `${address} belongs to cluster ${clusterId}, this connection to ${this.#view.clusterId}`,
-      'give `bootstrap` addresses of one cluster')
+      'give `bootstrap` addresses of one cluster'
+    )
   }
 
   #notify(topics: readonly string[]): void {

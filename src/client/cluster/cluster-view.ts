@@ -30,7 +30,9 @@ export class ClusterView {
   #brokersAt = -1
   #clusterId = ''
 
-  get clusterId(): string { return this.#clusterId }
+  get clusterId(): string {
+    return this.#clusterId
+  }
 
   /** Pins the first cluster id seen; any other is rejected. */
   isOf(clusterId: string): boolean {
@@ -38,10 +40,14 @@ export class ClusterView {
     return clusterId === this.#clusterId
   }
 
-  topic(name: string): TopicView | undefined { return this.#topics.get(name) }
+  topic(name: string): TopicView | undefined {
+    return this.#topics.get(name)
+  }
 
   /** Why this client may not know of a topic, as it was told last; undefined when that is not so. */
-  refusal(name: string): WeirError | undefined { return this.#refusals.get(name) }
+  refusal(name: string): WeirError | undefined {
+    return this.#refusals.get(name)
+  }
 
   /** Addresses of all brokers, fenced ones last. */
   brokerAddresses(): readonly string[] {
@@ -49,7 +55,9 @@ export class ClusterView {
     return [...all.filter(({ fenced }) => !fenced), ...all.filter(({ fenced }) => fenced)].map(({ address }) => address)
   }
 
-  get brokerCount(): number { return this.#brokers.size }
+  get brokerCount(): number {
+    return this.#brokers.size
+  }
 
   /** Returns the names of the topics that changed; undefined when the response is from another cluster. */
   take(answer: GetMetadataResponse): readonly string[] | undefined {
@@ -78,7 +86,9 @@ export class ClusterView {
     return true
   }
 
-  #addressOf(broker: number): string { return this.#brokers.get(broker)?.address ?? '' }
+  #addressOf(broker: number): string {
+    return this.#brokers.get(broker)?.address ?? ''
+  }
 
   #takeTopic(metadataOffset: number, topic: TopicMetadata): boolean {
     const known = this.#topics.get(topic.name)

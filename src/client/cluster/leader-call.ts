@@ -16,21 +16,34 @@ const ATTEMPT_TIMEOUT_MS = 5_000
  * when the response carries an error status.
  */
 export async function callLeader<Req, Res extends { readonly status: Status | null }>(
-  cluster: ClusterClient, { topic, partition }: TopicPartition, method: Method<Req, Res>,
-  requestIn: (leaderEpoch: number) => Req, deadlineMs: number): Promise<Res> {
+  cluster: ClusterClient,
+  { topic, partition }: TopicPartition,
+  method: Method<Req, Res>,
+  requestIn: (leaderEpoch: number) => Req,
+  deadlineMs: number
+): Promise<Res> {
   for (let attempt = 0; ; attempt++) {
     const { partitions } = await cluster.follow(topic, deadlineMs)
     const view = partitions[partition]
     if (view === undefined) {
-      throw weirError('UNKNOWN_TOPIC_OR_PARTITION',
-        `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`)
+      throw weirError(
+        'UNKNOWN_TOPIC_OR_PARTITION',
+        `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`
+      )
     }
-    let failure: unknown = weirError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader`,
-      '`weir partition list --unhealthy` shows which replicas are missing')
+    let failure: unknown = weirError(
+      'LEADER_NOT_AVAILABLE',
+      `${topic}-${partition} has no leader`,
+      '`weir partition list --unhealthy` shows which replicas are missing'
+    )
     if (view.address !== '') {
       try {
         const response = await cluster.callAt(
-          view.address, method, requestIn(view.leaderEpoch), Math.min(deadlineMs - cluster.nowMs, ATTEMPT_TIMEOUT_MS))
+          view.address,
+          method,
+          requestIn(view.leaderEpoch),
+          Math.min(deadlineMs - cluster.nowMs, ATTEMPT_TIMEOUT_MS)
+        )
         const error = errorOf(response.status)
         if (error === undefined) return response
         if (error.leader !== undefined) cluster.hint(topic, partition, error.leader)
@@ -41,6 +54,8 @@ export async function callLeader<Req, Res extends { readonly status: Status | nu
       if (!worthRetrying(failure)) throw asWeirError(failure)
     }
     await cluster.pause(attempt, deadlineMs, failure)
-    await cluster.refresh().catch((error: unknown) => { failure ??= error })
+    await cluster.refresh().catch((error: unknown) => {
+      failure ??= error
+    })
   }
 }

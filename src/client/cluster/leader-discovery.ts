@@ -31,28 +31,41 @@ export class LeaderDiscovery {
   }
 
   /** Why the latest refresh failed; undefined when it succeeded. */
-  get failure(): unknown { return this.#failure }
+  get failure(): unknown {
+    return this.#failure
+  }
 
   /** Runs until it is no longer needed. Does nothing when it runs already. */
   start(): void {
     if (this.#running || this.#lifetime.over !== undefined) return
     this.#running = true
-    void this.#run().finally(() => { this.#running = false })
+    void this.#run().finally(() => {
+      this.#running = false
+    })
   }
 
   async #run(): Promise<void> {
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS)) {
       await this.#cluster.refresh().then(
-        () => { this.#failure = undefined },
-        (error: unknown) => { this.#failure = error })
+        () => {
+          this.#failure = undefined
+        },
+        (error: unknown) => {
+          this.#failure = error
+        }
+      )
       if (this.#over) return
       if (isLoginRefusal(this.#failure)) return this.#events.refused(this.#failure)
       this.#events.refreshed()
       if (!this.#events.isNeeded()) return
-      await this.#lifetime.sleep(pauseMs).catch(() => { /* the check below sees that it ended */ })
+      await this.#lifetime.sleep(pauseMs).catch(() => {
+        /* the check below sees that it ended */
+      })
       if (this.#over) return
     }
   }
 
-  get #over(): boolean { return this.#lifetime.over !== undefined || this.#cluster.lifetime.over !== undefined }
+  get #over(): boolean {
+    return this.#lifetime.over !== undefined || this.#cluster.lifetime.over !== undefined
+  }
 }

@@ -20,7 +20,9 @@ export async function metadataRound(needs: RoundNeeds, first: readonly string[])
   const failures: unknown[] = []
   let running = 0
   let over = false
-  let cancelHedge = () => { /* no timer yet */ }
+  let cancelHedge = () => {
+    /* no timer yet */
+  }
   const finish = (settle: () => void) => {
     over = true
     cancelHedge()
@@ -32,7 +34,10 @@ export async function metadataRound(needs: RoundNeeds, first: readonly string[])
     let address = queue.shift()
     while (address !== undefined && asked.has(address)) address = queue.shift()
     if (address === undefined) {
-      if (running === 0) finish(() => { taken.reject(allFailed([...asked], failures)) })
+      if (running === 0)
+        finish(() => {
+          taken.reject(allFailed([...asked], failures))
+        })
       return
     }
     asked.add(address)
@@ -45,7 +50,10 @@ export async function metadataRound(needs: RoundNeeds, first: readonly string[])
       const more = await needs.ask(address)
       running--
       if (over) return
-      if (more === undefined) return finish(() => { taken.resolve() })
+      if (more === undefined)
+        return finish(() => {
+          taken.resolve()
+        })
       queue.unshift(...more)
     } catch (error) {
       running--
@@ -66,7 +74,13 @@ function allFailed(asked: readonly string[], failures: readonly unknown[]): Erro
   const last = failures.at(-1)
   const told = failures.find((failure) => failure instanceof WeirError)
   const name = told === undefined ? 'NETWORK_EXCEPTION' : told.name
-  const reason = (told ?? last) instanceof Error ? (told ?? last as Error).message : 'no broker is known'
-  return new WeirError(fault(name, `no broker gave metadata; asked ${asked.join(', ')}: ${reason}`,
-    'check `bootstrap`, that the nodes run, and that `tls` is given, with a valid certificate, if they want it'), last)
+  const reason = (told ?? last) instanceof Error ? (told ?? (last as Error)).message : 'no broker is known'
+  return new WeirError(
+    fault(
+      name,
+      `no broker gave metadata; asked ${asked.join(', ')}: ${reason}`,
+      'check `bootstrap`, that the nodes run, and that `tls` is given, with a valid certificate, if they want it'
+    ),
+    last
+  )
 }

@@ -16,7 +16,10 @@ export interface Chunk {
 }
 
 /** The fields of `record` are valid until the next record is taken. */
-export interface Taken { readonly partition: FetchedPartition; readonly record: RecordWalker }
+export interface Taken {
+  readonly partition: FetchedPartition
+  readonly record: RecordWalker
+}
 
 export interface ChunkEvents {
   /** Every record of the chunk is handed out, or was dropped. */
@@ -40,7 +43,9 @@ export class ChunkQueue {
     this.#events = events
   }
 
-  push(chunk: Chunk): void { this.#chunks.push(chunk) }
+  push(chunk: Chunk): void {
+    this.#chunks.push(chunk)
+  }
 
   /** Takes the next record and moves the position of its partition behind it. */
   take(): Taken | undefined {

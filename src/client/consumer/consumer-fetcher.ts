@@ -34,7 +34,10 @@ export interface ConsumerFetcherEvents {
 }
 
 /** The stream and the grant that some fetched bytes count towards. */
-export interface Source { readonly stream: FetchStream; readonly grant: Grant }
+export interface Source {
+  readonly stream: FetchStream
+  readonly grant: Grant
+}
 
 export class ConsumerFetcher {
   readonly #cluster: ClusterClient
@@ -49,9 +52,11 @@ export class ConsumerFetcher {
   #refreshedMs: number
 
   constructor(
-    cluster: ClusterClient, lifetime: Lifetime,
+    cluster: ClusterClient,
+    lifetime: Lifetime,
     { isolation, maxBufferedBytes }: Pick<ConsumerSettings, 'isolation' | 'maxBufferedBytes'>,
-    events: ConsumerFetcherEvents) {
+    events: ConsumerFetcherEvents
+  ) {
     this.#isolation = isolation
     this.#cluster = cluster
     this.#lifetime = lifetime
@@ -64,9 +69,13 @@ export class ConsumerFetcher {
           if (partition.active && partition.subscription === undefined) events.stopped(partition, error)
         }
       },
-      refreshed: () => { for (const partition of this.#partitions) this.update(partition) }
+      refreshed: () => {
+        for (const partition of this.#partitions) this.update(partition)
+      }
     })
-    this.#unwatch = cluster.watch((topic) => { this.#topicChanged(topic) })
+    this.#unwatch = cluster.watch((topic) => {
+      this.#topicChanged(topic)
+    })
     this.#refreshedMs = cluster.nowMs
     this.#tickLater()
   }
@@ -91,8 +100,11 @@ export class ConsumerFetcher {
     const { subscription } = partition
     if (subscription !== undefined) {
       // Keep the subscription while no other leader is known: the stream itself notices a leader that is gone.
-      const stays = partition.active && (view === undefined || view.address === ''
-        || (view.address === subscription.address && view.leaderEpoch === partition.leaderEpoch))
+      const stays =
+        partition.active &&
+        (view === undefined ||
+          view.address === '' ||
+          (view.address === subscription.address && view.leaderEpoch === partition.leaderEpoch))
       if (stays) return
       this.unsubscribe(partition)
     }
@@ -102,7 +114,12 @@ export class ConsumerFetcher {
     partition.leaderEpoch = view.leaderEpoch
     const stream = this.#streamTo(view.address)
     const id = stream.subscribe(partition)
-    partition.subscription = { address: stream.address, unsubscribe: () => { stream.unsubscribe(id) } }
+    partition.subscription = {
+      address: stream.address,
+      unsubscribe: () => {
+        stream.unsubscribe(id)
+      }
+    }
   }
 
   unsubscribe(partition: FetchedPartition): void {
@@ -111,7 +128,9 @@ export class ConsumerFetcher {
     subscription?.unsubscribe()
   }
 
-  handedOut(source: Source, bytes: number): void { source.stream.handedOut(source.grant, bytes) }
+  handedOut(source: Source, bytes: number): void {
+    source.stream.handedOut(source.grant, bytes)
+  }
 
   close(): void {
     this.#unwatch()
@@ -125,7 +144,9 @@ export class ConsumerFetcher {
     if (stream === undefined) {
       const { network, clock } = this.#cluster.ports
       const made: FetchStream = new FetchStream({ address, isolation: this.#isolation }, network, clock, this.#pool, {
-        fetched: (partition, result, grant) => { this.#fetched(partition, result, { stream: made, grant }) },
+        fetched: (partition, result, grant) => {
+          this.#fetched(partition, result, { stream: made, grant })
+        },
         ended: (partition, error) => {
           this.#cluster.suspect(address)
           this.#ended(partition, error)
@@ -168,11 +189,16 @@ export class ConsumerFetcher {
       return this.#events.stopped(partition, error)
     }
     const waitMs = backoffMs({
-      attempt: partition.failures, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS,
-      unit: this.#cluster.ports.random.uint32() / 2 ** 32 })
+      attempt: partition.failures,
+      firstMs: RETRY_FIRST_MS,
+      maxMs: RETRY_MAX_MS,
+      unit: this.#cluster.ports.random.uint32() / 2 ** 32
+    })
     partition.failures++
     partition.notBeforeMs = this.#cluster.nowMs + waitMs
-    this.#lifetime.after(waitMs, () => { this.update(partition) })
+    this.#lifetime.after(waitMs, () => {
+      this.update(partition)
+    })
     this.#discovery.start()
   }
 

@@ -51,8 +51,13 @@ export function consumerSettings(options: ConsumerOptions): ConsumerSettings {
   if (options.from !== undefined) checkPosition(options.from)
   if (options.until !== undefined) checkPosition(options.until)
   return {
-    topics, partitions, from: options.from ?? 'end', resetTo: resetOf(options.from), until: options.until,
-    raw: options.raw ?? false, isolation: isolationOf(options.isolation ?? 'read_uncommitted'),
+    topics,
+    partitions,
+    from: options.from ?? 'end',
+    resetTo: resetOf(options.from),
+    until: options.until,
+    raw: options.raw ?? false,
+    isolation: isolationOf(options.isolation ?? 'read_uncommitted'),
     maxBufferedBytes: bufferedBytes(options)
   }
 }
@@ -60,16 +65,23 @@ export function consumerSettings(options: ConsumerOptions): ConsumerSettings {
 function isolationOf(isolation: Isolation): WireIsolation {
   if (Object.hasOwn(ISOLATIONS, isolation)) return ISOLATIONS[isolation]
   throw weirError(
-    'INVALID_REQUEST', `isolation=${isolation as string}: expected ${Object.keys(ISOLATIONS).join(' or ')}`)
+    'INVALID_REQUEST',
+    `isolation=${isolation as string}: expected ${Object.keys(ISOLATIONS).join(' or ')}`
+  )
 }
 
 function bufferedBytes({ maxBufferedBytes }: Pick<ConsumerOptions, 'maxBufferedBytes'>): number {
-  return integerOption(
-    maxBufferedBytes, { name: 'maxBufferedBytes', min: 64 * 1024, max: 2 ** 30, byDefault: 16 * 2 ** 20 })
+  return integerOption(maxBufferedBytes, {
+    name: 'maxBufferedBytes',
+    min: 64 * 1024,
+    max: 2 ** 30,
+    byDefault: 16 * 2 ** 20
+  })
 }
 
-export interface GroupSettings extends Omit<ConsumerSettings, 'partitions' | 'resetTo'>,
-  Pick<GroupConsumerOptions, 'onAssigned' | 'onCommitError' | 'onCoordinatorTimeout' | 'onRevoked'> {
+export interface GroupSettings
+  extends Omit<ConsumerSettings, 'partitions' | 'resetTo'>,
+    Pick<GroupConsumerOptions, 'onAssigned' | 'onCommitError' | 'onCoordinatorTimeout' | 'onRevoked'> {
   readonly atMostOnce: boolean
   readonly autoCommit: boolean
   readonly commitIntervalMs: number
@@ -90,22 +102,43 @@ export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptio
   checkPosition(from)
   if (until !== undefined) checkPosition(until)
   return {
-    topics, from, until, raw: false, isolation: isolationOf(options.isolation ?? 'read_committed'),
-    maxBufferedBytes: bufferedBytes(options), autoCommit,
+    topics,
+    from,
+    until,
+    raw: false,
+    isolation: isolationOf(options.isolation ?? 'read_committed'),
+    maxBufferedBytes: bufferedBytes(options),
+    autoCommit,
     atMostOnce: delivery === 'at-most-once',
-    commitIntervalMs: integerOption(options.commitIntervalMs,
-      { name: 'commitIntervalMs', min: 10, max: 3_600_000, byDefault: 1_000 }),
+    commitIntervalMs: integerOption(options.commitIntervalMs, {
+      name: 'commitIntervalMs',
+      min: 10,
+      max: 3_600_000,
+      byDefault: 1_000
+    }),
     ...(options.onAssigned === undefined ? {} : { onAssigned: options.onAssigned }),
     ...(options.onRevoked === undefined ? {} : { onRevoked: options.onRevoked }),
     ...(options.onCommitError === undefined ? {} : { onCommitError: options.onCommitError }),
     ...(options.onCoordinatorTimeout === undefined ? {} : { onCoordinatorTimeout: options.onCoordinatorTimeout }),
     join: {
-      group, topics, topicRegex: '', instanceId: options.instanceId ?? '', rack: '',
+      group,
+      topics,
+      topicRegex: '',
+      instanceId: options.instanceId ?? '',
+      rack: '',
       clientId: options.clientId ?? 'weir',
-      rebalanceTimeoutMs: integerOption(options.rebalanceTimeoutMs,
-        { name: 'rebalanceTimeoutMs', min: 1, max: 86_400_000, byDefault: 60_000 }),
-      sessionTimeoutMs: integerOption(options.sessionTimeoutMs,
-        { name: 'sessionTimeoutMs', min: 6_000, max: 1_800_000, byDefault: 60_000 })
+      rebalanceTimeoutMs: integerOption(options.rebalanceTimeoutMs, {
+        name: 'rebalanceTimeoutMs',
+        min: 1,
+        max: 86_400_000,
+        byDefault: 60_000
+      }),
+      sessionTimeoutMs: integerOption(options.sessionTimeoutMs, {
+        name: 'sessionTimeoutMs',
+        min: 6_000,
+        max: 1_800_000,
+        byDefault: 60_000
+      })
     }
   }
 }

@@ -14,7 +14,9 @@ import type { ConsumedRecord, Consumer, ConsumerOptions, Position } from '../typ
 export const POLL_RECORDS_MAX = 10_000
 
 /** A partition whose start offset is not known yet. */
-interface PendingPartition extends Assignment { paused: boolean }
+interface PendingPartition extends Assignment {
+  paused: boolean
+}
 
 export class WeirConsumer implements Consumer {
   readonly #cluster: ClusterClient
@@ -27,18 +29,29 @@ export class WeirConsumer implements Consumer {
   constructor(cluster: ClusterClient, options: ConsumerOptions) {
     this.#cluster = cluster
     this.#settings = consumerSettings(options)
-    this.#reader = new RecordReader(
-      cluster, this.#settings, options.signal, (topic) => { this.#topicChanged(topic) })
-    this.#lookup = new StartLookup(cluster, this.#reader.lifetime, this.#settings, {
-      found: (starts) => { this.#begin(starts) },
-      failed: (error) => { this.#reader.fail(error) }
+    this.#reader = new RecordReader(cluster, this.#settings, options.signal, (topic) => {
+      this.#topicChanged(topic)
     })
-    this.#ready = this.#start().catch((error: unknown) => { this.#reader.fail(error) })
+    this.#lookup = new StartLookup(cluster, this.#reader.lifetime, this.#settings, {
+      found: (starts) => {
+        this.#begin(starts)
+      },
+      failed: (error) => {
+        this.#reader.fail(error)
+      }
+    })
+    this.#ready = this.#start().catch((error: unknown) => {
+      this.#reader.fail(error)
+    })
   }
 
   get finished(): boolean {
-    return this.#started && this.#settings.until !== undefined && this.#lookup.isEmpty
-      && this.#reader.partitions.every(({ finished }) => finished)
+    return (
+      this.#started &&
+      this.#settings.until !== undefined &&
+      this.#lookup.isEmpty &&
+      this.#reader.partitions.every(({ finished }) => finished)
+    )
   }
 
   async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
@@ -76,7 +89,7 @@ export class WeirConsumer implements Consumer {
     }
   }
 
-  async* [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
+  async *[Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
     for (;;) {
       const next = this.#reader.next()
       if (next !== undefined) yield next.record
@@ -92,9 +105,11 @@ export class WeirConsumer implements Consumer {
     while (this.#reader.failure === undefined && this.#lookup.find(topic, partition) !== undefined) {
       this.#reader.lifetime.check()
       if (this.#cluster.nowMs >= deadlineMs) {
-        throw weirError('REQUEST_TIMED_OUT',
+        throw weirError(
+          'REQUEST_TIMED_OUT',
           `no leader of ${topic}-${partition} responded within timeoutMs=${this.#cluster.timeoutMs}`,
-          '`weir partition list --unhealthy` shows which replicas are missing')
+          '`weir partition list --unhealthy` shows which replicas are missing'
+        )
       }
       await this.#reader.arrival(deadlineMs)
     }
@@ -127,19 +142,28 @@ export class WeirConsumer implements Consumer {
     return Promise.resolve()
   }
 
-  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
 
   /** Calls `run` once when it is closed, for whatever reason. */
-  onEnd(run: () => void): void { this.#reader.lifetime.onEnd(run) }
+  onEnd(run: () => void): void {
+    this.#reader.lifetime.onEnd(run)
+  }
 
   /** True when no more records will come. Throws an error that no retry cures. */
-  #over(): boolean { return this.#reader.isOver || this.finished }
+  #over(): boolean {
+    return this.#reader.isOver || this.finished
+  }
 
   #known(topic: string, partition: number): FetchedPartition {
     const found = this.#reader.find(topic, partition)
     if (found !== undefined) return found
-    throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `${topic}-${partition} is not assigned to this consumer`,
-      this.#started ? 'name it in `partitions`' : 'wait for the first `poll`')
+    throw weirError(
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      `${topic}-${partition} is not assigned to this consumer`,
+      this.#started ? 'name it in `partitions`' : 'wait for the first `poll`'
+    )
   }
 
   // ---- partitions -------------------------------------------------------------------------------------------
@@ -155,8 +179,12 @@ export class WeirConsumer implements Consumer {
     // Cached metadata may lack partitions. Refreshing it first would let a record that the program sends right after
     // creating this consumer overtake the lookup of 'end'.
     const latest = await lifetime.within(
-      Promise.all(cached.map((topic) => this.#cluster.followLatest(topic, deadlineMs))))
-    this.#lookUp(this.#assignmentsOf(latest).filter(({ partition, topic }) => !this.#has(topic, partition)), deadlineMs)
+      Promise.all(cached.map((topic) => this.#cluster.followLatest(topic, deadlineMs)))
+    )
+    this.#lookUp(
+      this.#assignmentsOf(latest).filter(({ partition, topic }) => !this.#has(topic, partition)),
+      deadlineMs
+    )
     this.#started = true
     for (const topic of new Set([...topics, ...named.map((one) => one.topic)])) this.#topicChanged(topic)
     this.#reader.wake()
@@ -172,14 +200,17 @@ export class WeirConsumer implements Consumer {
 
   #assignmentsOf(views: readonly TopicView[]): readonly Assignment[] {
     const { from, resetTo } = this.#settings
-    return views.flatMap(({ name: topic, partitions }) => (
-      partitions.map(({ partition }) => ({ topic, partition, from, resetTo }))))
+    return views.flatMap(({ name: topic, partitions }) =>
+      partitions.map(({ partition }) => ({ topic, partition, from, resetTo }))
+    )
   }
 
   /** `until` refers to the time of the start, so only without it is a lookup retried past `deadlineMs`. */
   #lookUp(assignments: readonly Assignment[], deadlineMs: number): void {
-    this.#lookup.add(assignments.map((one) => ({ ...one, paused: false })),
-      this.#settings.until === undefined ? Infinity : deadlineMs)
+    this.#lookup.add(
+      assignments.map((one) => ({ ...one, paused: false })),
+      this.#settings.until === undefined ? Infinity : deadlineMs
+    )
   }
 
   #has(topic: string, partition: number): boolean {
@@ -222,8 +253,13 @@ export class WeirConsumer implements Consumer {
     const { from, partitions, until } = this.#settings
     if (until !== undefined) {
       if (deleted.fetchOffset >= deleted.until) return
-      return this.#reader.fail(weirError('UNKNOWN_TOPIC_ID',
-        `topic ${topic} was deleted and re-created before it was read up to \`until\``, 'create a new consumer'))
+      return this.#reader.fail(
+        weirError(
+          'UNKNOWN_TOPIC_ID',
+          `topic ${topic} was deleted and re-created before it was read up to \`until\``,
+          'create a new consumer'
+        )
+      )
     }
     this.#reader.unassign(deleted)
     const named = partitions.find((one) => one.topic === topic && one.partition === partition)
@@ -233,14 +269,19 @@ export class WeirConsumer implements Consumer {
     replacement.paused = deleted.paused
     // A program that starts at an offset stores its offsets itself, and has to learn that they are no longer valid.
     if (typeof (named?.from ?? from) === 'number') {
-      replacement.error = weirError('OFFSET_OUT_OF_RANGE', `topic ${topic} was deleted and re-created, so offset `
-        + `${deleted.position} of partition ${partition} no longer exists`, 'seek to a position in the new topic')
+      replacement.error = weirError(
+        'OFFSET_OUT_OF_RANGE',
+        `topic ${topic} was deleted and re-created, so offset ` +
+          `${deleted.position} of partition ${partition} no longer exists`,
+        'seek to a position in the new topic'
+      )
     }
     this.#reader.assign(replacement)
   }
 }
 
 function checkPartition({ name, partitions: { length } }: TopicView, partition: number): WeirError | undefined {
-  return Number.isInteger(partition) && partition >= 0 && partition < length ? undefined
+  return Number.isInteger(partition) && partition >= 0 && partition < length
+    ? undefined
     : weirError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} has partitions 0 to ${length - 1}, not ${partition}`)
 }

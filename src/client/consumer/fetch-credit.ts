@@ -18,7 +18,9 @@ export class CreditPool {
     this.#freeBytes = maxBytes
   }
 
-  get freeBytes(): number { return this.#freeBytes }
+  get freeBytes(): number {
+    return this.#freeBytes
+  }
 
   /** Most bytes that one stream should hold. */
   get shareBytes(): number {
@@ -55,5 +57,7 @@ export class CreditPool {
     for (const retry of waiting) retry()
   }
 
-  forget(retry: () => void): void { this.#waiting.delete(retry) }
+  forget(retry: () => void): void {
+    this.#waiting.delete(retry)
+  }
 }

@@ -41,7 +41,9 @@ export class FetchStream {
   readonly #events: FetchStreamEvents
   /** The partitions to fetch from this broker, by subscription number. */
   readonly #subscriptions = new Map<number, FetchedPartition>()
-  readonly #retryOpen = () => { this.#openIfWanted() }
+  readonly #retryOpen = () => {
+    this.#openIfWanted()
+  }
   #peer: Peer | undefined
   #stream: Stream | undefined
   #grant: Grant | undefined
@@ -50,8 +52,12 @@ export class FetchStream {
   #closed = false
 
   constructor(
-    { address, isolation }: { readonly address: string; readonly isolation: Isolation }, network: Network, clock: Clock,
-    pool: CreditPool, events: FetchStreamEvents) {
+    { address, isolation }: { readonly address: string; readonly isolation: Isolation },
+    network: Network,
+    clock: Clock,
+    pool: CreditPool,
+    events: FetchStreamEvents
+  ) {
     this.address = address
     this.#isolation = isolation
     this.#network = network
@@ -60,10 +66,14 @@ export class FetchStream {
     this.#events = events
   }
 
-  get subscriptions(): number { return this.#subscriptions.size }
+  get subscriptions(): number {
+    return this.#subscriptions.size
+  }
 
   /** How long nothing has arrived, ms; 0 without subscriptions. */
-  get silentMs(): number { return this.#subscriptions.size === 0 ? 0 : this.#clock.monotonicMs() - this.#lastMessageMs }
+  get silentMs(): number {
+    return this.#subscriptions.size === 0 ? 0 : this.#clock.monotonicMs() - this.#lastMessageMs
+  }
 
   /** Fetches from `partition.fetchOffset` on. Returns the number for `unsubscribe`. */
   subscribe(partition: FetchedPartition): number {
@@ -113,7 +123,9 @@ export class FetchStream {
   }
 
   /** Drops the stream, which ends every subscription. */
-  reset(why: string): void { this.#stream?.destroy(why) }
+  reset(why: string): void {
+    this.#stream?.destroy(why)
+  }
 
   close(): void {
     this.#closed = true
@@ -135,18 +147,34 @@ export class FetchStream {
     this.#grant = grant
     this.#lastMessageMs = this.#clock.monotonicMs()
     stream.handle({
-      message: (response) => { if (stream === this.#stream) this.#take(response, grant) },
-      end: () => { stream.end() },
-      close: (error) => { if (stream === this.#stream) this.#lost(error?.message ?? 'the broker ended it') }
+      message: (response) => {
+        if (stream === this.#stream) this.#take(response, grant)
+      },
+      end: () => {
+        stream.end()
+      },
+      close: (error) => {
+        if (stream === this.#stream) this.#lost(error?.message ?? 'the broker ended it')
+      }
     })
     stream.send({ open: { form: FORM_BATCHES, creditBytes, isolation: this.#isolation } })
     for (const [id, partition] of this.#subscriptions) this.#sendSubscribe(stream, id, partition)
   }
 
   #sendSubscribe(stream: Stream, subscription: number, partition: FetchedPartition): void {
-    stream.send({ subscribe: { subscription, partition: {
-      topic: partition.topic, topicId: partition.topicId, partition: partition.partition, offset: partition.fetchOffset,
-      leaderEpoch: partition.leaderEpoch, maxBytes: 0 } } })
+    stream.send({
+      subscribe: {
+        subscription,
+        partition: {
+          topic: partition.topic,
+          topicId: partition.topicId,
+          partition: partition.partition,
+          offset: partition.fetchOffset,
+          leaderEpoch: partition.leaderEpoch,
+          maxBytes: 0
+        }
+      }
+    })
   }
 
   #take(response: FetchStreamResponse, grant: Grant): void {
@@ -162,7 +190,9 @@ export class FetchStream {
   }
 
   /** Drops a subscription that the broker has ended. */
-  forget(id: number): void { this.#subscriptions.delete(id) }
+  forget(id: number): void {
+    this.#subscriptions.delete(id)
+  }
 
   #lost(why: string): void {
     this.#releaseGrant()

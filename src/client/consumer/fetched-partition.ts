@@ -5,7 +5,9 @@ import type { TopicPartition } from '../topic-partition.ts'
 import type { Position } from '../types.ts'
 
 /** A partition of one particular topic, as opposed to a deleted or later topic of the same name. */
-export interface TopicIdPartition extends TopicPartition { readonly topicId: string }
+export interface TopicIdPartition extends TopicPartition {
+  readonly topicId: string
+}
 
 /** A subscription at one broker. */
 export interface Subscription {
@@ -43,8 +45,12 @@ export class FetchedPartition {
   /** An error that stops this partition until a seek. */
   error: WeirError | undefined
 
-  constructor({ partition, topic, topicId }: TopicIdPartition, start: number, until: number,
-    resetTo: FetchedPartition['resetTo']) {
+  constructor(
+    { partition, topic, topicId }: TopicIdPartition,
+    start: number,
+    until: number,
+    resetTo: FetchedPartition['resetTo']
+  ) {
     this.topic = topic
     this.topicId = topicId
     this.partition = partition
@@ -55,7 +61,9 @@ export class FetchedPartition {
   }
 
   /** True when every record before `until` is handed out. */
-  get finished(): boolean { return this.position >= this.until }
+  get finished(): boolean {
+    return this.position >= this.until
+  }
 
   /** True when it should be fetched. */
   get active(): boolean {

@@ -21,20 +21,35 @@ export interface PlaceWanted extends TopicPartition {
   /** As in a request, where all places have the same. Default: of all records. */
   readonly isolation?: Isolation
 }
-export interface Place { readonly offset: number; readonly timestamp: number }
+export interface Place {
+  readonly offset: number
+  readonly timestamp: number
+}
 
-interface Query extends Omit<PlaceWanted, 'position'> { readonly timestamp: number; readonly isolation: Isolation }
+interface Query extends Omit<PlaceWanted, 'position'> {
+  readonly timestamp: number
+  readonly isolation: Isolation
+}
 
 /** Returns one place for each of `wanted`, in the same order. Throws INVALID_REQUEST on a malformed position. */
 export async function resolvePositions(
-  cluster: ClusterClient, wanted: readonly PlaceWanted[], deadlineMs: number): Promise<readonly Place[]> {
+  cluster: ClusterClient,
+  wanted: readonly PlaceWanted[],
+  deadlineMs: number
+): Promise<readonly Place[]> {
   for (const { position } of wanted) checkPosition(position)
-  const first = await listOffsets(cluster, wanted.map((place) => ({ ...place, timestamp: anchorOf(place.position) })),
-    deadlineMs)
+  const first = await listOffsets(
+    cluster,
+    wanted.map((place) => ({ ...place, timestamp: anchorOf(place.position) })),
+    deadlineMs
+  )
   // A timestamp later than every record resolves to the end. The end is asked first: a record written between the two
   // requests may have such a timestamp, and must not be skipped. A distance from the end is limited by the start.
-  const second = await listOffsets(cluster, wanted.map((place) => ({ ...place, timestamp: goalOf(place.position) })),
-    deadlineMs)
+  const second = await listOffsets(
+    cluster,
+    wanted.map((place) => ({ ...place, timestamp: goalOf(place.position) })),
+    deadlineMs
+  )
   return wanted.map(({ position }, index) => {
     const [anchor, goal] = [first[index]!, second[index]!]
     if (typeof position === 'number') return { offset: position, timestamp: -1 }
@@ -48,10 +63,20 @@ export async function resolvePositions(
 
 /** `offset`, or what is nearest to it of the offsets that exist. */
 export async function nearestOffset(
-  cluster: ClusterClient, place: TopicIdPartition, offset: number, deadlineMs: number): Promise<number> {
+  cluster: ClusterClient,
+  place: TopicIdPartition,
+  offset: number,
+  deadlineMs: number
+): Promise<number> {
   const nearest = async () => {
     const [start, end] = await resolvePositions(
-      cluster, [{ ...place, position: 'start' }, { ...place, position: 'end' }], deadlineMs)
+      cluster,
+      [
+        { ...place, position: 'start' },
+        { ...place, position: 'end' }
+      ],
+      deadlineMs
+    )
     return Math.max(start!.offset, Math.min(offset, end!.offset))
   }
   const found = await nearest()
@@ -68,11 +93,14 @@ export async function nearestOffset(
 
 export function checkPosition(position: Position): void {
   if (position === 'start' || position === 'end') return
-  const number = typeof position === 'number' ? position
-    : 'timestamp' in position ? position.timestamp : position.fromEnd
+  const number =
+    typeof position === 'number' ? position : 'timestamp' in position ? position.timestamp : position.fromEnd
   if (Number.isSafeInteger(number) && number >= 0) return
-  throw weirError('INVALID_REQUEST', `position ${JSON.stringify(position)}`,
-    'use \'start\', \'end\', an offset >= 0, { timestamp } or { fromEnd }')
+  throw weirError(
+    'INVALID_REQUEST',
+    `position ${JSON.stringify(position)}`,
+    "use 'start', 'end', an offset >= 0, { timestamp } or { fromEnd }"
+  )
 }
 
 /** The timestamp of the first request; undefined when none is needed. */
@@ -89,8 +117,10 @@ function goalOf(position: Position): number | undefined {
 /**
  * Returns one place per query, in the same order; queries without a timestamp are skipped. Retries retriable errors.
  */
-async function listOffsets(cluster: ClusterClient,
-  queries: readonly (Omit<PlaceWanted, 'position'> & { readonly timestamp: number | undefined })[], deadlineMs: number,
+async function listOffsets(
+  cluster: ClusterClient,
+  queries: readonly (Omit<PlaceWanted, 'position'> & { readonly timestamp: number | undefined })[],
+  deadlineMs: number
 ): Promise<readonly Place[]> {
   const places = queries.map((): Place => ({ offset: -1, timestamp: -1 }))
   const open = new Map<number, Query>()
@@ -101,14 +131,23 @@ async function listOffsets(cluster: ClusterClient,
   for (let attempt = 0; open.size > 0; attempt++) {
     if (attempt > 0) {
       await cluster.pause(attempt - 1, deadlineMs, failure)
-      await cluster.refresh().catch((error: unknown) => { failure ??= error })
+      await cluster.refresh().catch((error: unknown) => {
+        failure ??= error
+      })
     }
     for (const topic of new Set([...open.values()].map((query) => query.topic))) await cluster.follow(topic, deadlineMs)
-    const failures = await Promise.all([...byLeader(cluster, open)].map(([address, indices]) => (
-      askLeader(cluster, address, indices, open, places, deadlineMs))))
-    failure = failures.find((failed) => failed !== undefined)
-      ?? weirError('LEADER_NOT_AVAILABLE', `no leader for ${describe(open)}`,
-        '`weir partition list --unhealthy` shows which replicas are missing')
+    const failures = await Promise.all(
+      [...byLeader(cluster, open)].map(([address, indices]) =>
+        askLeader(cluster, address, indices, open, places, deadlineMs)
+      )
+    )
+    failure =
+      failures.find((failed) => failed !== undefined) ??
+      weirError(
+        'LEADER_NOT_AVAILABLE',
+        `no leader for ${describe(open)}`,
+        '`weir partition list --unhealthy` shows which replicas are missing'
+      )
   }
   return places
 }
@@ -133,8 +172,14 @@ function byLeader(cluster: ClusterClient, open: ReadonlyMap<number, Query>): Map
 }
 
 /** Removes answered queries from `open`. Resolves with a retriable failure, if any; rejects with any other. */
-async function askLeader(cluster: ClusterClient, address: string, indices: readonly number[], open: Map<number, Query>,
-  places: Place[], deadlineMs: number): Promise<unknown> {
+async function askLeader(
+  cluster: ClusterClient,
+  address: string,
+  indices: readonly number[],
+  open: Map<number, Query>,
+  places: Place[],
+  deadlineMs: number
+): Promise<unknown> {
   const partitions = indices.map((index) => {
     const query = open.get(index)!
     return { ...query, leaderEpoch: cluster.partition(query.topic, query.partition)?.leaderEpoch ?? -1 }

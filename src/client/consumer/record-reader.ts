@@ -21,13 +21,27 @@ export interface Handed {
 /** Reads its fields from the fetched bytes when they are asked for. */
 class CurrentRecord implements ConsumedRecord {
   taken!: Taken
-  get topic(): string { return this.taken.partition.topic }
-  get partition(): number { return this.taken.partition.partition }
-  get offset(): number { return this.taken.record.offset }
-  get timestamp(): number { return this.taken.record.timestamp }
-  get key(): Uint8Array | null { return this.taken.record.key }
-  get value(): Uint8Array | null { return this.taken.record.value }
-  get headers(): ConsumedRecord['headers'] { return this.taken.record.headers }
+  get topic(): string {
+    return this.taken.partition.topic
+  }
+  get partition(): number {
+    return this.taken.partition.partition
+  }
+  get offset(): number {
+    return this.taken.record.offset
+  }
+  get timestamp(): number {
+    return this.taken.record.timestamp
+  }
+  get key(): Uint8Array | null {
+    return this.taken.record.key
+  }
+  get value(): Uint8Array | null {
+    return this.taken.record.value
+  }
+  get headers(): ConsumedRecord['headers'] {
+    return this.taken.record.headers
+  }
 }
 
 export class RecordReader {
@@ -48,8 +62,11 @@ export class RecordReader {
   #takenBytes = 0
 
   constructor(
-    cluster: ClusterClient, settings: Pick<ConsumerSettings, 'isolation' | 'maxBufferedBytes' | 'raw'>,
-    signal: AbortSignal | undefined, topicChanged: (topic: string) => void) {
+    cluster: ClusterClient,
+    settings: Pick<ConsumerSettings, 'isolation' | 'maxBufferedBytes' | 'raw'>,
+    signal: AbortSignal | undefined,
+    topicChanged: (topic: string) => void
+  ) {
     this.#cluster = cluster
     this.#isolation = settings.isolation
     this.#maxBufferedBytes = settings.maxBufferedBytes
@@ -59,13 +76,21 @@ export class RecordReader {
         this.#chunks.push({ partition, generation: partition.generation, bytes, nextOffset, source })
         this.wake()
       },
-      stopped: (partition, error) => { void this.#stopped(partition, error) },
+      stopped: (partition, error) => {
+        void this.#stopped(partition, error)
+      },
       topicChanged
     })
     this.#chunks = new ChunkQueue(settings.raw, {
-      released: ({ source, bytes }) => { this.#fetcher.handedOut(source, bytes.length) },
-      finished: (partition) => { this.#fetcher.update(partition) },
-      failed: (partition, error) => { this.#failPartition(partition, error) }
+      released: ({ source, bytes }) => {
+        this.#fetcher.handedOut(source, bytes.length)
+      },
+      finished: (partition) => {
+        this.#fetcher.update(partition)
+      },
+      failed: (partition, error) => {
+        this.#failPartition(partition, error)
+      }
     })
     this.#stopWatching = cluster.lifetime.onEnd((error) => {
       this.#failure = error
@@ -80,7 +105,9 @@ export class RecordReader {
     return [...this.#partitions.values()].flatMap((partitions) => [...partitions.values()])
   }
 
-  partitionsOf(topic: string): FetchedPartition[] { return [...this.#partitions.get(topic)?.values() ?? []] }
+  partitionsOf(topic: string): FetchedPartition[] {
+    return [...(this.#partitions.get(topic)?.values() ?? [])]
+  }
 
   find(topic: string, partition: number): FetchedPartition | undefined {
     return this.#partitions.get(topic)?.get(partition)
@@ -126,7 +153,11 @@ export class RecordReader {
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
     const [place] = await this.lifetime.within(
       resolvePositions(
-        this.#cluster, [{ topic, topicId, partition: index, position, isolation: this.#isolation }], deadlineMs))
+        this.#cluster,
+        [{ topic, topicId, partition: index, position, isolation: this.#isolation }],
+        deadlineMs
+      )
+    )
     this.moveTo(partition, place!.offset)
   }
 
@@ -143,9 +174,22 @@ export class RecordReader {
   next(): Handed | undefined {
     const taken = this.#take()
     if (taken === undefined) return undefined
-    const { partition, record: { offset, timestamp, key, value, headers } } = taken
-    return { partition, record: {
-      topic: partition.topic, partition: partition.partition, offset, timestamp, key, value, headers } }
+    const {
+      partition,
+      record: { offset, timestamp, key, value, headers }
+    } = taken
+    return {
+      partition,
+      record: {
+        topic: partition.topic,
+        partition: partition.partition,
+        offset,
+        timestamp,
+        key,
+        value,
+        headers
+      }
+    }
   }
 
   /** The next record, but valid only until the one after it is asked for: the same object stands for all. */
@@ -202,12 +246,14 @@ export class RecordReader {
 
   /** Whoever asks for records gets this error from now on. */
   fail(error: unknown): void {
-    this.#failure ??= error instanceof WeirError ? error
-      : new WeirError(fault('UNKNOWN_SERVER_ERROR', String(error)), error)
+    this.#failure ??=
+      error instanceof WeirError ? error : new WeirError(fault('UNKNOWN_SERVER_ERROR', String(error)), error)
     this.wake()
   }
 
-  get failure(): WeirError | undefined { return this.#failure }
+  get failure(): WeirError | undefined {
+    return this.#failure
+  }
 
   end(): void {
     if (this.lifetime.over !== undefined) return
@@ -223,12 +269,17 @@ export class RecordReader {
     if (signal === undefined) return
     const abort = () => {
       this.#failure = weirError(
-        'INVALID_REQUEST', `the consumer is aborted: ${String(signal.reason)}`, 'make a new one')
+        'INVALID_REQUEST',
+        `the consumer is aborted: ${String(signal.reason)}`,
+        'make a new one'
+      )
       this.end()
     }
     if (signal.aborted) return abort()
     signal.addEventListener('abort', abort, { once: true })
-    this.lifetime.onEnd(() => { signal.removeEventListener('abort', abort) })
+    this.lifetime.onEnd(() => {
+      signal.removeEventListener('abort', abort)
+    })
   }
 
   // ---- errors of partitions ---------------------------------------------------------------------------------

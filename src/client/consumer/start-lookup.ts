@@ -43,19 +43,29 @@ export class StartLookup<R extends StartRequest> {
   readonly #events: StartLookupEvents<R>
   readonly #pending = new Map<string, R>()
 
-  constructor(cluster: ClusterClient, lifetime: Lifetime, settings: Pick<ConsumerSettings, 'isolation' | 'until'>,
-    events: StartLookupEvents<R>) {
+  constructor(
+    cluster: ClusterClient,
+    lifetime: Lifetime,
+    settings: Pick<ConsumerSettings, 'isolation' | 'until'>,
+    events: StartLookupEvents<R>
+  ) {
     this.#cluster = cluster
     this.#lifetime = lifetime
     this.#settings = settings
     this.#events = events
   }
 
-  get pending(): readonly R[] { return [...this.#pending.values()] }
+  get pending(): readonly R[] {
+    return [...this.#pending.values()]
+  }
 
-  get isEmpty(): boolean { return this.#pending.size === 0 }
+  get isEmpty(): boolean {
+    return this.#pending.size === 0
+  }
 
-  find(topic: string, partition: number): R | undefined { return this.#pending.get(keyOf({ topic, partition })) }
+  find(topic: string, partition: number): R | undefined {
+    return this.#pending.get(keyOf({ topic, partition }))
+  }
 
   /** Retries until `deadlineMs`, which may be Infinity, or until the requests are removed. */
   add(requests: readonly R[], deadlineMs: number): void {
@@ -66,9 +76,13 @@ export class StartLookup<R extends StartRequest> {
   }
 
   /** Returns false when the request was no longer pending. */
-  remove(request: R): boolean { return this.#isPending(request) && this.#pending.delete(keyOf(request)) }
+  remove(request: R): boolean {
+    return this.#isPending(request) && this.#pending.delete(keyOf(request))
+  }
 
-  #isPending(request: R): boolean { return this.#pending.get(keyOf(request)) === request }
+  #isPending(request: R): boolean {
+    return this.#pending.get(keyOf(request)) === request
+  }
 
   async #run(requests: readonly R[], deadlineMs: number): Promise<void> {
     for (let attempt = 0, left = requests; left.length > 0; attempt++) {
@@ -81,8 +95,10 @@ export class StartLookup<R extends StartRequest> {
   }
 
   /** Asks all leaders at once. Resolves with the requests to retry, and with one of their errors. */
-  async #attempt(requests: readonly R[], deadlineMs: number):
-    Promise<{ readonly failed: readonly R[]; readonly failure: unknown }> {
+  async #attempt(
+    requests: readonly R[],
+    deadlineMs: number
+  ): Promise<{ readonly failed: readonly R[]; readonly failure: unknown }> {
     let found: readonly FoundStart<R>[] = []
     let failed: readonly R[] = []
     let failure: unknown
@@ -93,17 +109,19 @@ export class StartLookup<R extends StartRequest> {
       found = []
     }
     const cancel = this.#lifetime.after(BATCH_MS, report)
-    await Promise.all(this.#byLeader(requests).map(async (group) => {
-      try {
-        const starts = await this.#lifetime.within(this.#lookUp(group, deadlineMs))
-        found = [...found, ...starts]
-      } catch (error) {
-        if (!worthRetrying(error)) throw error
-        failed = [...failed, ...group]
-        failure = error
-      }
-      if (isLate) report()
-    })).finally(cancel)
+    await Promise.all(
+      this.#byLeader(requests).map(async (group) => {
+        try {
+          const starts = await this.#lifetime.within(this.#lookUp(group, deadlineMs))
+          found = [...found, ...starts]
+        } catch (error) {
+          if (!worthRetrying(error)) throw error
+          failed = [...failed, ...group]
+          failure = error
+        }
+        if (isLate) report()
+      })
+    ).finally(cancel)
     report()
     return { failed, failure }
   }
@@ -130,18 +148,32 @@ export class StartLookup<R extends StartRequest> {
       const view = await this.#cluster.follow(topic, attemptDeadlineMs())
       topicIds.push(topicId ?? view.topicId)
     }
-    const resolve = (position: (request: R) => Position) => resolvePositions(this.#cluster,
-      requests.map((request, index) => ({
-        topic: request.topic, topicId: topicIds[index], partition: request.partition, position: position(request),
-        isolation })), attemptDeadlineMs())
+    const resolve = (position: (request: R) => Position) =>
+      resolvePositions(
+        this.#cluster,
+        requests.map((request, index) => ({
+          topic: request.topic,
+          topicId: topicIds[index],
+          partition: request.partition,
+          position: position(request),
+          isolation
+        })),
+        attemptDeadlineMs()
+      )
     // An offset needs no lookup, but a topic id from cached metadata must be confirmed by the leader.
     await resolve(({ from, topicId }) => (topicId === undefined && typeof from === 'number' ? 'start' : 0))
     // Resolve the ends first: records written meanwhile can then move only the starts, never an end.
     const ends = until === undefined ? undefined : await resolve(() => until)
     const starts = await resolve(({ from }) => from)
-    return requests.map((request, index) => (
-      { request, topicId: topicIds[index]!, start: starts[index]!.offset, end: ends?.[index]!.offset ?? Infinity }))
+    return requests.map((request, index) => ({
+      request,
+      topicId: topicIds[index]!,
+      start: starts[index]!.offset,
+      end: ends?.[index]!.offset ?? Infinity
+    }))
   }
 }
 
-function keyOf({ partition, topic }: TopicPartition): string { return `${topic}-${partition}` }
+function keyOf({ partition, topic }: TopicPartition): string {
+  return `${topic}-${partition}`
+}

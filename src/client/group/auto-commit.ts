@@ -41,18 +41,25 @@ export class AutoCommit {
 
   async #report(error: unknown): Promise<void> {
     if (!(error instanceof WeirError)) throw error
-    const { join: { group }, onCommitError } = this.#settings
+    const {
+      join: { group },
+      onCommitError
+    } = this.#settings
     if (onCommitError !== undefined) return onCommitError(error)
     if (!this.#isFailing) {
-      emitWarning('WEIR_COMMIT_FAILED',
-        `failed to commit the offsets of group ${group}: ${error.name}: ${error.message}`)
+      emitWarning(
+        'WEIR_COMMIT_FAILED',
+        `failed to commit the offsets of group ${group}: ${error.name}: ${error.message}`
+      )
     }
     this.#isFailing = true
   }
 
   #commitLater(): void {
     this.#lifetime.after(this.#settings.commitIntervalMs, () => {
-      void this.commit().finally(() => { this.#commitLater() })
+      void this.commit().finally(() => {
+        this.#commitLater()
+      })
     })
   }
 }

@@ -28,7 +28,9 @@ export class CoordinatorTimeout {
   /** The coordinator was lost, or another attempt to reach it failed. */
   lost(reason: string): void {
     this.#reason = reason
-    this.#cancel ??= this.#lifetime.after(this.#timeoutMs, () => { this.#report().catch(this.#fail) })
+    this.#cancel ??= this.#lifetime.after(this.#timeoutMs, () => {
+      this.#report().catch(this.#fail)
+    })
   }
 
   found(): void {
@@ -38,10 +40,15 @@ export class CoordinatorTimeout {
   }
 
   async #report(): Promise<void> {
-    const { join: { group }, onCoordinatorTimeout } = this.#settings
-    const error = weirError('REQUEST_TIMED_OUT',
+    const {
+      join: { group },
+      onCoordinatorTimeout
+    } = this.#settings
+    const error = weirError(
+      'REQUEST_TIMED_OUT',
       `no coordinator of group ${group} was available within ${this.#timeoutMs} ms: ${this.#reason}`,
-      '`weir cluster health` shows what is down')
+      '`weir cluster health` shows what is down'
+    )
     if (onCoordinatorTimeout === undefined) emitWarning('WEIR_COORDINATOR_TIMEOUT', error.message)
     else await onCoordinatorTimeout(error, { hasJoined: this.#hasJoined })
   }

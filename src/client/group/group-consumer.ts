@@ -23,7 +23,9 @@ import { MemberTransactions, type TransactionOffsets } from '../transaction/tran
 import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Position } from '../consumer/consumer-types.ts'
 
 /** An assigned partition whose start offset is not known yet. */
-interface PendingPartition extends AssignedPartition, StartRequest { readonly memberId: string }
+interface PendingPartition extends AssignedPartition, StartRequest {
+  readonly memberId: string
+}
 
 export class WeirGroupConsumer implements GroupConsumer {
   readonly #cluster: ClusterClient
@@ -52,22 +54,37 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#cluster = cluster
     this.#settings = groupSettings(options)
     const { join, topics } = this.#settings
-    const failed = (error: unknown) => { this.#fail(error) }
+    const failed = (error: unknown) => {
+      this.#fail(error)
+    }
     // The coordinator reacts to changes of topics.
     this.#reader = new RecordReader(cluster, this.#settings, options.signal, noop)
     const { lifetime } = this.#reader
     for (const topic of topics) lifetime.within(cluster.follow(topic, cluster.nowMs + cluster.timeoutMs)).catch(failed)
     this.#lookup = new StartLookup(cluster, lifetime, this.#settings, {
-      found: (starts) => { this.#membership.runStep(() => this.#runHandover(() => this.#assign(starts))) }, failed })
+      found: (starts) => {
+        this.#membership.runStep(() => this.#runHandover(() => this.#assign(starts)))
+      },
+      failed
+    })
     this.#membership = new GroupMembership(cluster, lifetime, join, {
       coordinator: new CoordinatorTimeout(lifetime, this.#settings, cluster.timeoutMs, failed),
       held: () => [...this.#reader.partitions, ...this.#lookup.pending],
-      rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned), failed })
+      rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned),
+      failed
+    })
     this.#offsets = new GroupOffsets(cluster, join.group, this.#reader, this.#membership)
     this.#autoCommit = new AutoCommit(lifetime, this.#settings, this.#offsets, failed)
-    this.#transactions = new MemberTransactions(this.#offsets, { ended: () => { this.#checkIdle() }, failed })
+    this.#transactions = new MemberTransactions(this.#offsets, {
+      ended: () => {
+        this.#checkIdle()
+      },
+      failed
+    })
     this.#precommitted = new PrecommittedRecords(this.#reader, this.#offsets)
-    lifetime.onEnd(() => { this.#markProcessed() })
+    lifetime.onEnd(() => {
+      this.#markProcessed()
+    })
   }
 
   // ---- delivery ---------------------------------------------------------------------------------------------
@@ -76,7 +93,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     return this.#take(POLL_RECORDS_MAX, this.#cluster.nowMs + checkMaxWait(maxWaitMs))
   }
 
-  async* [Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
+  async *[Symbol.asyncIterator](): AsyncIterator<ConsumedRecord> {
     try {
       for (;;) {
         const [record] = await this.#take(1, undefined)
@@ -102,7 +119,9 @@ export class WeirGroupConsumer implements GroupConsumer {
         const commit = this.#settings.atMostOnce ? this.#precommitted.prepare() : undefined
         if (commit !== undefined) {
           // Partitions that this member has lost are about to be revoked.
-          await commit.catch((error: unknown) => { if (!this.#isClosed && !isStale(error)) throw error })
+          await commit.catch((error: unknown) => {
+            if (!this.#isClosed && !isStale(error)) throw error
+          })
           continue
         }
         const records = this.#settings.atMostOnce ? this.#precommitted.take(max) : this.#takeFetched(max)
@@ -156,9 +175,12 @@ export class WeirGroupConsumer implements GroupConsumer {
     })
     if (held.length > 0) await this.#revokeWhenIdle(held)
     const { memberId } = this.#membership
-    this.#lookup.add(assigned()
-      .filter(({ partition, topic }) => !(this.#reader.find(topic, partition) ?? this.#lookup.find(topic, partition)))
-      .map((one) => ({ ...one, memberId, from: one.offset < 0 ? this.#settings.from : one.offset })), Infinity)
+    this.#lookup.add(
+      assigned()
+        .filter(({ partition, topic }) => !(this.#reader.find(topic, partition) ?? this.#lookup.find(topic, partition)))
+        .map((one) => ({ ...one, memberId, from: one.offset < 0 ? this.#settings.from : one.offset })),
+      Infinity
+    )
     this.#reader.wake()
   }
 
@@ -185,17 +207,23 @@ export class WeirGroupConsumer implements GroupConsumer {
   /** Blocks polls at once. A failure of `change` is fatal. */
   #runHandover(change: () => Promise<void>): Promise<void> {
     const changed = Promise.resolve().then(change)
-    this.#handover = changed.catch((error: unknown) => { this.#fail(error) }).finally(() => {
-      this.#handover = undefined
-      this.#reader.wake()
-      this.#checkIdle()
-    })
+    this.#handover = changed
+      .catch((error: unknown) => {
+        this.#fail(error)
+      })
+      .finally(() => {
+        this.#handover = undefined
+        this.#reader.wake()
+        this.#checkIdle()
+      })
     return this.#handover.then(() => changed)
   }
 
   async #revoke(partitions: readonly FetchedPartition[]): Promise<void> {
     // Let a transaction that has just ended return first: `onRevoked` may start the next one.
-    await new Promise<void>((resolve) => { this.#cluster.ports.timers.soon(resolve) })
+    await new Promise<void>((resolve) => {
+      this.#cluster.ports.timers.soon(resolve)
+    })
     // Leaving gives up all partitions.
     if (this.#leaving !== undefined) return this.#leaving.catch(noop)
     this.#precommitted.putBack(partitions)
@@ -241,8 +269,11 @@ export class WeirGroupConsumer implements GroupConsumer {
   /** The current positions, for a transaction that commits them. See `MemberTransactions.take`. */
   offsetsForTransaction(earlier: TransactionOffsets | undefined): TransactionOffsets {
     if (this.#settings.autoCommit || this.#settings.atMostOnce) {
-      throw weirError('INVALID_REQUEST', 'this consumer commits by itself, not with a transaction',
-        'give it autoCommit: false, and no delivery')
+      throw weirError(
+        'INVALID_REQUEST',
+        'this consumer commits by itself, not with a transaction',
+        'give it autoCommit: false, and no delivery'
+      )
     }
     if (this.#reader.failure !== undefined) throw this.#reader.failure
     return this.#transactions.take(earlier)
@@ -253,8 +284,12 @@ export class WeirGroupConsumer implements GroupConsumer {
   get finished(): boolean {
     if (this.#settings.until === undefined || this.#handover !== undefined) return false
     const { partitions } = this.#reader
-    return this.#lookup.isEmpty && this.#precommitted.isEmpty && partitions.length > 0
-      && partitions.every(({ finished }) => finished)
+    return (
+      this.#lookup.isEmpty &&
+      this.#precommitted.isEmpty &&
+      partitions.length > 0 &&
+      partitions.every(({ finished }) => finished)
+    )
   }
 
   async seek(topic: string, partition: number, position: Position): Promise<void> {
@@ -271,7 +306,9 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#precommitted.putBack([found])
   }
 
-  resume(topic: string, partition: number): void { this.#reader.resume(this.#known(topic, partition)) }
+  resume(topic: string, partition: number): void {
+    this.#reader.resume(this.#known(topic, partition))
+  }
 
   position(topic: string, partition: number): number | undefined {
     const found = this.#reader.find(topic, partition)
@@ -282,7 +319,9 @@ export class WeirGroupConsumer implements GroupConsumer {
     return this.#reader.find(topic, partition)?.highWatermark
   }
 
-  get assignment(): readonly TopicPartition[] { return this.#reader.partitions.map(nameOf) }
+  get assignment(): readonly TopicPartition[] {
+    return this.#reader.partitions.map(nameOf)
+  }
 
   close(): Promise<void> {
     this.#isClosed = true
@@ -324,16 +363,23 @@ export class WeirGroupConsumer implements GroupConsumer {
     }
   }
 
-  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
 
   /** Calls `run` once when it is closed, for whatever reason. */
-  onEnd(run: () => void): void { this.#reader.lifetime.onEnd(run) }
+  onEnd(run: () => void): void {
+    this.#reader.lifetime.onEnd(run)
+  }
 
   #known(topic: string, partition: number): FetchedPartition {
     const found = this.#reader.find(topic, partition)
     if (found !== undefined) return found
-    throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `${topic}-${partition} is not assigned to this member`,
-      '`onAssigned` and `onRevoked` say what is')
+    throw weirError(
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      `${topic}-${partition} is not assigned to this member`,
+      '`onAssigned` and `onRevoked` say what is'
+    )
   }
 }
 
@@ -341,4 +387,6 @@ function isStale(error: unknown): error is WeirError {
   return error instanceof WeirError && error.code === ErrorCode.STALE_MEMBER_EPOCH
 }
 
-function nameOf({ partition, topic }: TopicPartition): TopicPartition { return { topic, partition } }
+function nameOf({ partition, topic }: TopicPartition): TopicPartition {
+  return { topic, partition }
+}

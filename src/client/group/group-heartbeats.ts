@@ -28,13 +28,17 @@ export class GroupHeartbeats {
   }
 
   /** True when heartbeats were overdue since the last `catchUp`. */
-  get hasStalled(): boolean { return this.#hadGap || this.#lifetime.clock.monotonicMs() - this.#sentMs > STALL_MS }
+  get hasStalled(): boolean {
+    return this.#hadGap || this.#lifetime.clock.monotonicMs() - this.#sentMs > STALL_MS
+  }
 
   /** Resolves when the coordinator has renewed the session, or has not responded in time. */
   async catchUp(): Promise<void> {
     const acknowledged = deferred<void>()
     this.#awaited = { number: this.#number + 1, acknowledged }
-    const cancel = this.#lifetime.after(CATCH_UP_TIMEOUT_MS, () => { acknowledged.resolve() })
+    const cancel = this.#lifetime.after(CATCH_UP_TIMEOUT_MS, () => {
+      acknowledged.resolve()
+    })
     this.#beat()
     this.#hadGap = false
     await this.#lifetime.within(acknowledged.promise)

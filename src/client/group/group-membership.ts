@@ -5,7 +5,13 @@ import { backoffMs, deferred, noop, SerialQueue } from '../../base/async.ts'
 import { ErrorCode, weirError, type WeirError } from '../../base/error-code.ts'
 import type { MessageStream } from '../../ports.ts'
 import type {
-  AssignedPartition, CommitOffsetsResponse, GroupPartition, JoinGroup, JoinRequest, JoinResponse, OffsetToCommit,
+  AssignedPartition,
+  CommitOffsetsResponse,
+  GroupPartition,
+  JoinGroup,
+  JoinRequest,
+  JoinResponse,
+  OffsetToCommit,
   Transaction
 } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
@@ -25,11 +31,16 @@ const LEAVE_TIMEOUT_MS = 1_000
 const COMMIT_TIMEOUT_MS = 5_000
 /** Errors by which the coordinator says that this client is no member any more. */
 const NO_MEMBER: ReadonlySet<number> = new Set([
-  ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.STALE_MEMBER_EPOCH])
+  ErrorCode.UNKNOWN_MEMBER_ID,
+  ErrorCode.FENCED_MEMBER_EPOCH,
+  ErrorCode.STALE_MEMBER_EPOCH
+])
 
 type Stream = MessageStream<JoinRequest, JoinResponse>
 
-interface CommitOptions { readonly transaction?: Transaction }
+interface CommitOptions {
+  readonly transaction?: Transaction
+}
 
 export interface OffsetSource {
   /** The offsets to commit now. */
@@ -73,8 +84,12 @@ export class GroupMembership {
   #failures = 0
   #leaving = false
 
-  constructor(cluster: ClusterClient, lifetime: Lifetime, join: Omit<JoinGroup, 'memberId' | 'partitions'>,
-    events: GroupMembershipEvents) {
+  constructor(
+    cluster: ClusterClient,
+    lifetime: Lifetime,
+    join: Omit<JoinGroup, 'memberId' | 'partitions'>,
+    events: GroupMembershipEvents
+  ) {
     this.#cluster = cluster
     this.#lifetime = lifetime
     this.#join = join
@@ -85,18 +100,25 @@ export class GroupMembership {
       if (this.#acceptsHeartbeats) this.#stream?.send({ heartbeat })
       else if (this.#coordinator !== '') this.heartbeats.acknowledge()
     })
-    lifetime.onEnd(() => { this.#stream?.end() })
+    lifetime.onEnd(() => {
+      this.#stream?.end()
+    })
     this.#connect(cluster.healthiestBroker ?? '')
   }
 
   /** Changes when this client has lost its place in the group. */
-  get memberId(): string { return this.#memberId }
+  get memberId(): string {
+    return this.#memberId
+  }
 
   /** Throws when this client is no longer that member: others may have read and committed its partitions since. */
   checkIsMember(memberId: string): void {
     if (memberId === this.#memberId) return
-    throw weirError('STALE_MEMBER_EPOCH', `this consumer has lost its place in group ${this.#join.group}`,
-      'what was not committed comes again')
+    throw weirError(
+      'STALE_MEMBER_EPOCH',
+      `this consumer has lost its place in group ${this.#join.group}`,
+      'what was not committed comes again'
+    )
   }
 
   /** Resolves when others may have the partitions of this member. */
@@ -104,7 +126,9 @@ export class GroupMembership {
     this.#leaving = true
     if (this.#stream === undefined) return
     this.#stream.end()
-    this.#lifetime.after(LEAVE_TIMEOUT_MS, () => { this.#left.resolve() })
+    this.#lifetime.after(LEAVE_TIMEOUT_MS, () => {
+      this.#left.resolve()
+    })
     await this.#left.promise
   }
 
@@ -123,7 +147,9 @@ export class GroupMembership {
         answered()
         if (stream === this.#stream) this.#take(stream, address, response)
       },
-      end: () => { stream.end() },
+      end: () => {
+        stream.end()
+      },
       close: (error) => {
         answered()
         if (stream !== this.#stream) return
@@ -136,16 +162,26 @@ export class GroupMembership {
       }
     })
     const held = this.#holder === this.#memberId ? this.#events.held() : []
-    stream.send({ join: {
-      ...this.#join, memberId: this.#memberId, nextCommitSequence: this.#nextCommitSequence,
-      partitions: held.map(({ partition, topic, topicId }) => ({ topic, topicId, partition })) } })
+    stream.send({
+      join: {
+        ...this.#join,
+        memberId: this.#memberId,
+        nextCommitSequence: this.#nextCommitSequence,
+        partitions: held.map(({ partition, topic, topicId }) => ({ topic, topicId, partition }))
+      }
+    })
   }
 
   #connectLater(address?: string): void {
     const waitMs = backoffMs({
-      attempt: this.#failures++, firstMs: RETRY_FIRST_MS, maxMs: RETRY_MAX_MS,
-      unit: this.#cluster.ports.random.uint32() / 2 ** 32 })
-    this.#lifetime.after(waitMs, () => { this.#connect(address ?? this.#cluster.healthiestBroker ?? '') })
+      attempt: this.#failures++,
+      firstMs: RETRY_FIRST_MS,
+      maxMs: RETRY_MAX_MS,
+      unit: this.#cluster.ports.random.uint32() / 2 ** 32
+    })
+    this.#lifetime.after(waitMs, () => {
+      this.#connect(address ?? this.#cluster.healthiestBroker ?? '')
+    })
   }
 
   #lostCoordinator(reason: string): void {
@@ -209,14 +245,20 @@ export class GroupMembership {
    * Commits what `source` has pending at each attempt, until the coordinator has it. Rejects with the error of one of
    * the partitions, after all others are committed.
    */
-  commit(source: OffsetSource, deadlineMs: number): Promise<void> { return this.#commit(source, deadlineMs, {}) }
+  commit(source: OffsetSource, deadlineMs: number): Promise<void> {
+    return this.#commit(source, deadlineMs, {})
+  }
 
   /**
    * As `commit`, in a transaction. Rejects when this client is no longer the member that it was when it got the
    * partitions: another one may have read them since.
    */
-  commitIn(transaction: Transaction, memberId: string, offsets: readonly OffsetToCommit[], deadlineMs: number):
-    Promise<void> {
+  commitIn(
+    transaction: Transaction,
+    memberId: string,
+    offsets: readonly OffsetToCommit[],
+    deadlineMs: number
+  ): Promise<void> {
     const pending = () => {
       this.checkIsMember(memberId)
       return offsets
@@ -225,7 +267,9 @@ export class GroupMembership {
   }
 
   /** Resolves when the commit requests that are in flight or queued have their responses. */
-  commitsSettled(): Promise<void> { return this.#commits.idle() }
+  commitsSettled(): Promise<void> {
+    return this.#commits.idle()
+  }
 
   async #commit(source: OffsetSource, deadlineMs: number, options: CommitOptions): Promise<void> {
     let failure: unknown = weirError('COORDINATOR_NOT_AVAILABLE', `no coordinator of group ${this.#join.group} answers`)
@@ -234,8 +278,10 @@ export class GroupMembership {
       if (this.#cluster.nowMs >= deadlineMs) throw asWeirError(failure)
       const coordinator = this.#coordinator
       if (coordinator === '') {
-        await this.#lifetime.within(
-          this.#accepted.promise, { atMs: deadlineMs, error: () => asWeirError(failure) as Error })
+        await this.#lifetime.within(this.#accepted.promise, {
+          atMs: deadlineMs,
+          error: () => asWeirError(failure) as Error
+        })
         continue
       }
       try {
@@ -248,14 +294,28 @@ export class GroupMembership {
     }
   }
 
-  async #sendCommit(coordinator: string, source: OffsetSource, deadlineMs: number, options: CommitOptions):
-    Promise<void> {
+  async #sendCommit(
+    coordinator: string,
+    source: OffsetSource,
+    deadlineMs: number,
+    options: CommitOptions
+  ): Promise<void> {
     const partitions = source.pending()
     if (partitions.length === 0) return
-    throwFirst(await this.#cluster.callAt(coordinator, methods.groups.commitOffsets,
-      { group: this.#join.group, memberId: this.#memberId, partitions, sequence: this.#nextCommitSequence++,
-        ...options },
-      Math.min(deadlineMs - this.#cluster.nowMs, COMMIT_TIMEOUT_MS)))
+    throwFirst(
+      await this.#cluster.callAt(
+        coordinator,
+        methods.groups.commitOffsets,
+        {
+          group: this.#join.group,
+          memberId: this.#memberId,
+          partitions,
+          sequence: this.#nextCommitSequence++,
+          ...options
+        },
+        Math.min(deadlineMs - this.#cluster.nowMs, COMMIT_TIMEOUT_MS)
+      )
+    )
     source.committed()
   }
 }

@@ -40,17 +40,27 @@ export class GroupOffsets {
   /** Starts tracking a partition at its position. `committed` is -1 when the group has no offset for it. */
   track(partition: FetchedPartition, memberId: string, committed: number): void {
     this.#progress.set(partition, {
-      memberId, start: partition.position, committed: committed < 0 ? undefined : committed, deliveredEnd: -1 })
+      memberId,
+      start: partition.position,
+      committed: committed < 0 ? undefined : committed,
+      deliveredEnd: -1
+    })
   }
 
-  #of(partition: FetchedPartition): Progress { return this.#progress.get(partition)! }
+  #of(partition: FetchedPartition): Progress {
+    return this.#progress.get(partition)!
+  }
 
   // ---- processing -------------------------------------------------------------------------------------------
 
-  get isProcessing(): boolean { return this.#processing.size > 0 }
+  get isProcessing(): boolean {
+    return this.#processing.size > 0
+  }
 
   /** The partitions with records that are being processed. */
-  get processing(): readonly FetchedPartition[] { return [...this.#processing.keys()] }
+  get processing(): readonly FetchedPartition[] {
+    return [...this.#processing.keys()]
+  }
 
   markDelivered({ partition, record: { offset } }: Handed): void {
     if (!this.#processing.has(partition)) this.#processing.set(partition, offset)
@@ -85,17 +95,28 @@ export class GroupOffsets {
   /** Commits the processed records of these partitions, or of all. */
   commit(only?: readonly FetchedPartition[], timeoutMs = this.#cluster.timeoutMs): Promise<void> {
     let sent: Positions = new Map()
-    return this.#membership.commit({
-      pending: () => {
-        sent = this.#uncommitted(new Map((only ?? this.#reader.partitions).map((partition) => (
-          [partition, this.#processing.get(partition) ?? partition.position]))))
-        // The coordinator would accept them if it has assigned the partitions to this client again.
-        for (const partition of sent.keys()) this.#membership.checkIsMember(this.#of(partition).memberId)
-        for (const partition of sent.keys()) this.#of(partition).committed = undefined
-        return [...sent].map(offsetToCommit)
+    return this.#membership.commit(
+      {
+        pending: () => {
+          sent = this.#uncommitted(
+            new Map(
+              (only ?? this.#reader.partitions).map((partition) => [
+                partition,
+                this.#processing.get(partition) ?? partition.position
+              ])
+            )
+          )
+          // The coordinator would accept them if it has assigned the partitions to this client again.
+          for (const partition of sent.keys()) this.#membership.checkIsMember(this.#of(partition).memberId)
+          for (const partition of sent.keys()) this.#of(partition).committed = undefined
+          return [...sent].map(offsetToCommit)
+        },
+        committed: () => {
+          for (const [partition, offset] of sent) this.#of(partition).committed = offset
+        }
       },
-      committed: () => { for (const [partition, offset] of sent) this.#of(partition).committed = offset }
-    }, this.#cluster.nowMs + timeoutMs)
+      this.#cluster.nowMs + timeoutMs
+    )
   }
 
   /** Commits the current positions. Rejects when a partition is revoked before its position is committed. */
@@ -104,15 +125,21 @@ export class GroupOffsets {
     await this.commit()
     for (const [partition, offset] of positions) {
       if (this.#reader.isAssigned(partition) || (this.#of(partition).committed ?? -1) >= offset) continue
-      throw weirError('STALE_MEMBER_EPOCH', `${partition.topic}-${partition.partition} was revoked before its offset `
-        + 'was committed', 'its uncommitted records are redelivered to its next owner')
+      throw weirError(
+        'STALE_MEMBER_EPOCH',
+        `${partition.topic}-${partition.partition} was revoked before its offset ` + 'was committed',
+        'its uncommitted records are redelivered to its next owner'
+      )
     }
   }
 
   /** Leaves out the partitions that are no longer assigned, and the offsets that are committed already. */
   #uncommitted(positions: Positions): Positions {
-    return new Map([...positions].filter(([partition, offset]) => (
-      this.#reader.isAssigned(partition) && this.#of(partition).committed !== offset)))
+    return new Map(
+      [...positions].filter(
+        ([partition, offset]) => this.#reader.isAssigned(partition) && this.#of(partition).committed !== offset
+      )
+    )
   }
 
   // ---- transactions -----------------------------------------------------------------------------------------
@@ -136,9 +163,13 @@ export class GroupOffsets {
   async rewindToCommitted(): Promise<void> {
     const { lifetime, partitions } = this.#reader
     if (partitions.length === 0 || lifetime.over !== undefined) return
-    const found = await lifetime.within(this.#cluster.callBroker(methods.groups.fetchOffsets,
-      { group: this.#group, partitions: partitions.map(({ partition, topic }) => ({ topic, partition })) },
-      this.#cluster.nowMs + this.#cluster.timeoutMs))
+    const found = await lifetime.within(
+      this.#cluster.callBroker(
+        methods.groups.fetchOffsets,
+        { group: this.#group, partitions: partitions.map(({ partition, topic }) => ({ topic, partition })) },
+        this.#cluster.nowMs + this.#cluster.timeoutMs
+      )
+    )
     for (const [index, { offset }] of found.partitions.entries()) {
       const partition = partitions[index]!
       const progress = this.#of(partition)

@@ -21,7 +21,9 @@ export class PrecommittedRecords {
     this.#offsets = offsets
   }
 
-  get isEmpty(): boolean { return this.#records.length === 0 }
+  get isEmpty(): boolean {
+    return this.#records.length === 0
+  }
 
   /** The offset of the next record of this partition; undefined when there is none here. */
   nextOffset(partition: FetchedPartition | undefined): number | undefined {
@@ -38,14 +40,21 @@ export class PrecommittedRecords {
       this.#records.push(next)
     }
     if (this.isEmpty) return undefined
-    this.#commit = this.#offsets.commit().catch((error: unknown) => {
-      this.putBack(this.#reader.partitions)
-      throw error
-    }).finally(() => { this.#commit = undefined })
+    this.#commit = this.#offsets
+      .commit()
+      .catch((error: unknown) => {
+        this.putBack(this.#reader.partitions)
+        throw error
+      })
+      .finally(() => {
+        this.#commit = undefined
+      })
     return this.#commit
   }
 
-  take(max: number): ConsumedRecord[] { return this.#records.splice(0, max).map(({ record }) => record) }
+  take(max: number): ConsumedRecord[] {
+    return this.#records.splice(0, max).map(({ record }) => record)
+  }
 
   /** Drops the records of these partitions, and moves each partition back to the first of them. */
   putBack(partitions: readonly FetchedPartition[]): void {

@@ -3,7 +3,13 @@
 import { assert } from '../../base/assert.ts'
 import type { Fault, WeirError } from '../../base/error-code.ts'
 import {
-  attributes, baseOffset, baseTimestamp, lastOffsetDelta, maxTimestamp, recordCount, sequenceAfter,
+  attributes,
+  baseOffset,
+  baseTimestamp,
+  lastOffsetDelta,
+  maxTimestamp,
+  recordCount,
+  sequenceAfter,
   writeBatchHeader
 } from '../../records/batch.ts'
 import { BatchBuilder, type NewRecord } from '../../records/builder.ts'
@@ -39,9 +45,14 @@ export interface RecordGroup {
 }
 
 /** `offset` is -1 when unknown, as in `Delivery`. */
-export interface GroupPlace { readonly partition: number; readonly offset: number }
+export interface GroupPlace {
+  readonly partition: number
+  readonly offset: number
+}
 
-interface ProducerState extends ProducerIdAndEpoch { readonly baseSequence: number }
+interface ProducerState extends ProducerIdAndEpoch {
+  readonly baseSequence: number
+}
 
 const NO_PRODUCER_STATE: ProducerState = { producerId: -1, producerEpoch: -1, baseSequence: -1 }
 
@@ -85,8 +96,12 @@ export class Batch {
   }
 
   /** A batch with all records of a group, to be sent as it is. It takes `bytes` of `maxBufferedBytes`. */
-  static ofGroup(place: TopicPartition & { readonly deadlineMs: number }, group: RecordGroup, bytes: number,
-    flushRound: number): Batch {
+  static ofGroup(
+    place: TopicPartition & { readonly deadlineMs: number },
+    group: RecordGroup,
+    bytes: number,
+    flushRound: number
+  ): Batch {
     const batch = new Batch(place.topic, place.partition, place.deadlineMs)
     batch.#builder = group.records
     batch.#count = group.records.count
@@ -97,10 +112,16 @@ export class Batch {
     return batch
   }
 
-  get count(): number { return this.#count }
+  get count(): number {
+    return this.#count
+  }
   /** Size before compression; once encoded, the encoded size. */
-  get sizeBytes(): number { return this.#builder?.sizeBytes ?? this.#encoded?.length ?? 0 }
-  get producerState(): ProducerState | undefined { return this.#producerState }
+  get sizeBytes(): number {
+    return this.#builder?.sizeBytes ?? this.#encoded?.length ?? 0
+  }
+  get producerState(): ProducerState | undefined {
+    return this.#producerState
+  }
 
   /** Key, value and headers are copied. Throws RangeError, with nothing appended, on a bad timestamp. */
   append(record: NewRecord, bytes: number, flushRound: number, waiter: Waiter | undefined): void {
@@ -118,7 +139,7 @@ export class Batch {
   /** The bytes to send. The first call closes the batch. `producerState` is used when the batch has none yet. */
   encode(codec: Codec, producerState: ProducerState = NO_PRODUCER_STATE, transactional = false): Uint8Array {
     if (this.#encoded === undefined) {
-      this.#encoded = this.#builder!.build({ codec, transactional, ...this.#producerState ?? producerState })
+      this.#encoded = this.#builder!.build({ codec, transactional, ...(this.#producerState ?? producerState) })
       this.#builder = undefined
     } else if (this.#producerState === undefined && producerState !== NO_PRODUCER_STATE) {
       this.#encoded = withProducerState(this.#encoded, producerState)
@@ -151,7 +172,7 @@ export class Batch {
     const part = new Batch(this.topic, this.partition, this.deadlineMs)
     const flushRounds = this.flushRounds.flatMap(([flushRound, count]) => new Array<number>(count).fill(flushRound))
     // The two parts together take as many accounted bytes as the whole did.
-    const bytesBefore = (index: number) => Math.floor(this.bytes * index / this.count)
+    const bytesBefore = (index: number) => Math.floor((this.bytes * index) / this.count)
     for (let index = from; index < to; index++) {
       const bytes = bytesBefore(index + 1) - bytesBefore(index)
       part.append(records[index]!, bytes, flushRounds[index]!, this.#waiters[index])
@@ -162,8 +183,10 @@ export class Batch {
     part.attempt = this.attempt
     part.maybeWritten = this.maybeWritten
     part.lastFault = this.lastFault
-    part.#producerState = this.#producerState === undefined || this.#producerState.producerId < 0 ? this.#producerState
-      : { ...this.#producerState, baseSequence: sequenceAfter(this.#producerState.baseSequence, from) }
+    part.#producerState =
+      this.#producerState === undefined || this.#producerState.producerId < 0
+        ? this.#producerState
+        : { ...this.#producerState, baseSequence: sequenceAfter(this.#producerState.baseSequence, from) }
     return part
   }
 
@@ -172,15 +195,19 @@ export class Batch {
     this.#group?.(this.#firstOfGroup, this.#count, { partition: this.partition, offset: firstOffset })
     this.#settle((waiter, index) => {
       waiter.resolve({
-        topic: this.topic, partition: this.partition,
+        topic: this.topic,
+        partition: this.partition,
         offset: firstOffset < 0 ? -1 : firstOffset + index,
-        timestamp: logAppendTimeMs >= 0 ? logAppendTimeMs : this.#timestamps[index]! })
+        timestamp: logAppendTimeMs >= 0 ? logAppendTimeMs : this.#timestamps[index]!
+      })
     })
   }
 
   fail(error: WeirError): void {
     this.#group?.(this.#firstOfGroup, this.#count, error)
-    this.#settle((waiter) => { waiter.reject(error) })
+    this.#settle((waiter) => {
+      waiter.reject(error)
+    })
   }
 
   #settle(tell: (waiter: Waiter, index: number) => void): void {
@@ -196,8 +223,15 @@ export class Batch {
 function withProducerState(bytes: Uint8Array, producerState: ProducerState): Uint8Array {
   const copy = Uint8Array.from(bytes)
   writeBatchHeader(copy, 0, {
-    baseOffset: baseOffset(bytes), batchBytes: bytes.length, leaderEpoch: -1, attributes: attributes(bytes),
-    lastOffsetDelta: lastOffsetDelta(bytes), baseTimestamp: baseTimestamp(bytes), maxTimestamp: maxTimestamp(bytes),
-    recordCount: recordCount(bytes), ...producerState })
+    baseOffset: baseOffset(bytes),
+    batchBytes: bytes.length,
+    leaderEpoch: -1,
+    attributes: attributes(bytes),
+    lastOffsetDelta: lastOffsetDelta(bytes),
+    baseTimestamp: baseTimestamp(bytes),
+    maxTimestamp: maxTimestamp(bytes),
+    recordCount: recordCount(bytes),
+    ...producerState
+  })
   return copy
 }

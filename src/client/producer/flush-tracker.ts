@@ -8,9 +8,13 @@ export class FlushTracker {
   readonly #waiting: { readonly upTo: number; readonly done: () => void }[] = []
 
   /** The round of records that are sent now. */
-  get current(): number { return this.#current }
+  get current(): number {
+    return this.#current
+  }
 
-  enter(round: number, count: number): void { this.#open.set(round, (this.#open.get(round) ?? 0) + count) }
+  enter(round: number, count: number): void {
+    this.#open.set(round, (this.#open.get(round) ?? 0) + count)
+  }
 
   leave(round: number, count: number): void {
     const left = (this.#open.get(round) ?? 0) - count

@@ -31,18 +31,33 @@ export type AttemptResult =
 
 /** Errors that prove that the attempt wrote nothing. */
 const NOT_WRITTEN: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_ENOUGH_REPLICAS, ErrorCode.UNKNOWN_LEADER_EPOCH, ErrorCode.CORRUPT_MESSAGE,
-  ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, ErrorCode.UNKNOWN_PRODUCER_ID, ErrorCode.INVALID_PRODUCER_EPOCH,
-  ErrorCode.INVALID_PRODUCER_ID_MAPPING, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
+  ErrorCode.NOT_ENOUGH_REPLICAS,
+  ErrorCode.UNKNOWN_LEADER_EPOCH,
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  ErrorCode.UNKNOWN_PRODUCER_ID,
+  ErrorCode.INVALID_PRODUCER_EPOCH,
+  ErrorCode.INVALID_PRODUCER_ID_MAPPING,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+])
 /** Errors by which the leader rejects the sequence number or the producer id. */
 const SEQUENCE_MISMATCH: ReadonlySet<number> = new Set([
-  ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, ErrorCode.UNKNOWN_PRODUCER_ID, ErrorCode.INVALID_PRODUCER_EPOCH,
-  ErrorCode.INVALID_PRODUCER_ID_MAPPING])
+  ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  ErrorCode.UNKNOWN_PRODUCER_ID,
+  ErrorCode.INVALID_PRODUCER_EPOCH,
+  ErrorCode.INVALID_PRODUCER_ID_MAPPING
+])
 /** Errors after which another broker may be the leader. */
 const LEADER_UNCERTAIN: ReadonlySet<number> = new Set([
-  ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.FENCED_LEADER_EPOCH,
-  ErrorCode.UNKNOWN_LEADER_EPOCH, ErrorCode.NETWORK_EXCEPTION, ErrorCode.KAFKA_STORAGE_ERROR,
-  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.REQUEST_TIMED_OUT])
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.LEADER_NOT_AVAILABLE,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_LEADER_EPOCH,
+  ErrorCode.NETWORK_EXCEPTION,
+  ErrorCode.KAFKA_STORAGE_ERROR,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.REQUEST_TIMED_OUT
+])
 
 export class PartitionQueue {
   readonly topic: string
@@ -77,10 +92,18 @@ export class PartitionQueue {
     this.#rules = rules
   }
 
-  get empty(): boolean { return this.#batches.length === 0 }
-  get sentCount(): number { return this.#sent }
-  get batches(): readonly Batch[] { return this.#batches }
-  get idAndEpoch(): ProducerIdAndEpoch | undefined { return this.#idAndEpoch }
+  get empty(): boolean {
+    return this.#batches.length === 0
+  }
+  get sentCount(): number {
+    return this.#sent
+  }
+  get batches(): readonly Batch[] {
+    return this.#batches
+  }
+  get idAndEpoch(): ProducerIdAndEpoch | undefined {
+    return this.#idAndEpoch
+  }
 
   /** The batch that accepts records now. */
   get open(): Batch | undefined {
@@ -88,7 +111,9 @@ export class PartitionQueue {
     return last?.state === 'open' ? last : undefined
   }
 
-  add(batch: Batch): void { this.#batches.push(batch) }
+  add(batch: Batch): void {
+    this.#batches.push(batch)
+  }
 
   /** The batch to send now to the leader of `leaderEpoch`, if any. Call `sent` once it is sent. */
   next(nowMs: number, leaderEpoch: number): Batch | undefined {
@@ -121,7 +146,7 @@ export class PartitionQueue {
   }
 
   /** Assigns producer id and sequence number to a batch that has none yet. */
-  producerStateFor(batch: Batch): ProducerIdAndEpoch & { readonly baseSequence: number } | undefined {
+  producerStateFor(batch: Batch): (ProducerIdAndEpoch & { readonly baseSequence: number }) | undefined {
     const idAndEpoch = this.#idAndEpoch
     if (!this.#rules.idempotent || idAndEpoch === undefined || batch.producerState !== undefined) return undefined
     const baseSequence = this.#nextSequence
@@ -141,7 +166,9 @@ export class PartitionQueue {
   }
 
   /** True when a batch is in flight to this broker. */
-  isAt(address: string): boolean { return this.#sent > 0 && this.#address === address }
+  isAt(address: string): boolean {
+    return this.#sent > 0 && this.#address === address
+  }
 
   /** Notes the leader. True when it changed: another broker, or the same one in a later leader epoch. */
   movedTo(address: string, leaderEpoch: number): boolean {
@@ -208,9 +235,14 @@ export class PartitionQueue {
     this.#needsReset = true
     if (!batch.maybeWritten) return this.#retry(batch, false)
     this.#remove(batch)
-    return { kind: 'failed', fault: {
-      ...fault, message: `${fault.message}: an earlier attempt had no answer, so the records may be in the log`,
-      hint: 'look whether they are there before you send them again' } }
+    return {
+      kind: 'failed',
+      fault: {
+        ...fault,
+        message: `${fault.message}: an earlier attempt had no answer, so the records may be in the log`,
+        hint: 'look whether they are there before you send them again'
+      }
+    }
   }
 
   #limit(leaderEpoch: number): number {

@@ -27,7 +27,10 @@ export interface ProduceStreamEvents {
   ready(stream: ProduceStream): void
 }
 
-interface Pending { readonly sentBatches: readonly InflightBatch[]; readonly sentMs: number }
+interface Pending {
+  readonly sentBatches: readonly InflightBatch[]
+  readonly sentMs: number
+}
 
 export class ProduceStream {
   readonly address: string
@@ -51,7 +54,9 @@ export class ProduceStream {
     this.#events = events
   }
 
-  get blocked(): boolean { return this.#writeBlocked || this.#pending.full }
+  get blocked(): boolean {
+    return this.#writeBlocked || this.#pending.full
+  }
 
   /** How long a response has been due without any arriving, ms; 0 when none is due. */
   get silentMs(): number {
@@ -73,12 +78,16 @@ export class ProduceStream {
   }
 
   /** Drops the stream and reports unanswered batches as lost. The next `send` opens another one. */
-  reset(why: string): void { this.#stream?.destroy(why) }
+  reset(why: string): void {
+    this.#stream?.destroy(why)
+  }
 
   /** Resolves when no response is due. */
   idle(): Promise<void> {
     if (this.#pending.length === 0) return Promise.resolve()
-    return new Promise((resolve) => { this.#idle = resolve })
+    return new Promise((resolve) => {
+      this.#idle = resolve
+    })
   }
 
   close(): void {
@@ -92,13 +101,17 @@ export class ProduceStream {
     this.#stream = stream
     this.#writeBlocked = false
     stream.handle({
-      message: (response) => { this.#answer(stream, response) },
+      message: (response) => {
+        this.#answer(stream, response)
+      },
       drain: () => {
         if (stream !== this.#stream) return
         this.#writeBlocked = false
         this.#events.ready(this)
       },
-      end: () => { stream.end() },
+      end: () => {
+        stream.end()
+      },
       close: (error) => {
         if (stream === this.#stream) this.#lost(error)
       }
@@ -113,9 +126,14 @@ export class ProduceStream {
     if (pending === undefined) return stream.destroy('an answer without a request')
     const { sentBatches } = pending
     // With acks 0 a broker may leave the results out.
-    const agrees = response.partitions.length === 0 || (response.partitions.length === sentBatches.length
-      && sentBatches.every(({ batch }, index) => (response.partitions[index]!.topic === batch.topic
-        && response.partitions[index]!.partition === batch.partition)))
+    const agrees =
+      response.partitions.length === 0 ||
+      (response.partitions.length === sentBatches.length &&
+        sentBatches.every(
+          ({ batch }, index) =>
+            response.partitions[index]!.topic === batch.topic &&
+            response.partitions[index]!.partition === batch.partition
+        ))
     if (!agrees) return stream.destroy('an answer that does not fit its request')
     this.#pending.shift()
     this.#lastAnswerMs = this.#clock.monotonicMs()
@@ -132,8 +150,13 @@ export class ProduceStream {
     this.#stream = undefined
     this.#writeBlocked = false
     this.#wakeIdle()
-    this.#events.lost(lost, fault(error?.code === 'OVERSIZE' ? 'MESSAGE_TOO_LARGE' : 'NETWORK_EXCEPTION',
-      `the stream to ${this.address} ended: ${error?.message ?? 'the broker ended it'}`))
+    this.#events.lost(
+      lost,
+      fault(
+        error?.code === 'OVERSIZE' ? 'MESSAGE_TOO_LARGE' : 'NETWORK_EXCEPTION',
+        `the stream to ${this.address} ended: ${error?.message ?? 'the broker ended it'}`
+      )
+    )
     this.#events.ready(this)
   }
 

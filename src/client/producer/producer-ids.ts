@@ -41,7 +41,9 @@ export class ProducerIds implements ProducerIdSource {
     this.#onArrival = onArrival
   }
 
-  get failure(): Error | undefined { return this.#failure }
+  get failure(): Error | undefined {
+    return this.#failure
+  }
 
   take(queue: PartitionQueue): ProducerIdAndEpoch | undefined {
     if (this.#current !== undefined && this.#used.get(queue) !== this.#current) {
@@ -59,7 +61,10 @@ export class ProducerIds implements ProducerIdSource {
       const deadlineMs = this.#cluster.nowMs + CALL_TIMEOUT_MS
       try {
         const response = await this.#cluster.callBroker(
-          methods.transactions.initProducerId, NO_TRANSACTIONS, deadlineMs)
+          methods.transactions.initProducerId,
+          NO_TRANSACTIONS,
+          deadlineMs
+        )
         this.#current = { producerId: response.producerId, producerEpoch: response.producerEpoch }
         this.#failure = undefined
         break
@@ -68,7 +73,9 @@ export class ProducerIds implements ProducerIdSource {
         if (!(error instanceof Error)) throw error
         this.#failure = error
         const waitMs = Math.min(100 * 2 ** attempt, RETRY_MAX_MS)
-        await this.#lifetime.sleep(waitMs).catch(() => { /* the loop condition sees that the producer ended */ })
+        await this.#lifetime.sleep(waitMs).catch(() => {
+          /* the loop condition sees that the producer ended */
+        })
       }
     }
     this.#asking = false

@@ -30,12 +30,15 @@ export function producerSettings(options: ProducerOptions): ProducerSettings {
   const acks = acksOf(options.acks)
   const idempotent = options.idempotent ?? acks === -1
   if (idempotent && acks !== -1) {
-    throw weirError('INVALID_REQUEST', `idempotent=true with acks=${acks}`, 'set acks: \'all\', or idempotent: false')
+    throw weirError('INVALID_REQUEST', `idempotent=true with acks=${acks}`, "set acks: 'all', or idempotent: false")
   }
   const codec = codecByName(options.compression ?? 'none')
   if (codec === undefined) {
-    throw weirError('UNSUPPORTED_COMPRESSION_TYPE', `compression ${JSON.stringify(options.compression)}`,
-      'use none, gzip, snappy, lz4 or zstd')
+    throw weirError(
+      'UNSUPPORTED_COMPRESSION_TYPE',
+      `compression ${JSON.stringify(options.compression)}`,
+      'use none, gzip, snappy, lz4 or zstd'
+    )
   }
   return { acks, idempotent, codec, partitioner: options.partitioner, ...numbersOf(options, idempotent, acks) }
 }
@@ -57,20 +60,47 @@ function numbersOf(options: ProducerOptions, idempotent: boolean, acks: number) 
   const inFlightDefault = idempotent || acks === 0 ? IDEMPOTENT_IN_FLIGHT_MAX : 1
   return {
     lingerMs: integerOption(options.lingerMs, { name: 'lingerMs', min: 0, max: 60_000, byDefault: 2 }),
-    batchBytes: integerOption(options.batchBytes,
-      { name: 'batchBytes', min: 1024, max: 16 * 2 ** 20, byDefault: 64 * 1024 }),
-    maxBufferedBytes: integerOption(options.maxBufferedBytes,
-      { name: 'maxBufferedBytes', min: 1024, max: 4 * 2 ** 30, byDefault: 32 * 2 ** 20 }),
+    batchBytes: integerOption(options.batchBytes, {
+      name: 'batchBytes',
+      min: 1024,
+      max: 16 * 2 ** 20,
+      byDefault: 64 * 1024
+    }),
+    maxBufferedBytes: integerOption(options.maxBufferedBytes, {
+      name: 'maxBufferedBytes',
+      min: 1024,
+      max: 4 * 2 ** 30,
+      byDefault: 32 * 2 ** 20
+    }),
     maxBlockMs: integerOption(options.maxBlockMs, { name: 'maxBlockMs', ...TIMEOUT_MS, min: 0, byDefault: 60_000 }),
-    deliveryTimeoutMs: integerOption(options.deliveryTimeoutMs,
-      { name: 'deliveryTimeoutMs', ...TIMEOUT_MS, byDefault: 120_000 }),
-    requestTimeoutMs: integerOption(options.requestTimeoutMs,
-      { name: 'requestTimeoutMs', min: 1, max: 300_000, byDefault: 30_000 }),
-    maxInFlight: integerOption(options.maxInFlight,
-      { name: 'maxInFlight', min: 1, max: idempotent ? IDEMPOTENT_IN_FLIGHT_MAX : 100, byDefault: inFlightDefault }),
-    retryBackoffMs: integerOption(options.retryBackoffMs,
-      { name: 'retryBackoffMs', min: 1, max: 60_000, byDefault: 20 }),
-    metadataMaxAgeMs: integerOption(options.metadataMaxAgeMs,
-      { name: 'metadataMaxAgeMs', ...TIMEOUT_MS, min: 100, byDefault: 10_000 })
+    deliveryTimeoutMs: integerOption(options.deliveryTimeoutMs, {
+      name: 'deliveryTimeoutMs',
+      ...TIMEOUT_MS,
+      byDefault: 120_000
+    }),
+    requestTimeoutMs: integerOption(options.requestTimeoutMs, {
+      name: 'requestTimeoutMs',
+      min: 1,
+      max: 300_000,
+      byDefault: 30_000
+    }),
+    maxInFlight: integerOption(options.maxInFlight, {
+      name: 'maxInFlight',
+      min: 1,
+      max: idempotent ? IDEMPOTENT_IN_FLIGHT_MAX : 100,
+      byDefault: inFlightDefault
+    }),
+    retryBackoffMs: integerOption(options.retryBackoffMs, {
+      name: 'retryBackoffMs',
+      min: 1,
+      max: 60_000,
+      byDefault: 20
+    }),
+    metadataMaxAgeMs: integerOption(options.metadataMaxAgeMs, {
+      name: 'metadataMaxAgeMs',
+      ...TIMEOUT_MS,
+      min: 100,
+      byDefault: 10_000
+    })
   }
 }

@@ -43,7 +43,8 @@ export interface OutgoingRecord {
   readonly partition?: number
   readonly key?: Uint8Array | string | null
   readonly value?: Uint8Array | string | null
-  readonly headers?: Readonly<Record<string, HeaderValue>>
+  readonly headers?:
+    | Readonly<Record<string, HeaderValue>>
     | readonly { readonly key: string; readonly value: HeaderValue }[]
   /** Milliseconds since the Unix epoch. Default: now. */
   readonly timestamp?: number

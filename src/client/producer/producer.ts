@@ -69,16 +69,29 @@ export class WeirProducer implements Producer {
     this.#settings = producerSettings(options)
     this.#lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
     const producerIds = this.#settings.idempotent
-      ? new ProducerIds(cluster, this.#lifetime, (queue) => { this.#sender.schedule(queue) }) : undefined
+      ? new ProducerIds(cluster, this.#lifetime, (queue) => {
+          this.#sender.schedule(queue)
+        })
+      : undefined
     this.#sender = new Sender(cluster, this.#lifetime, this.#settings, producerIds, {
-      settled: (batch, ok) => { this.#settled(batch, ok) },
-      retried: () => { this.#counts.retries++ },
-      closed: (batch) => { this.#batchClosed(batch) }
+      settled: (batch, ok) => {
+        this.#settled(batch, ok)
+      },
+      retried: () => {
+        this.#counts.retries++
+      },
+      closed: (batch) => {
+        this.#batchClosed(batch)
+      }
     })
-    this.#stopWatching = cluster.lifetime.onEnd((error) => { this.#end(error) })
+    this.#stopWatching = cluster.lifetime.onEnd((error) => {
+      this.#end(error)
+    })
   }
 
-  get stats(): ProducerStats { return { ...this.#counts } }
+  get stats(): ProducerStats {
+    return { ...this.#counts }
+  }
 
   send(outgoing: OutgoingRecord): Promise<Delivery> {
     return new Promise((resolve, reject) => {
@@ -100,8 +113,15 @@ export class WeirProducer implements Producer {
     const over = this.#over()
     if (over !== undefined) return group.settled(0, count, over)
     this.#enqueue({
-      topic, partition, record: undefined, group, count, bytes: sizeBytes + RECORD_OVERHEAD_BYTES,
-      flushRound: this.#flushes.current, deadlineMs: this.#cluster.nowMs + this.#settings.maxBlockMs })
+      topic,
+      partition,
+      record: undefined,
+      group,
+      count,
+      bytes: sizeBytes + RECORD_OVERHEAD_BYTES,
+      flushRound: this.#flushes.current,
+      deadlineMs: this.#cluster.nowMs + this.#settings.maxBlockMs
+    })
   }
 
   /** Everything that is sent from now on belongs to the transaction of `ids`. Call it after a flush. */
@@ -111,7 +131,9 @@ export class WeirProducer implements Producer {
   }
 
   /** Gives up at once: what has no answer yet fails with `error`, and may be in the log. */
-  discard(error: WeirError): void { this.#end(error) }
+  discard(error: WeirError): void {
+    this.#end(error)
+  }
 
   /** For a caller of `sendGroup`, which chooses the partitions itself. Waits for the topic as `send` does. */
   async partitionsOf(name: string): Promise<PartitionChooser> {
@@ -136,10 +158,14 @@ export class WeirProducer implements Producer {
     return this.#closing
   }
 
-  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
 
   /** Calls `run` once when it is closed, for whatever reason. */
-  onEnd(run: () => void): void { this.#lifetime.onEnd(run) }
+  onEnd(run: () => void): void {
+    this.#lifetime.onEnd(run)
+  }
 
   async #close(): Promise<void> {
     try {
@@ -169,8 +195,9 @@ export class WeirProducer implements Producer {
   }
 
   #over(): WeirError | undefined {
-    return this.#closing === undefined ? this.#lifetime.over
-      : this.#lifetime.over ?? weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one')
+    return this.#closing === undefined
+      ? this.#lifetime.over
+      : (this.#lifetime.over ?? weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one'))
   }
 
   // ---- memory limit -----------------------------------------------------------------------------------------
@@ -180,16 +207,26 @@ export class WeirProducer implements Producer {
     const bytes = recordSizeUpperBound(record.key, record.value, record.headers) + RECORD_OVERHEAD_BYTES
     const deadlineMs = this.#cluster.nowMs + this.#settings.maxBlockMs
     this.#enqueue({
-      topic: outgoing.topic, partition: outgoing.partition ?? undefined, outgoing, record, count: 1, bytes,
-      flushRound: this.#flushes.current, deadlineMs, waiter })
+      topic: outgoing.topic,
+      partition: outgoing.partition ?? undefined,
+      outgoing,
+      record,
+      count: 1,
+      bytes,
+      flushRound: this.#flushes.current,
+      deadlineMs,
+      waiter
+    })
   }
 
   /** Throws WeirError when it could never fit into the memory, or too many wait for it. */
   #enqueue(entry: PendingEntry): void {
     if (entry.bytes > this.#settings.maxBufferedBytes) {
-      throw weirError('MESSAGE_TOO_LARGE',
+      throw weirError(
+        'MESSAGE_TOO_LARGE',
         `a record of about ${entry.bytes} bytes exceeds maxBufferedBytes=${this.#settings.maxBufferedBytes}`,
-        'send smaller records or raise maxBufferedBytes')
+        'send smaller records or raise maxBufferedBytes'
+      )
     }
     if (this.#blocked.length > 0 || !this.#fits(entry.bytes)) {
       if (!this.#blocked.push(entry)) {
@@ -202,7 +239,9 @@ export class WeirProducer implements Producer {
     if (this.#blocked.length === 0) this.#admit(entry)
   }
 
-  #fits(bytes: number): boolean { return this.#counts.bufferedBytes + bytes <= this.#settings.maxBufferedBytes }
+  #fits(bytes: number): boolean {
+    return this.#counts.bufferedBytes + bytes <= this.#settings.maxBufferedBytes
+  }
 
   #admit(entry: PendingEntry): void {
     this.#counts.bufferedBytes += entry.bytes
@@ -234,10 +273,15 @@ export class WeirProducer implements Producer {
       let late = this.#blocked.peek()
       for (; late !== undefined && late.deadlineMs <= nowMs; late = this.#blocked.peek()) {
         this.#blocked.shift()
-        this.#refuse(late, weirError('REQUEST_TIMED_OUT',
-          `no room within maxBlockMs=${this.#settings.maxBlockMs}: ${this.#counts.bufferedBytes} bytes of ` +
-          `maxBufferedBytes=${this.#settings.maxBufferedBytes} wait for acknowledgement`,
-          'send slower, raise maxBufferedBytes, or look at `weir cluster health`'))
+        this.#refuse(
+          late,
+          weirError(
+            'REQUEST_TIMED_OUT',
+            `no room within maxBlockMs=${this.#settings.maxBlockMs}: ${this.#counts.bufferedBytes} bytes of ` +
+              `maxBufferedBytes=${this.#settings.maxBufferedBytes} wait for acknowledgement`,
+            'send slower, raise maxBufferedBytes, or look at `weir cluster health`'
+          )
+        )
       }
       this.#unblock()
       this.#watchBlocked()
@@ -319,20 +363,24 @@ export class WeirProducer implements Producer {
       if (entry.record === undefined) this.#addGroup(queue, entry)
       else this.#append(queue, entry)
     } catch (error) {
-      const why = error instanceof WeirError ? error
-        : weirError('INVALID_REQUEST', error instanceof Error ? error.message : String(error))
+      const why =
+        error instanceof WeirError
+          ? error
+          : weirError('INVALID_REQUEST', error instanceof Error ? error.message : String(error))
       this.#refuseAdmitted(entry, why)
     }
   }
 
   #partitionFor(topic: TopicState, entry: PendingEntry): number {
     const count = this.#cluster.topic(topic.name)?.partitions.length ?? topic.queues.length
-    const partition = entry.record === undefined ? entry.partition
-      : entry.partition ?? this.#choose(topic, entry, count)
+    const partition =
+      entry.record === undefined ? entry.partition : (entry.partition ?? this.#choose(topic, entry, count))
     if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition
-    throw weirError('UNKNOWN_TOPIC_OR_PARTITION',
+    throw weirError(
+      'UNKNOWN_TOPIC_OR_PARTITION',
       `topic ${topic.name} has partitions 0 to ${count - 1}, not ${partition}`,
-      '`weir topic add-partitions` adds some')
+      '`weir topic add-partitions` adds some'
+    )
   }
 
   #choose(topic: TopicState, { outgoing, record }: PendingRecord, count: number): number {

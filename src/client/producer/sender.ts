@@ -60,8 +60,13 @@ export class Sender {
   readonly #unwatch: () => void
   #ticking = false
 
-  constructor(cluster: ClusterClient, lifetime: Lifetime, options: SenderOptions,
-    producerIds: ProducerIdSource | undefined, events: SenderEvents) {
+  constructor(
+    cluster: ClusterClient,
+    lifetime: Lifetime,
+    options: SenderOptions,
+    producerIds: ProducerIdSource | undefined,
+    events: SenderEvents
+  ) {
     this.#cluster = cluster
     this.#lifetime = lifetime
     this.#options = options
@@ -69,18 +74,24 @@ export class Sender {
     this.#events = events
     this.#discovery = new LeaderDiscovery(cluster, lifetime, {
       isNeeded: () => this.#isLeaderMissing(),
-      refused: (error) => { this.#failAll(error) },
+      refused: (error) => {
+        this.#failAll(error)
+      },
       refreshed: () => {
         for (const queue of [...this.#active]) {
           if (queue.sentCount === 0 && this.#leaderAddress(queue) !== '') this.schedule(queue)
         }
       }
     })
-    this.#unwatch = cluster.watch((topic) => { this.#leadersChanged(topic) })
+    this.#unwatch = cluster.watch((topic) => {
+      this.#leadersChanged(topic)
+    })
   }
 
   /** Call it only when no batch is left. */
-  takeIdsFrom(producerIds: ProducerIdSource): void { this.#producerIds = producerIds }
+  takeIdsFrom(producerIds: ProducerIdSource): void {
+    this.#producerIds = producerIds
+  }
 
   /** Call it whenever the queue may have a batch to send. It is cheap when there is none. */
   schedule(queue: PartitionQueue): void {
@@ -98,8 +109,11 @@ export class Sender {
     const streams = [...this.#streams.values()]
     const atMs = this.#cluster.nowMs + timeoutMs
     const deadline = { atMs, error: () => new IdleTimeout() }
-    await Promise.all(streams.map((stream) => this.#lifetime.within(stream.idle(), deadline)))
-      .catch((error: unknown) => { if (!(error instanceof IdleTimeout || error instanceof WeirError)) throw error })
+    await Promise.all(streams.map((stream) => this.#lifetime.within(stream.idle(), deadline))).catch(
+      (error: unknown) => {
+        if (!(error instanceof IdleTimeout || error instanceof WeirError)) throw error
+      }
+    )
   }
 
   /** Fails every batch without a result and closes the streams. */
@@ -121,9 +135,15 @@ export class Sender {
     if (stream === undefined) {
       const { network, clock } = this.#cluster.ports
       stream = new ProduceStream(address, network, clock, {
-        answered: (sentBatch, result) => { this.#answered(sentBatch, result) },
-        lost: (sentBatches, why) => { this.#lost(address, sentBatches, why) },
-        ready: (freed) => { this.#scheduleSend(freed) }
+        answered: (sentBatch, result) => {
+          this.#answered(sentBatch, result)
+        },
+        lost: (sentBatches, why) => {
+          this.#lost(address, sentBatches, why)
+        },
+        ready: (freed) => {
+          this.#scheduleSend(freed)
+        }
       })
       this.#streams.set(address, stream)
     }
@@ -162,9 +182,15 @@ export class Sender {
       }
       if (sentBatches.length === 0) return
       const transaction = this.#producerIds?.transaction
-      stream.send({
-        acks: this.#options.acks, timeoutMs: this.#options.requestTimeoutMs, partitions,
-        ...transaction === undefined ? {} : { transaction } }, sentBatches)
+      stream.send(
+        {
+          acks: this.#options.acks,
+          timeoutMs: this.#options.requestTimeoutMs,
+          partitions,
+          ...(transaction === undefined ? {} : { transaction })
+        },
+        sentBatches
+      )
       for (const { queue, batch } of sentBatches) {
         if (this.#options.acks === 0) this.#succeed(queue, batch, -1, -1)
         if (!queue.empty) stream.ready.add(queue)
@@ -194,7 +220,10 @@ export class Sender {
       this.#events.closed(batch)
     }
     return batch.encode(
-      this.#options.codec, queue.producerStateFor(batch), this.#producerIds?.transaction !== undefined)
+      this.#options.codec,
+      queue.producerStateFor(batch),
+      this.#producerIds?.transaction !== undefined
+    )
   }
 
   #markSent(queue: PartitionQueue, batch: Batch, address: string, leaderEpoch: number): InflightBatch {
@@ -215,22 +244,51 @@ export class Sender {
     }
     if (refused === undefined) return this.#succeed(queue, batch, result.baseOffset, result.logAppendTime)
     const attemptResult = queue.answered(batch, refused)
-    if (attemptResult.kind === 'done') this.#settle(queue, batch, () => { batch.succeed(-1, -1) }, true)
+    if (attemptResult.kind === 'done')
+      this.#settle(
+        queue,
+        batch,
+        () => {
+          batch.succeed(-1, -1)
+        },
+        true
+      )
     else if (attemptResult.kind === 'failed') {
-      this.#settle(queue, batch, () => { batch.fail(new WeirError(attemptResult.fault)) }, false)
+      this.#settle(
+        queue,
+        batch,
+        () => {
+          batch.fail(new WeirError(attemptResult.fault))
+        },
+        false
+      )
     } else if (attemptResult.kind === 'retry') this.#retryLater(queue)
     if (attemptResult.kind !== 'retry') this.schedule(queue)
   }
 
   #succeed(queue: PartitionQueue, batch: Batch, baseOffset: number, logAppendTimeMs: number): void {
     queue.answered(batch, undefined)
-    this.#settle(queue, batch, () => { batch.succeed(baseOffset, logAppendTimeMs) }, true)
+    this.#settle(
+      queue,
+      batch,
+      () => {
+        batch.succeed(baseOffset, logAppendTimeMs)
+      },
+      true
+    )
     this.schedule(queue)
   }
 
   #fail(queue: PartitionQueue, batch: Batch, error: WeirError): void {
     queue.drop(batch)
-    this.#settle(queue, batch, () => { batch.fail(error) }, false)
+    this.#settle(
+      queue,
+      batch,
+      () => {
+        batch.fail(error)
+      },
+      false
+    )
   }
 
   #settle(queue: PartitionQueue, batch: Batch, tell: () => void, ok: boolean): void {
@@ -261,8 +319,11 @@ export class Sender {
     if (queue.leaderUncertain) this.#discovery.start()
     if (queue.sentCount > 0) return
     const waitMs = backoffMs({
-      attempt: queue.failures, firstMs: this.#options.retryBackoffMs, maxMs: RETRY_MAX_MS,
-      unit: this.#cluster.ports.random.uint32() / 2 ** 32 })
+      attempt: queue.failures,
+      firstMs: this.#options.retryBackoffMs,
+      maxMs: RETRY_MAX_MS,
+      unit: this.#cluster.ports.random.uint32() / 2 ** 32
+    })
     queue.failures++
     queue.notBeforeMs = this.#cluster.nowMs + waitMs
     queue.cancelBackoff?.()
@@ -275,12 +336,17 @@ export class Sender {
   // ---- leaders --------------------------------------------------------------------------------------------
 
   #leadersChanged(topic: string): void {
-    for (const queue of [...this.#queuesOf.get(topic) ?? []]) {
+    for (const queue of [...(this.#queuesOf.get(topic) ?? [])]) {
       const view = this.#cluster.partition(queue.topic, queue.partition)
       if (view === undefined || view.address === '' || !queue.movedTo(view.address, view.leaderEpoch)) continue
       for (const batch of queue.batches.filter(({ state }) => state === 'sent')) {
-        queue.abandon(batch, fault('NOT_LEADER_OR_FOLLOWER',
-          `${topic}-${queue.partition} moved to ${view.address}, leader epoch ${view.leaderEpoch}`))
+        queue.abandon(
+          batch,
+          fault(
+            'NOT_LEADER_OR_FOLLOWER',
+            `${topic}-${queue.partition} moved to ${view.address}, leader epoch ${view.leaderEpoch}`
+          )
+        )
       }
       queue.leaderUncertain = false
       queue.notBeforeMs = 0
@@ -310,7 +376,9 @@ export class Sender {
     this.#queuesOf.set(queue.topic, queues)
     if (this.#ticking) return
     this.#ticking = true
-    this.#lifetime.after(TICK_MS, () => { this.#tick() })
+    this.#lifetime.after(TICK_MS, () => {
+      this.#tick()
+    })
   }
 
   #deactivate(queue: PartitionQueue): void {
@@ -325,7 +393,10 @@ export class Sender {
     for (const stream of this.#streams.values()) this.#watchSilence(stream)
     if (isLoginRefusal(this.#producerIds?.failure)) this.#discovery.start()
     this.#ticking = this.#active.size > 0
-    if (this.#ticking) this.#lifetime.after(TICK_MS, () => { this.#tick() })
+    if (this.#ticking)
+      this.#lifetime.after(TICK_MS, () => {
+        this.#tick()
+      })
   }
 
   #watchSilence(stream: ProduceStream): void {
@@ -353,9 +424,11 @@ export class Sender {
     const state = batch.state === 'sent' || batch.maybeWritten ? 'they may be in the log' : 'they were not written'
     const last = batch.lastFault ?? this.#discovery.failure ?? this.#producerIds?.failure
     const why = last === undefined ? '' : `; last: ${(last as { readonly message: string }).message}`
-    return weirError('REQUEST_TIMED_OUT',
+    return weirError(
+      'REQUEST_TIMED_OUT',
       `records for ${queue.topic}-${queue.partition} were not acknowledged within deliveryTimeoutMs=` +
-      `${this.#options.deliveryTimeoutMs}: ${state}${why}`,
-      '`weir partition list --unhealthy` shows partitions without a leader or with too few replicas')
+        `${this.#options.deliveryTimeoutMs}: ${state}${why}`,
+      '`weir partition list --unhealthy` shows partitions without a leader or with too few replicas'
+    )
   }
 }

@@ -17,11 +17,16 @@ export function toRecord(outgoing: OutgoingRecord, clock: Clock, hasPartitioner:
   }
   const timestamp = outgoing.timestamp ?? clock.wallMs()
   if (!Number.isSafeInteger(timestamp) || timestamp < 0) {
-    throw weirError('INVALID_TIMESTAMP', `timestamp ${timestamp}: expected whole milliseconds since 1970`,
-      'leave it out for now')
+    throw weirError(
+      'INVALID_TIMESTAMP',
+      `timestamp ${timestamp}: expected whole milliseconds since 1970`,
+      'leave it out for now'
+    )
   }
   return {
-    key: bytesOf(outgoing.key, 'key'), value: bytesOf(outgoing.value, 'value'), timestamp,
+    key: bytesOf(outgoing.key, 'key'),
+    value: bytesOf(outgoing.value, 'value'),
+    timestamp,
     headers: headersOf(outgoing.headers)
   }
 }
@@ -29,12 +34,16 @@ export function toRecord(outgoing: OutgoingRecord, clock: Clock, hasPartitioner:
 /** A record that shares no bytes with the caller's buffers. */
 export function copyRecord({ headers, key, timestamp, value }: NewRecord): NewRecord {
   return {
-    key: copyBytes(key), value: copyBytes(value), timestamp,
+    key: copyBytes(key),
+    value: copyBytes(value),
+    timestamp,
     headers: headers.map((header) => ({ key: header.key, value: copyBytes(header.value) }))
   }
 }
 
-function copyBytes(bytes: Uint8Array | null): Uint8Array | null { return bytes === null ? null : new Uint8Array(bytes) }
+function copyBytes(bytes: Uint8Array | null): Uint8Array | null {
+  return bytes === null ? null : new Uint8Array(bytes)
+}
 
 function headersOf(headers: OutgoingRecord['headers']): NewRecord['headers'] {
   if (headers === undefined || headers === null) return NO_HEADERS
@@ -42,8 +51,9 @@ function headersOf(headers: OutgoingRecord['headers']): NewRecord['headers'] {
   return Object.entries(headers).map(([key, value]) => ({ key, value: bytesOf(value, `header ${key}`) }))
 }
 
-function isList(headers: NonNullable<OutgoingRecord['headers']>):
-  headers is readonly { readonly key: string; readonly value: HeaderValue }[] {
+function isList(
+  headers: NonNullable<OutgoingRecord['headers']>
+): headers is readonly { readonly key: string; readonly value: HeaderValue }[] {
   return Array.isArray(headers)
 }
 

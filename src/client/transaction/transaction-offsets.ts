@@ -43,16 +43,22 @@ export class MemberTransactions {
   }
 
   /** True while a transaction includes offsets of this member. */
-  get isOpen(): boolean { return this.#open > 0 }
+  get isOpen(): boolean {
+    return this.#open > 0
+  }
 
   /** Call it at the start of each poll. */
-  notePoll(): void { this.#hasEarlierPolls ||= this.#offsets.isProcessing }
+  notePoll(): void {
+    this.#hasEarlierPolls ||= this.#offsets.isProcessing
+  }
 
   /**
    * A `for await` loop was left at a record, which is redelivered. Whether the program processed it cannot be known:
    * a send in that iteration may be the record's result, or the result of the records before it.
    */
-  noteLoopLeft(): void { this.#wasLoopLeft = true }
+  noteLoopLeft(): void {
+    this.#wasLoopLeft = true
+  }
 
   noteRevoked(partition: FetchedPartition): void {
     if (this.#offsets.hasUncommittedRecords(partition)) this.#revoked = partition
@@ -71,9 +77,12 @@ export class MemberTransactions {
   take(earlier: TransactionOffsets | undefined): TransactionOffsets {
     if (this.#wasLoopLeft && !this.#hasWarned) {
       this.#hasWarned = true
-      emitWarning('WEIR_UNCOMMITTED_RECORD', 'commitOffsets: the record at which a `for await` loop was left is '
-        + 'redelivered, so its results are duplicated if it was processed; call `commitOffsets` inside the loop, after '
-        + 'processing the record and before `break`, or use `poll`')
+      emitWarning(
+        'WEIR_UNCOMMITTED_RECORD',
+        'commitOffsets: the record at which a `for await` loop was left is ' +
+          'redelivered, so its results are duplicated if it was processed; call `commitOffsets` inside the loop, after ' +
+          'processing the record and before `break`, or use `poll`'
+      )
     }
     const { positions } = this.#offsets
     // From here on the outcome of the transaction decides whether these records are redelivered.
@@ -85,15 +94,20 @@ export class MemberTransactions {
       includesEarlierPolls,
       commit: async (transaction, deadlineMs) => {
         if (this.#revoked === undefined) return this.#offsets.commitIn(transaction, positions, deadlineMs)
-        throw weirError('STALE_MEMBER_EPOCH',
+        throw weirError(
+          'STALE_MEMBER_EPOCH',
           `${this.#revoked.topic}-${this.#revoked.partition} was revoked before its delivered records were committed`,
-          this.#isLeaving ? 'its next owner gets them; to avoid this, commit the last poll before `close`'
-            : 'poll again to get all uncommitted records; call `commitOffsets` after each poll to avoid this')
+          this.#isLeaving
+            ? 'its next owner gets them; to avoid this, commit the last poll before `close`'
+            : 'poll again to get all uncommitted records; call `commitOffsets` after each poll to avoid this'
+        )
       },
       settle: async (isCommitted) => {
         if (isCommitted) this.#offsets.markCommitted(positions)
         else {
-          await this.#offsets.rewindToCommitted().catch((error: unknown) => { this.#events.failed(error) })
+          await this.#offsets.rewindToCommitted().catch((error: unknown) => {
+            this.#events.failed(error)
+          })
           this.#revoked = undefined
         }
         this.#open--

@@ -20,7 +20,12 @@ import { WeirProducer } from '../producer/producer.ts'
 import type { ProducerIdSource } from '../producer/producer-ids.ts'
 import type { TransactionOffsets } from './transaction-offsets.ts'
 import type {
-  Delivery, GroupConsumer, OutgoingRecord, Transaction, TransactionalProducer, TransactionalProducerOptions
+  Delivery,
+  GroupConsumer,
+  OutgoingRecord,
+  Transaction,
+  TransactionalProducer,
+  TransactionalProducerOptions
 } from '../types.ts'
 
 const ID_LENGTH_MAX = 32_767
@@ -42,7 +47,9 @@ class TransactionIds implements ProducerIdSource {
 
   take(queue: PartitionQueue): ProducerIdAndEpoch | undefined {
     if (this.#queues.has(queue)) {
-      queueMicrotask(() => { this.#fail(refusedError(queue)) })
+      queueMicrotask(() => {
+        this.#fail(refusedError(queue))
+      })
       return undefined
     }
     this.#queues.add(queue)
@@ -52,8 +59,11 @@ class TransactionIds implements ProducerIdSource {
 }
 
 function refusedError({ partition, topic }: PartitionQueue): WeirError {
-  return weirError('INVALID_TXN_STATE', `${topic}-${partition} takes no records of this transaction any more`,
-    'it took too long, or another producer has begun: call `transaction` again')
+  return weirError(
+    'INVALID_TXN_STATE',
+    `${topic}-${partition} takes no records of this transaction any more`,
+    'it took too long, or another producer has begun: call `transaction` again'
+  )
 }
 
 class OpenTransaction implements Transaction {
@@ -74,7 +84,9 @@ class OpenTransaction implements Transaction {
     if (this.#isOver) return Promise.reject(overError())
     this.hasSent = true
     const delivery = this.#producer.send(record)
-    delivery.catch((error: unknown) => { this.fail(error) })
+    delivery.catch((error: unknown) => {
+      this.fail(error)
+    })
     return delivery
   }
 
@@ -87,12 +99,18 @@ class OpenTransaction implements Transaction {
     const offsets = consumer.offsetsForTransaction(earlier)
     this.offsets.set(consumer, offsets)
     if (earlier !== undefined || !offsets.includesEarlierPolls || !this.#isInDoubt(consumer)) return
-    this.fail(weirError('TRANSACTION_ABORTABLE',
-      'a transaction failed before its `commitOffsets`, and this one would commit its records as read',
-      'poll again: all records that are not committed come again'))
+    this.fail(
+      weirError(
+        'TRANSACTION_ABORTABLE',
+        'a transaction failed before its `commitOffsets`, and this one would commit its records as read',
+        'poll again: all records that are not committed come again'
+      )
+    )
   }
 
-  get isEmpty(): boolean { return !this.hasSent && this.offsets.size === 0 }
+  get isEmpty(): boolean {
+    return !this.hasSent && this.offsets.size === 0
+  }
 
   /** Records that were sent already need no more attempts. */
   fail(error: unknown): void {
@@ -101,7 +119,9 @@ class OpenTransaction implements Transaction {
     this.#producer.discard(this.failure)
   }
 
-  end(): void { this.#isOver = true }
+  end(): void {
+    this.#isOver = true
+  }
 }
 
 function overError(): WeirError {
@@ -135,10 +155,16 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     this.#cluster = cluster
     this.#lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
     this.#options = options
-    this.#timeoutMs = integerOption(options.transactionTimeoutMs,
-      { name: 'transactionTimeoutMs', min: 1, max: 2 ** 31 - 1, byDefault: 60_000 })
+    this.#timeoutMs = integerOption(options.transactionTimeoutMs, {
+      name: 'transactionTimeoutMs',
+      min: 1,
+      max: 2 ** 31 - 1,
+      byDefault: 60_000
+    })
     this.#producer = this.#newProducer()
-    this.#stopWatching = cluster.lifetime.onEnd(() => { this.#end() })
+    this.#stopWatching = cluster.lifetime.onEnd(() => {
+      this.#end()
+    })
   }
 
   #newProducer(): WeirProducer {
@@ -161,8 +187,11 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   #refusal(): WeirError | undefined {
     if (this.#closing !== undefined) return weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one')
     if (this.#open !== undefined) {
-      return weirError('INVALID_TXN_STATE', `${this.#options.transactionalId} has a transaction open already`,
-        'await it, or make another producer for others at the same time')
+      return weirError(
+        'INVALID_TXN_STATE',
+        `${this.#options.transactionalId} has a transaction open already`,
+        'await it, or make another producer for others at the same time'
+      )
     }
     return this.#lifetime.over ?? this.#fenced
   }
@@ -170,9 +199,10 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   async #run<T>(transaction: OpenTransaction, run: (transaction: Transaction) => T | Promise<T>): Promise<T> {
     let isCommitted = false
     try {
-      const producer = this.#next ?? await this.#initialize(this.#cluster.timeoutMs)
-      const ids = new TransactionIds(
-        this.#options.transactionalId, producer, (error) => { transaction.fail(error) })
+      const producer = this.#next ?? (await this.#initialize(this.#cluster.timeoutMs))
+      const ids = new TransactionIds(this.#options.transactionalId, producer, (error) => {
+        transaction.fail(error)
+      })
       this.#producer!.beginTransaction(ids)
       const result = await run(transaction)
       transaction.end()
@@ -205,7 +235,9 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   }
 
   async #commit(transaction: OpenTransaction, wire: WireTransaction): Promise<void> {
-    await this.#producer!.flush().catch((error: unknown) => { transaction.fail(error) })
+    await this.#producer!.flush().catch((error: unknown) => {
+      transaction.fail(error)
+    })
     if (transaction.failure !== undefined) throw transaction.failure
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
     let hasBegun = transaction.hasSent
@@ -216,7 +248,10 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     // The coordinator knows of no transaction, and the next one can have its epoch.
     if (!hasBegun) return
     this.#next = await this.#cluster.callBroker(
-      methods.transactions.endTransaction, { transaction: wire, commit: true }, deadlineMs)
+      methods.transactions.endTransaction,
+      { transaction: wire, commit: true },
+      deadlineMs
+    )
     this.#former = this.#next
   }
 
@@ -224,9 +259,11 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   async #initialize(timeoutMs: number): Promise<ProducerIdAndEpoch> {
     const { transactionalId } = this.#options
     try {
-      this.#next = await this.#cluster.callBroker(methods.transactions.initProducerId,
+      this.#next = await this.#cluster.callBroker(
+        methods.transactions.initProducerId,
         { transactionalId, timeoutMs: this.#timeoutMs, ...this.#former },
-        this.#cluster.nowMs + timeoutMs)
+        this.#cluster.nowMs + timeoutMs
+      )
     } catch (error) {
       if (error instanceof WeirError && error.code === ErrorCode.PRODUCER_FENCED) this.#fenced = error
       throw error
@@ -240,17 +277,23 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     return this.#closing
   }
 
-  [Symbol.asyncDispose](): Promise<void> { return this.close() }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
 
   /** Calls `run` once when it is closed, for whatever reason. */
-  onEnd(run: () => void): void { this.#lifetime.onEnd(run) }
+  onEnd(run: () => void): void {
+    this.#lifetime.onEnd(run)
+  }
 
   async #close(): Promise<void> {
     if (this.#open !== undefined) {
       this.#idle = deferred<void>()
       this.#open.end()
       this.#open.fail(weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one'))
-      const late = this.#lifetime.after(CLOSE_TIMEOUT_MS, () => { this.#idle.resolve() })
+      const late = this.#lifetime.after(CLOSE_TIMEOUT_MS, () => {
+        this.#idle.resolve()
+      })
       await this.#idle.promise
       late()
     }

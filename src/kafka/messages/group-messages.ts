@@ -7,15 +7,30 @@ import { bool, bytes, int16, int32, int64, int8, list, string, struct, uuid } fr
 
 /** Listed from version 0 on: otherwise librdkafka up to 2.11 does not compress with LZ4. */
 export const findCoordinator = api({
-  name: 'FindCoordinator', key: 10, first: 0, last: 6, flexibleFrom: 3,
+  name: 'FindCoordinator',
+  key: 10,
+  first: 0,
+  last: 6,
+  flexibleFrom: 3,
   request: {
-    key: string.to(3), keyType: int8.from(1).or(0), coordinatorKeys: list(string).from(4)
+    key: string.to(3),
+    keyType: int8.from(1).or(0),
+    coordinatorKeys: list(string).from(4)
   },
   response: {
-    throttleTimeMs: int32.from(1), errorCode: int16.to(3), errorMessage: string.from(1).to(3).nullable(),
-    nodeId: int32.to(3), host: string.to(3), port: int32.to(3),
+    throttleTimeMs: int32.from(1),
+    errorCode: int16.to(3),
+    errorMessage: string.from(1).to(3).nullable(),
+    nodeId: int32.to(3),
+    host: string.to(3),
+    port: int32.to(3),
     coordinators: list({
-      key: string, nodeId: int32, host: string, port: int32, errorCode: int16, errorMessage: string.nullable()
+      key: string,
+      nodeId: int32,
+      host: string,
+      port: int32,
+      errorCode: int16,
+      errorMessage: string.nullable()
     }).from(4)
   }
 })
@@ -23,55 +38,95 @@ export const findCoordinator = api({
 // ---- the classic protocol ---------------------------------------------------------------------------------
 
 export const joinGroup = api({
-  name: 'JoinGroup', key: 11, first: 0, last: 9, flexibleFrom: 6,
+  name: 'JoinGroup',
+  key: 11,
+  first: 0,
+  last: 9,
+  flexibleFrom: 6,
   request: {
-    groupId: string, sessionTimeoutMs: int32,
+    groupId: string,
+    sessionTimeoutMs: int32,
     // Version 0 has none: the session time-out stands for it.
     rebalanceTimeoutMs: int32.from(1).or(-1),
-    memberId: string, groupInstanceId: string.from(5).nullable(), protocolType: string,
-    protocols: list({ name: string, metadata: bytes }), reason: string.from(8).nullable()
+    memberId: string,
+    groupInstanceId: string.from(5).nullable(),
+    protocolType: string,
+    protocols: list({ name: string, metadata: bytes }),
+    reason: string.from(8).nullable()
   },
   response: {
-    throttleTimeMs: int32.from(2), errorCode: int16, generationId: int32.or(-1),
-    protocolType: string.from(7).nullable(), protocolName: string.nullable(7), leader: string,
-    skipAssignment: bool.from(9), memberId: string,
+    throttleTimeMs: int32.from(2),
+    errorCode: int16,
+    generationId: int32.or(-1),
+    protocolType: string.from(7).nullable(),
+    protocolName: string.nullable(7),
+    leader: string,
+    skipAssignment: bool.from(9),
+    memberId: string,
     members: list({ memberId: string, groupInstanceId: string.from(5).nullable(), metadata: bytes })
   }
 })
 
 export const syncGroup = api({
-  name: 'SyncGroup', key: 14, first: 0, last: 5, flexibleFrom: 4,
+  name: 'SyncGroup',
+  key: 14,
+  first: 0,
+  last: 5,
+  flexibleFrom: 4,
   request: {
-    groupId: string, generationId: int32, memberId: string, groupInstanceId: string.from(3).nullable(),
-    protocolType: string.from(5).nullable(), protocolName: string.from(5).nullable(),
+    groupId: string,
+    generationId: int32,
+    memberId: string,
+    groupInstanceId: string.from(3).nullable(),
+    protocolType: string.from(5).nullable(),
+    protocolName: string.from(5).nullable(),
     assignments: list({ memberId: string, assignment: bytes })
   },
   response: {
-    throttleTimeMs: int32.from(1), errorCode: int16, protocolType: string.from(5).nullable(),
-    protocolName: string.from(5).nullable(), assignment: bytes
+    throttleTimeMs: int32.from(1),
+    errorCode: int16,
+    protocolType: string.from(5).nullable(),
+    protocolName: string.from(5).nullable(),
+    assignment: bytes
   }
 })
 
 export const heartbeat = api({
-  name: 'Heartbeat', key: 12, first: 0, last: 4, flexibleFrom: 4,
+  name: 'Heartbeat',
+  key: 12,
+  first: 0,
+  last: 4,
+  flexibleFrom: 4,
   request: {
-    groupId: string, generationId: int32, memberId: string, groupInstanceId: string.from(3).nullable()
+    groupId: string,
+    generationId: int32,
+    memberId: string,
+    groupInstanceId: string.from(3).nullable()
   },
   response: {
-    throttleTimeMs: int32.from(1), errorCode: int16
+    throttleTimeMs: int32.from(1),
+    errorCode: int16
   }
 })
 
 export const leaveGroup = api({
-  name: 'LeaveGroup', key: 13, first: 0, last: 5, flexibleFrom: 4,
+  name: 'LeaveGroup',
+  key: 13,
+  first: 0,
+  last: 5,
+  flexibleFrom: 4,
   request: {
-    groupId: string, memberId: string.to(2),
+    groupId: string,
+    memberId: string.to(2),
     members: list({
-      memberId: string, groupInstanceId: string.nullable(), reason: string.from(5).nullable()
+      memberId: string,
+      groupInstanceId: string.nullable(),
+      reason: string.from(5).nullable()
     }).from(3)
   },
   response: {
-    throttleTimeMs: int32.from(1), errorCode: int16,
+    throttleTimeMs: int32.from(1),
+    errorCode: int16,
     members: list({ memberId: string, groupInstanceId: string.nullable(), errorCode: int16 }).from(3)
   }
 })
@@ -80,16 +135,30 @@ export const leaveGroup = api({
 
 /** In requests null, and -1 for the time-out, mean that nothing changed since the last heartbeat. */
 export const consumerGroupHeartbeat = api({
-  name: 'ConsumerGroupHeartbeat', key: 68, first: 0, last: 1, flexibleFrom: 0,
+  name: 'ConsumerGroupHeartbeat',
+  key: 68,
+  first: 0,
+  last: 1,
+  flexibleFrom: 0,
   request: {
-    groupId: string, memberId: string, memberEpoch: int32, instanceId: string.nullable(), rackId: string.nullable(),
-    rebalanceTimeoutMs: int32.or(-1), subscribedTopicNames: list(string).nullable(),
-    subscribedTopicRegex: string.from(1).nullable(), serverAssignor: string.nullable(),
+    groupId: string,
+    memberId: string,
+    memberEpoch: int32,
+    instanceId: string.nullable(),
+    rackId: string.nullable(),
+    rebalanceTimeoutMs: int32.or(-1),
+    subscribedTopicNames: list(string).nullable(),
+    subscribedTopicRegex: string.from(1).nullable(),
+    serverAssignor: string.nullable(),
     topicPartitions: list({ topicId: uuid, partitions: list(int32) }).nullable()
   },
   response: {
-    throttleTimeMs: int32.or(0), errorCode: int16, errorMessage: string.nullable(), memberId: string.nullable(),
-    memberEpoch: int32, heartbeatIntervalMs: int32,
+    throttleTimeMs: int32.or(0),
+    errorCode: int16,
+    errorMessage: string.nullable(),
+    memberId: string.nullable(),
+    memberEpoch: int32,
+    heartbeatIntervalMs: int32,
     assignment: struct({ topicPartitions: list({ topicId: uuid, partitions: list(int32) }) }).nullable()
   }
 })
@@ -99,20 +168,37 @@ const describedAssignment = struct({
 })
 
 export const consumerGroupDescribe = api({
-  name: 'ConsumerGroupDescribe', key: 69, first: 0, last: 1, flexibleFrom: 0,
+  name: 'ConsumerGroupDescribe',
+  key: 69,
+  first: 0,
+  last: 1,
+  flexibleFrom: 0,
   request: {
-    groupIds: list(string), includeAuthorizedOperations: bool
+    groupIds: list(string),
+    includeAuthorizedOperations: bool
   },
   response: {
     throttleTimeMs: int32.or(0),
     groups: list({
-      errorCode: int16, errorMessage: string.nullable(), groupId: string, groupState: string, groupEpoch: int32,
-      assignmentEpoch: int32, assignorName: string,
+      errorCode: int16,
+      errorMessage: string.nullable(),
+      groupId: string,
+      groupState: string,
+      groupEpoch: int32,
+      assignmentEpoch: int32,
+      assignorName: string,
       members: list({
-        memberId: string, instanceId: string.nullable(), rackId: string.nullable(), memberEpoch: int32,
-        clientId: string, clientHost: string, subscribedTopicNames: list(string),
-        subscribedTopicRegex: string.nullable(), assignment: describedAssignment,
-        targetAssignment: describedAssignment, memberType: int8.from(1).or(-1)
+        memberId: string,
+        instanceId: string.nullable(),
+        rackId: string.nullable(),
+        memberEpoch: int32,
+        clientId: string,
+        clientHost: string,
+        subscribedTopicNames: list(string),
+        subscribedTopicRegex: string.nullable(),
+        assignment: describedAssignment,
+        targetAssignment: describedAssignment,
+        memberType: int8.from(1).or(-1)
       }),
       authorizedOperations: int32.or(-2147483648)
     })
@@ -123,14 +209,24 @@ export const consumerGroupDescribe = api({
 
 /** Versions 9 and later are also for members of the new protocol. Versions 10 and later have ids in place of names. */
 export const offsetCommit = api({
-  name: 'OffsetCommit', key: 8, first: 2, last: 10, flexibleFrom: 8,
+  name: 'OffsetCommit',
+  key: 8,
+  first: 2,
+  last: 10,
+  flexibleFrom: 8,
   request: {
-    groupId: string, generationIdOrMemberEpoch: int32.or(-1), memberId: string,
-    groupInstanceId: string.from(7).nullable(), retentionTimeMs: int64.to(4).or(-1),
+    groupId: string,
+    generationIdOrMemberEpoch: int32.or(-1),
+    memberId: string,
+    groupInstanceId: string.from(7).nullable(),
+    retentionTimeMs: int64.to(4).or(-1),
     topics: list({
-      name: string.to(9), topicId: uuid.from(10),
+      name: string.to(9),
+      topicId: uuid.from(10),
       partitions: list({
-        partitionIndex: int32, committedOffset: int64, committedLeaderEpoch: int32.from(6).or(-1),
+        partitionIndex: int32,
+        committedOffset: int64,
+        committedLeaderEpoch: int32.from(6).or(-1),
         committedMetadata: string.nullable()
       })
     })
@@ -138,29 +234,44 @@ export const offsetCommit = api({
   response: {
     throttleTimeMs: int32.from(3),
     topics: list({
-      name: string.to(9), topicId: uuid.from(10), partitions: list({ partitionIndex: int32, errorCode: int16 })
+      name: string.to(9),
+      topicId: uuid.from(10),
+      partitions: list({ partitionIndex: int32, errorCode: int16 })
     })
   }
 })
 
 const committedOffset = {
-  partitionIndex: int32, committedOffset: int64, committedLeaderEpoch: int32.from(5).or(-1),
-  metadata: string.nullable(), errorCode: int16
+  partitionIndex: int32,
+  committedOffset: int64,
+  committedLeaderEpoch: int32.from(5).or(-1),
+  metadata: string.nullable(),
+  errorCode: int16
 }
 
 /** Up to version 7 for one group, later for several. Null topics mean all. */
 export const offsetFetch = api({
-  name: 'OffsetFetch', key: 9, first: 1, last: 10, flexibleFrom: 6,
+  name: 'OffsetFetch',
+  key: 9,
+  first: 1,
+  last: 10,
+  flexibleFrom: 6,
   request: {
-    groupId: string.to(7), topics: list({ name: string, partitionIndexes: list(int32) }).to(7).nullable(2),
+    groupId: string.to(7),
+    topics: list({ name: string, partitionIndexes: list(int32) })
+      .to(7)
+      .nullable(2),
     groups: list({
-      groupId: string, memberId: string.from(9).nullable(), memberEpoch: int32.from(9).or(-1),
+      groupId: string,
+      memberId: string.from(9).nullable(),
+      memberEpoch: int32.from(9).or(-1),
       topics: list({ name: string.to(9), topicId: uuid.from(10), partitionIndexes: list(int32) }).nullable()
     }).from(8),
     requireStable: bool.from(7)
   },
   response: {
-    throttleTimeMs: int32.from(3), topics: list({ name: string, partitions: list(committedOffset) }).to(7),
+    throttleTimeMs: int32.from(3),
+    topics: list({ name: string, partitions: list(committedOffset) }).to(7),
     errorCode: int16.from(2).to(7),
     groups: list({
       groupId: string,
@@ -171,12 +282,18 @@ export const offsetFetch = api({
 })
 
 export const offsetDelete = api({
-  name: 'OffsetDelete', key: 47, first: 0, last: 0, flexibleFrom: 1,
+  name: 'OffsetDelete',
+  key: 47,
+  first: 0,
+  last: 0,
+  flexibleFrom: 1,
   request: {
-    groupId: string, topics: list({ name: string, partitions: list({ partitionIndex: int32 }) })
+    groupId: string,
+    topics: list({ name: string, partitions: list({ partitionIndex: int32 }) })
   },
   response: {
-    errorCode: int16, throttleTimeMs: int32.or(0),
+    errorCode: int16,
+    throttleTimeMs: int32.or(0),
     topics: list({ name: string, partitions: list({ partitionIndex: int32, errorCode: int16 }) })
   }
 })
@@ -184,18 +301,31 @@ export const offsetDelete = api({
 // ---- administration ---------------------------------------------------------------------------------------
 
 export const describeGroups = api({
-  name: 'DescribeGroups', key: 15, first: 0, last: 6, flexibleFrom: 5,
+  name: 'DescribeGroups',
+  key: 15,
+  first: 0,
+  last: 6,
+  flexibleFrom: 5,
   request: {
-    groups: list(string), includeAuthorizedOperations: bool.from(3)
+    groups: list(string),
+    includeAuthorizedOperations: bool.from(3)
   },
   response: {
     throttleTimeMs: int32.from(1),
     groups: list({
-      errorCode: int16, errorMessage: string.from(6).nullable(), groupId: string, groupState: string,
-      protocolType: string, protocolData: string,
+      errorCode: int16,
+      errorMessage: string.from(6).nullable(),
+      groupId: string,
+      groupState: string,
+      protocolType: string,
+      protocolData: string,
       members: list({
-        memberId: string, groupInstanceId: string.from(4).nullable(), clientId: string, clientHost: string,
-        memberMetadata: bytes, memberAssignment: bytes
+        memberId: string,
+        groupInstanceId: string.from(4).nullable(),
+        clientId: string,
+        clientHost: string,
+        memberMetadata: bytes,
+        memberAssignment: bytes
       }),
       authorizedOperations: int32.from(3).or(-2147483648)
     })
@@ -203,18 +333,28 @@ export const describeGroups = api({
 })
 
 export const listGroups = api({
-  name: 'ListGroups', key: 16, first: 0, last: 5, flexibleFrom: 3,
+  name: 'ListGroups',
+  key: 16,
+  first: 0,
+  last: 5,
+  flexibleFrom: 3,
   request: {
-    statesFilter: list(string).from(4), typesFilter: list(string).from(5)
+    statesFilter: list(string).from(4),
+    typesFilter: list(string).from(5)
   },
   response: {
-    throttleTimeMs: int32.from(1), errorCode: int16,
+    throttleTimeMs: int32.from(1),
+    errorCode: int16,
     groups: list({ groupId: string, protocolType: string, groupState: string.from(4), groupType: string.from(5) })
   }
 })
 
 export const deleteGroups = api({
-  name: 'DeleteGroups', key: 42, first: 0, last: 3, flexibleFrom: 2,
+  name: 'DeleteGroups',
+  key: 42,
+  first: 0,
+  last: 3,
+  flexibleFrom: 2,
   request: {
     groupsNames: list(string)
   },

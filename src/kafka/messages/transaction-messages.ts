@@ -5,46 +5,77 @@ import { bool, int16, int32, int64, int8, list, string } from '../schema.ts'
 
 /** From version 4 on it is for brokers among themselves. Ours have a way of their own. */
 export const addPartitionsToTxn = api({
-  name: 'AddPartitionsToTxn', key: 24, first: 0, last: 3, flexibleFrom: 3,
+  name: 'AddPartitionsToTxn',
+  key: 24,
+  first: 0,
+  last: 3,
+  flexibleFrom: 3,
   request: {
-    v3AndBelowTransactionalId: string, v3AndBelowProducerId: int64, v3AndBelowProducerEpoch: int16,
+    v3AndBelowTransactionalId: string,
+    v3AndBelowProducerId: int64,
+    v3AndBelowProducerEpoch: int16,
     v3AndBelowTopics: list({ name: string, partitions: list(int32) })
   },
   response: {
     throttleTimeMs: int32.or(0),
     resultsByTopicV3AndBelow: list({
-      name: string, resultsByPartition: list({ partitionIndex: int32, partitionErrorCode: int16 })
+      name: string,
+      resultsByPartition: list({ partitionIndex: int32, partitionErrorCode: int16 })
     })
   }
 })
 
 export const addOffsetsToTxn = api({
-  name: 'AddOffsetsToTxn', key: 25, first: 0, last: 4, flexibleFrom: 3,
+  name: 'AddOffsetsToTxn',
+  key: 25,
+  first: 0,
+  last: 4,
+  flexibleFrom: 3,
   request: {
-    transactionalId: string, producerId: int64, producerEpoch: int16, groupId: string
+    transactionalId: string,
+    producerId: int64,
+    producerEpoch: int16,
+    groupId: string
   },
   response: {
-    throttleTimeMs: int32.or(0), errorCode: int16
+    throttleTimeMs: int32.or(0),
+    errorCode: int16
   }
 })
 
 export const endTxn = api({
-  name: 'EndTxn', key: 26, first: 0, last: 5, flexibleFrom: 3,
+  name: 'EndTxn',
+  key: 26,
+  first: 0,
+  last: 5,
+  flexibleFrom: 3,
   request: {
-    transactionalId: string, producerId: int64, producerEpoch: int16, committed: bool
+    transactionalId: string,
+    producerId: int64,
+    producerEpoch: int16,
+    committed: bool
   },
   response: {
-    throttleTimeMs: int32.or(0), errorCode: int16, producerId: int64.from(5).or(-1),
+    throttleTimeMs: int32.or(0),
+    errorCode: int16,
+    producerId: int64.from(5).or(-1),
     producerEpoch: int16.from(5).or(-1)
   }
 })
 
 export const writeTxnMarkers = api({
-  name: 'WriteTxnMarkers', key: 27, first: 1, last: 2, flexibleFrom: 1,
+  name: 'WriteTxnMarkers',
+  key: 27,
+  first: 1,
+  last: 2,
+  flexibleFrom: 1,
   request: {
     markers: list({
-      producerId: int64, producerEpoch: int16, transactionResult: bool,
-      topics: list({ name: string, partitionIndexes: list(int32) }), coordinatorEpoch: int32,
+      producerId: int64,
+      producerEpoch: int16,
+      transactionResult: bool,
+      topics: list({ name: string, partitionIndexes: list(int32) }),
+      coordinatorEpoch: int32,
       transactionVersion: int8.from(2).or(0)
     })
   },
@@ -57,15 +88,25 @@ export const writeTxnMarkers = api({
 })
 
 export const txnOffsetCommit = api({
-  name: 'TxnOffsetCommit', key: 28, first: 0, last: 5, flexibleFrom: 3,
+  name: 'TxnOffsetCommit',
+  key: 28,
+  first: 0,
+  last: 5,
+  flexibleFrom: 3,
   request: {
-    transactionalId: string, groupId: string, producerId: int64, producerEpoch: int16,
-    generationIdOrMemberEpoch: int32.from(3).or(-1), memberId: string.from(3),
+    transactionalId: string,
+    groupId: string,
+    producerId: int64,
+    producerEpoch: int16,
+    generationIdOrMemberEpoch: int32.from(3).or(-1),
+    memberId: string.from(3),
     groupInstanceId: string.from(3).nullable(3),
     topics: list({
       name: string,
       partitions: list({
-        partitionIndex: int32, committedOffset: int64, committedLeaderEpoch: int32.from(2).or(-1),
+        partitionIndex: int32,
+        committedOffset: int64,
+        committedLeaderEpoch: int32.from(2).or(-1),
         committedMetadata: string.nullable()
       })
     })
@@ -77,27 +118,44 @@ export const txnOffsetCommit = api({
 })
 
 export const describeTransactions = api({
-  name: 'DescribeTransactions', key: 65, first: 0, last: 0, flexibleFrom: 0,
+  name: 'DescribeTransactions',
+  key: 65,
+  first: 0,
+  last: 0,
+  flexibleFrom: 0,
   request: {
     transactionalIds: list(string)
   },
   response: {
     throttleTimeMs: int32.or(0),
     transactionStates: list({
-      errorCode: int16, transactionalId: string, transactionState: string, transactionTimeoutMs: int32,
-      transactionStartTimeMs: int64, producerId: int64, producerEpoch: int16,
+      errorCode: int16,
+      transactionalId: string,
+      transactionState: string,
+      transactionTimeoutMs: int32,
+      transactionStartTimeMs: int64,
+      producerId: int64,
+      producerEpoch: int16,
       topics: list({ topic: string, partitions: list(int32) })
     })
   }
 })
 
 export const listTransactions = api({
-  name: 'ListTransactions', key: 66, first: 0, last: 1, flexibleFrom: 0,
+  name: 'ListTransactions',
+  key: 66,
+  first: 0,
+  last: 1,
+  flexibleFrom: 0,
   request: {
-    stateFilters: list(string), producerIdFilters: list(int64), durationFilter: int64.from(1).or(-1)
+    stateFilters: list(string),
+    producerIdFilters: list(int64),
+    durationFilter: int64.from(1).or(-1)
   },
   response: {
-    throttleTimeMs: int32.or(0), errorCode: int16, unknownStateFilters: list(string),
+    throttleTimeMs: int32.or(0),
+    errorCode: int16,
+    unknownStateFilters: list(string),
     transactionStates: list({ transactionalId: string, producerId: int64, transactionState: string })
   }
 })

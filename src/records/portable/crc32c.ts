@@ -7,13 +7,16 @@ const POLYNOMIAL = 0x82f63b78
 let tables: Int32Array | undefined
 
 export function portableCrc32c(bytes: Uint8Array): number {
-  const table = tables ??= createTables()
+  const table = (tables ??= createTables())
   let crc = -1
   let at = 0
   for (; at + 4 <= bytes.length; at += 4) {
     crc ^= bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
-    crc = table[768 + (crc & 255)]! ^ table[512 + ((crc >>> 8) & 255)]! ^ table[256 + ((crc >>> 16) & 255)]!
-      ^ table[crc >>> 24]!
+    crc =
+      table[768 + (crc & 255)]! ^
+      table[512 + ((crc >>> 8) & 255)]! ^
+      table[256 + ((crc >>> 16) & 255)]! ^
+      table[crc >>> 24]!
   }
   for (; at < bytes.length; at++) crc = table[(crc ^ bytes[at]!) & 255]! ^ (crc >>> 8)
   return ~crc >>> 0

@@ -8,13 +8,16 @@ const HASH_BITS = 13
  * Splits `input` greedily. Calls `onMatch` for each match, with the literals before it, and returns the literals after
  * the last one. No match reaches into the last `tailBytes`.
  */
-export function findMatches(input: Uint8Array, tailBytes: number,
-  onMatch: (literals: Uint8Array, distance: number, length: number) => void): Uint8Array {
+export function findMatches(
+  input: Uint8Array,
+  tailBytes: number,
+  onMatch: (literals: Uint8Array, distance: number, length: number) => void
+): Uint8Array {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   const lastPositions = new Int32Array(2 ** HASH_BITS).fill(-1)
   const end = input.length - tailBytes
   let literalsStart = 0
-  for (let at = 0; at + MIN_MATCH <= end;) {
+  for (let at = 0; at + MIN_MATCH <= end; ) {
     const word = view.getInt32(at, true)
     const hash = Math.imul(word, 0x9e3779b1) >>> (32 - HASH_BITS)
     const earlier = lastPositions[hash]!
@@ -41,15 +44,21 @@ export class Output {
     this.#bytes = new Uint8Array(capacity)
   }
 
-  get written(): Uint8Array { return this.#bytes.subarray(0, this.#length) }
+  get written(): Uint8Array {
+    return this.#bytes.subarray(0, this.#length)
+  }
 
-  byte(value: number): void { this.#bytes[this.#reserve(1)] = value }
+  byte(value: number): void {
+    this.#bytes[this.#reserve(1)] = value
+  }
 
   littleEndian(value: number, byteCount: number): void {
     for (let index = 0; index < byteCount; index++) this.byte(value >>> (8 * index))
   }
 
-  literals(bytes: Uint8Array): void { this.#bytes.set(bytes, this.#reserve(bytes.length)) }
+  literals(bytes: Uint8Array): void {
+    this.#bytes.set(bytes, this.#reserve(bytes.length))
+  }
 
   /** Copies byte by byte, since a match may overlap its own output. */
   match(distance: number, length: number): void {
@@ -75,9 +84,13 @@ export class Input {
     this.#bytes = bytes
   }
 
-  get isAtEnd(): boolean { return this.#at === this.#bytes.length }
+  get isAtEnd(): boolean {
+    return this.#at === this.#bytes.length
+  }
 
-  byte(): number { return this.#bytes[this.#advance(1)]! }
+  byte(): number {
+    return this.#bytes[this.#advance(1)]!
+  }
 
   littleEndian(byteCount: number): number {
     let value = 0
@@ -85,7 +98,9 @@ export class Input {
     return value
   }
 
-  take(count: number): Uint8Array { return this.#bytes.subarray(this.#advance(count), this.#at) }
+  take(count: number): Uint8Array {
+    return this.#bytes.subarray(this.#advance(count), this.#at)
+  }
 
   #advance(count: number): number {
     const at = this.#at

@@ -18,23 +18,36 @@ export async function embedFiles(): Promise<readonly string[]> {
 }
 
 function embedProtos(): void {
-  replaceFile(builtPath('src/rpc/proto-root.ts'), [
-    'import protobuf from \'protobufjs\'',
-    `export const protoRoot = protobuf.Root.fromJSON(JSON.parse(${JSON.stringify(JSON.stringify(parseProtos()))}))`,
-    'protoRoot.resolveAll()\n'].join('\n'))
+  replaceFile(
+    builtPath('src/rpc/proto-root.ts'),
+    [
+      "import protobuf from 'protobufjs'",
+      `export const protoRoot = protobuf.Root.fromJSON(JSON.parse(${JSON.stringify(JSON.stringify(parseProtos()))}))`,
+      'protoRoot.resolveAll()\n'
+    ].join('\n')
+  )
 }
 
 async function embedZstd(): Promise<readonly string[]> {
   const directory = dirname(createRequire(import.meta.url).resolve('@bokuweb/zstd-wasm'))
   const wasm = gzipSync(readFileSync(join(directory, 'zstd.wasm'))).toString('base64')
   const { metafile, outputFiles } = await build({
-    stdin: { resolveDir: directory, contents: `
+    stdin: {
+      resolveDir: directory,
+      contents: `
       import { gunzipSync } from 'node:zlib'
       export const loadZstdPackage = () => ({
         compress: require('./simple/compress.js').compress, decompress: require('./simple/decompress.js').decompress,
-        emscripten: require('./module.js').Module, wasm: gunzipSync(Buffer.from('${wasm}', 'base64')) })` },
-    absWorkingDir: repoPath('.'), bundle: true, platform: 'node', format: 'esm', metafile: true, write: false,
-    logLevel: 'warning' })
+        emscripten: require('./module.js').Module, wasm: gunzipSync(Buffer.from('${wasm}', 'base64')) })`
+    },
+    absWorkingDir: repoPath('.'),
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    metafile: true,
+    write: false,
+    logLevel: 'warning'
+  })
   replaceFile(builtPath('src/records/zstd-package.ts'), outputFiles[0]!.text)
   return Object.keys(metafile.inputs)
 }

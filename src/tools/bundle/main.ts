@@ -28,14 +28,26 @@ const ownModules: Plugin = {
 /** Resolves with the files that went into it. */
 async function writeBundle(kind: string): Promise<readonly string[]> {
   const { metafile, outputFiles } = await build({
-    stdin: { resolveDir: repoPath('dist'), contents: `
+    stdin: {
+      resolveDir: repoPath('dist'),
+      contents: `
       import { configFileOf, runNode } from ${JSON.stringify(builtPath('src/node/run.ts'))}
       import { ${kind}Program } from ${JSON.stringify(builtPath(`${kind}/program.ts`))}
-      export const run = (args) => runNode(${kind}Program, configFileOf(args, '${kind}'))` },
-    absWorkingDir: repoPath('.'), bundle: true, platform: 'node', format: 'cjs', external: EXTERNAL,
+      export const run = (args) => runNode(${kind}Program, configFileOf(args, '${kind}'))`
+    },
+    absWorkingDir: repoPath('.'),
+    bundle: true,
+    platform: 'node',
+    format: 'cjs',
+    external: EXTERNAL,
     // A script from V8's code cache cannot use `import()`.
-    supported: { 'dynamic-import': false }, banner: { js: '"use strict";' },
-    plugins: [ownModules], metafile: true, write: false, logLevel: 'warning' })
+    supported: { 'dynamic-import': false },
+    banner: { js: '"use strict";' },
+    plugins: [ownModules],
+    metafile: true,
+    write: false,
+    logLevel: 'warning'
+  })
   replaceFile(join(TO, `${kind}.js`), outputFiles[0]!.text)
   return Object.keys(metafile.inputs)
 }
@@ -43,12 +55,15 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
 /** Name, version and licence of each package that `inputs` are from. */
 function licences(inputs: readonly string[]): string {
   const dirs = new Set(inputs.flatMap((input) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []))
-  return [...dirs].sort().map((dir) => {
-    const read = (file: string) => readFileSync(join(repoPath(dir), file), 'utf8')
-    const { name, version, license = '' } = JSON.parse(read('package.json')) as Record<string, string>
-    const files = readdirSync(repoPath(dir)).filter((file) => /^(licen[cs]e|notice)/i.test(file))
-    return [`==== ${name!} ${version!} ${license}`, ...files.map(read)].join('\n\n')
-  }).join('\n')
+  return [...dirs]
+    .sort()
+    .map((dir) => {
+      const read = (file: string) => readFileSync(join(repoPath(dir), file), 'utf8')
+      const { name, version, license = '' } = JSON.parse(read('package.json')) as Record<string, string>
+      const files = readdirSync(repoPath(dir)).filter((file) => /^(licen[cs]e|notice)/i.test(file))
+      return [`==== ${name!} ${version!} ${license}`, ...files.map(read)].join('\n\n')
+    })
+    .join('\n')
 }
 
 mkdirSync(TO, { recursive: true })

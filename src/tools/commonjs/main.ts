@@ -12,7 +12,8 @@ const TO = repoPath('dist/commonjs')
 const ENTRIES = ['src/client/index', 'src/testing/cluster']
 
 const OPTIONS: Options = {
-  configFile: false, swcrc: false,
+  configFile: false,
+  swcrc: false,
   jsc: { target: 'es2022', parser: { syntax: 'ecmascript' } },
   // As Node.js imports CommonJS packages.
   module: { type: 'commonjs', importInterop: 'node' }

@@ -45,7 +45,7 @@ export function frameTree({ nodes, samples, timeDeltas }: CpuProfile, skipMs: nu
     root.us += timeDeltas[index]!
     for (const name of path.toReversed()) {
       let called = frame.calls.get(name)
-      if (called === undefined) frame.calls.set(name, called = { name, us: 0, calls: new Map() })
+      if (called === undefined) frame.calls.set(name, (called = { name, us: 0, calls: new Map() }))
       called.us += timeDeltas[index]!
       frame = called
     }
@@ -63,31 +63,37 @@ export function flameGraph(root: Frame, title: string): string {
   const boxes: string[] = []
   let deepest = 0
   const draw = (frame: Frame, x: number, depth: number) => {
-    const width = frame.us / root.us * WIDTH
+    const width = (frame.us / root.us) * WIDTH
     if (width < WIDTH_MIN) return
     deepest = Math.max(deepest, depth)
     boxes.push(box(frame, { x, depth, width, share: frame.us / root.us }))
     let at = x
     for (const called of [...frame.calls.values()].sort((a, b) => b.us - a.us)) {
       draw(called, at, depth + 1)
-      at += called.us / root.us * WIDTH
+      at += (called.us / root.us) * WIDTH
     }
   }
   draw(root, 0, 0)
   const height = (deepest + 2) * ROW
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" font-family="monospace" `
-    + `font-size="10"><text x="4" y="12" font-size="12">${escaped(title)}</text>`
-    + `<g transform="translate(0 ${height - ROW})">${boxes.join('')}</g></svg>\n`
+  return (
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" font-family="monospace" ` +
+    `font-size="10"><text x="4" y="12" font-size="12">${escaped(title)}</text>` +
+    `<g transform="translate(0 ${height - ROW})">${boxes.join('')}</g></svg>\n`
+  )
 }
 
-function box({ name }: Frame, at: { readonly x: number; readonly depth: number; readonly width: number
-  readonly share: number }): string {
+function box(
+  { name }: Frame,
+  at: { readonly x: number; readonly depth: number; readonly width: number; readonly share: number }
+): string {
   const letters = Math.floor((at.width - 4) / LETTER)
   const y = -at.depth * ROW
-  const label = letters < 3 ? ''
-    : `<text x="${(at.x + 2).toFixed(1)}" y="${y + 11}">${escaped(name.slice(0, letters))}</text>`
-  return `<g><title>${escaped(name)}: ${(at.share * 100).toFixed(1)} %</title><rect x="${at.x.toFixed(1)}" y="${y}" `
-    + `width="${at.width.toFixed(1)}" height="${ROW - 1}" fill="${colourOf(name)}"/>${label}</g>`
+  const label =
+    letters < 3 ? '' : `<text x="${(at.x + 2).toFixed(1)}" y="${y + 11}">${escaped(name.slice(0, letters))}</text>`
+  return (
+    `<g><title>${escaped(name)}: ${(at.share * 100).toFixed(1)} %</title><rect x="${at.x.toFixed(1)}" y="${y}" ` +
+    `width="${at.width.toFixed(1)}" height="${ROW - 1}" fill="${colourOf(name)}"/>${label}</g>`
+  )
 }
 
 /** Ours warm, packages green, Node and V8 grey: where the time goes shows from afar. */

@@ -31,25 +31,28 @@ async function main(): Promise<void> {
   try {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: 60_000 })
     const side = weirSide(cluster, weir)
-    const produce = (records: number, properties: readonly string[]) => (
-      clients.produce(side.bootstrap, 'profile', { records, bytes: 1_024, properties }))
+    const produce = (records: number, properties: readonly string[]) =>
+      clients.produce(side.bootstrap, 'profile', { records, bytes: 1_024, properties })
     await side.createTopic('profile', { partitions: PARTITIONS, replicas: 3, durability: 'fsync' })
     await produce(RECORDS / 5, TUNED)
     for (const [what, run] of [
       ['produce-defaults', () => produce(RECORDS / 2, ['acks=all'])],
       ['produce-128k', () => produce(RECORDS, TUNED)],
-      ['consume', async () => {
-        for (let time = 0; time < READ_TIMES; time++) {
-          await clients.client('read', side.bootstrap, 'profile', String(RECORDS))
+      [
+        'consume',
+        async () => {
+          for (let time = 0; time < READ_TIMES; time++) {
+            await clients.client('read', side.bootstrap, 'profile', String(RECORDS))
+          }
         }
-      }]
+      ]
     ] as const) {
       await profiled(cluster.brokers[0]!, what, async () => {
         // It was restarted: its partitions are led by others by now.
         const partitions = Array.from({ length: PARTITIONS }, (_, partition) => ({ topic: 'profile', partition }))
-        const isWhole = async () => (
-          (await weir.admin.describeTopic('profile')).partitions.every(({ isr }) => isr.length === 3))
-        while (!await isWhole()) await sleep(100)
+        const isWhole = async () =>
+          (await weir.admin.describeTopic('profile')).partitions.every(({ isr }) => isr.length === 3)
+        while (!(await isWhole())) await sleep(100)
         await weir.admin.electLeaders(partitions)
         await run()
       })
@@ -68,11 +71,26 @@ async function profiled(broker: LocalNode, what: string, run: () => Promise<unkn
   broker.kill('SIGTERM')
   await broker.exited
   const beganMs = performance.now()
-  const child = spawn(process.execPath, [...NODE_FLAGS, '--cpu-prof', `--cpu-prof-dir=${dir.path}`,
-    builtPath('broker/main.ts'), '--config', broker.configFile], { stdio: 'ignore' })
+  const child = spawn(
+    process.execPath,
+    [
+      ...NODE_FLAGS,
+      '--cpu-prof',
+      `--cpu-prof-dir=${dir.path}`,
+      builtPath('broker/main.ts'),
+      '--config',
+      broker.configFile
+    ],
+    { stdio: 'ignore' }
+  )
   let readyMs = 0
   try {
-    while (!await fetch(`http://${broker.http}/health`).then(({ ok }) => ok, () => false)) {
+    while (
+      !(await fetch(`http://${broker.http}/health`).then(
+        ({ ok }) => ok,
+        () => false
+      ))
+    ) {
       if (child.exitCode !== null) throw new Error(`the broker under the profiler ended with ${child.exitCode}`)
     }
     readyMs = performance.now() - beganMs

@@ -7,8 +7,11 @@ import { until } from './until.ts'
 
 const WAIT_MS = 30_000
 const COMPACTED = {
-  'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0',
-  'max.compaction.lag.ms': '200' }
+  'cleanup.policy': 'compact',
+  'segment.bytes': '1024',
+  'min.cleanable.dirty.ratio': '0',
+  'max.compaction.lag.ms': '200'
+}
 
 export async function fillCoordinated(weir: Weir): Promise<void> {
   await create(weir, 'table', { ...COMPACTED, 'delete.retention.ms': String(100 * 365 * 86_400_000) })
@@ -27,8 +30,15 @@ export async function fillCoordinated(weir: Weir): Promise<void> {
 export async function fillAcls(weir: Weir): Promise<string[]> {
   await weir.admin.addAcls([
     { principal: 'User:alice', operation: 'READ', resourceType: 'TOPIC', resourceName: 'ri', patternType: 'PREFIXED' },
-    { principal: 'User:alice', operation: 'ALL', resourceType: 'GROUP', resourceName: 'readers', permission: 'DENY',
-      host: '10.0.0.1' }])
+    {
+      principal: 'User:alice',
+      operation: 'ALL',
+      resourceType: 'GROUP',
+      resourceName: 'readers',
+      permission: 'DENY',
+      host: '10.0.0.1'
+    }
+  ])
   return aclLines(weir)
 }
 
@@ -51,10 +61,14 @@ async function fillTransactions(producer: TransactionalProducer, topic: string):
   for (let index = 0; index <= 10; index++) {
     await producer.transaction((transaction) => transaction.send({ topic, key: `k${index}`, value: 'committed' }))
     if (index > 0) continue
-    await producer.transaction(async (transaction) => {
-      await transaction.send({ topic, key: 'k0', value: 'aborted' })
-      throw abort
-    }).catch((error: unknown) => { if (error !== abort) throw error })
+    await producer
+      .transaction(async (transaction) => {
+        await transaction.send({ topic, key: 'k0', value: 'aborted' })
+        throw abort
+      })
+      .catch((error: unknown) => {
+        if (error !== abort) throw error
+      })
   }
 }
 
@@ -64,13 +78,17 @@ async function commitOffsets(weir: Weir, producer: TransactionalProducer): Promi
     await using consumer = weir.consumer({ group, topics: ['payments'], from: 'start', autoCommit: false })
     await consumer.poll(WAIT_MS)
     if (group === 'readers') await consumer.commit()
-    else await producer.transaction((transaction) => { transaction.commitOffsets(consumer) })
+    else
+      await producer.transaction((transaction) => {
+        transaction.commitOffsets(consumer)
+      })
   }
 }
 
 async function isCompacted({ admin }: Weir, topic: string): Promise<boolean> {
   const [end] = await admin.offsets(topic, 'end')
   const directories = await Promise.all([1, 2, 3].map((id) => admin.describeLogDir(id)))
-  return directories.every(({ replicas }) => (
-    replicas.find((replica) => replica.topic === topic)?.compaction?.compactedOffset === end!.offset))
+  return directories.every(
+    ({ replicas }) => replicas.find((replica) => replica.topic === topic)?.compaction?.compactedOffset === end!.offset
+  )
 }

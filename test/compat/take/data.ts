@@ -23,15 +23,29 @@ const WAIT_MS = 30_000
 const TOPICS: readonly NewTopic[] = [
   { name: 'rich', partitions: 3, replicationFactor: 3, configs: { ...SMALL, 'min.insync.replicas': '2' } },
   { name: 'single', partitions: 2, replicationFactor: 1, configs: SMALL },
-  { name: 'stamped', partitions: 1, replicationFactor: 3,
-    configs: { ...SMALL, 'message.timestamp.type': 'LogAppendTime' } },
+  {
+    name: 'stamped',
+    partitions: 1,
+    replicationFactor: 3,
+    configs: { ...SMALL, 'message.timestamp.type': 'LogAppendTime' }
+  },
   { name: 'page-cache', partitions: 1, replicationFactor: 3, configs: { ...SMALL, 'flush.mode': 'replicated' } },
   { name: 'trimmed', partitions: 1, replicationFactor: 3, configs: SMALL },
   { name: 'again', partitions: 2, replicationFactor: 3, configs: SMALL },
   { name: 'gone', partitions: 2, replicationFactor: 3, configs: SMALL },
-  { name: 'empty', partitions: 1, replicationFactor: 2, configs: {
-    'max.message.bytes': '100000', 'retention.bytes': '1000000', 'segment.ms': '3600000', 'cleanup.policy': 'delete',
-    'preallocate': 'false', 'unclean.leader.election.enable': 'true' } }
+  {
+    name: 'empty',
+    partitions: 1,
+    replicationFactor: 2,
+    configs: {
+      'max.message.bytes': '100000',
+      'retention.bytes': '1000000',
+      'segment.ms': '3600000',
+      'cleanup.policy': 'delete',
+      preallocate: 'false',
+      'unclean.leader.election.enable': 'true'
+    }
+  }
 ]
 
 /** Writes `data.tar.gz` and `data.txt`, the lines it must give, into `into`. */
@@ -40,8 +54,20 @@ export async function takeData(release: Release, port: number, into: string): Pr
   try {
     const lines = await filled(release, port, dir.path)
     clean(dir.path)
-    const packed = spawnSync('tar', ['--sort=name', '--mtime=@0', '--owner=0', '--group=0', '--numeric-owner',
-      '--mode=u=rwX,go=rX', '--use-compress-program=gzip -9n', '-cf', join(into, 'data.tar.gz'), '-C', dir.path, '.'])
+    const packed = spawnSync('tar', [
+      '--sort=name',
+      '--mtime=@0',
+      '--owner=0',
+      '--group=0',
+      '--numeric-owner',
+      '--mode=u=rwX,go=rX',
+      '--use-compress-program=gzip -9n',
+      '-cf',
+      join(into, 'data.tar.gz'),
+      '-C',
+      dir.path,
+      '.'
+    ])
     if (packed.status !== 0) throw new Error(`tar: ${packed.stderr.toString()}`)
     writeFileSync(join(into, 'data.txt'), `${lines.join('\n')}\n`)
   } finally {
@@ -57,19 +83,25 @@ async function filled(release: Release, port: number, data: string): Promise<str
   // ACLs can be created and listed only in a secure cluster. Its certificates and keys stay out of the sample.
   const acls = await onCluster(release, [...settings, '--secure'], fillAcls)
   rmSync(join(data, 'secure'), { recursive: true })
-  return [...acls, ...await onCluster(release, settings, (weir, document) => crash(weir, document, release))]
+  return [...acls, ...(await onCluster(release, settings, (weir, document) => crash(weir, document, release)))]
 }
 
 async function onCluster<T>(
-  release: Release, args: readonly string[], run: (weir: Weir, document: UpDocument) => Promise<T>): Promise<T> {
+  release: Release,
+  args: readonly string[],
+  run: (weir: Weir, document: UpDocument) => Promise<T>
+): Promise<T> {
   const up = await release.up(args, {
-    WEIR_RAFT_SNAPSHOT_ENTRIES: '30', WEIR_LOG_CLEANER_BACKOFF_MS: '100',
-    ...args.includes('--secure') ? { WEIR_SUPER_USERS: 'User:admin' } : {} })
+    WEIR_RAFT_SNAPSHOT_ENTRIES: '30',
+    WEIR_LOG_CLEANER_BACKOFF_MS: '100',
+    ...(args.includes('--secure') ? { WEIR_SUPER_USERS: 'User:admin' } : {})
+  })
   const { connect, readClientFile } = await release.sdk()
   try {
     const { brokers, client } = up.document
     const weir = await connect(
-      client === undefined ? { bootstrap: brokers.slice(0, 3).map(({ grpc }) => grpc) } : readClientFile(client))
+      client === undefined ? { bootstrap: brokers.slice(0, 3).map(({ grpc }) => grpc) } : readClientFile(client)
+    )
     try {
       return await run(weir, up.document)
     } finally {
@@ -116,7 +148,7 @@ async function crash(weir: Weir, document: UpDocument, release: Release): Promis
     kill(document, 3, 'SIGKILL')
     await send(producer, 'rich', 6, 'without broker 3')
     await producer.close()
-    return [...before.filter((line) => !isOf(line, 'rich')), ...await topicLines(weir, 'rich')].sort()
+    return [...before.filter((line) => !isOf(line, 'rich')), ...(await topicLines(weir, 'rich'))].sort()
   } finally {
     await ended(second, 'SIGTERM')
   }
@@ -158,7 +190,14 @@ function recordOf(topic: string, index: number, text: string): OutgoingRecord {
     { key: null, value: `${text}: no key`, headers: { codec: text, none: null, bytes: new Uint8Array([0, 255, 128]) } },
     { key: `key ${index}`, value: null },
     { key: new Uint8Array([0xff, 0xfe, index]), value: new Uint8Array([0, 1, 2, 0xff]) },
-    { key: '', value: '', headers: [{ key: 'twice', value: 'a' }, { key: 'twice', value: 'b' }] },
+    {
+      key: '',
+      value: '',
+      headers: [
+        { key: 'twice', value: 'a' },
+        { key: 'twice', value: 'b' }
+      ]
+    },
     { value: 'žluťoučký kůň 🐎' }
   ]
   return { topic, timestamp, ...kinds[index % kinds.length] }

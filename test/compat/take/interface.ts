@@ -11,11 +11,16 @@ import type { Release } from './release.ts'
 
 /** File names in a sample, without `.txt`, and what yields their lines. */
 export const INTERFACES = {
-  commands: commandLines, settings: settingLines, grpc: grpcLines, errors: errorLines
+  commands: commandLines,
+  settings: settingLines,
+  grpc: grpcLines,
+  errors: errorLines
 } as const satisfies Readonly<Record<string, (release: Release) => readonly string[] | Promise<readonly string[]>>>
 
 function commandLines(release: Release): readonly string[] {
-  return output(['--import', builtPath('test/compat/take/command-tree/main.ts'), release.main]).trimEnd().split('\n')
+  return output(['--import', builtPath('test/compat/take/command-tree/main.ts'), release.main])
+    .trimEnd()
+    .split('\n')
 }
 
 interface Setting {
@@ -30,10 +35,17 @@ interface Setting {
 
 function settingLines(release: Release): readonly string[] {
   const { keys } = JSON.parse(output([release.main, 'config', 'list', '--format', 'json'])) as {
-    readonly keys: readonly Setting[] }
-  return keys.map(({ node, key, type, unit, range, required, default: byDefault }) => `${node} ${key} = ${[
-    type, ...unit === null ? [] : [`in ${unit}`], required ? 'required' : `default "${byDefault}"`,
-    ...range === null ? [] : [`range ${range}`]].join('; ')}`)
+    readonly keys: readonly Setting[]
+  }
+  return keys.map(
+    ({ node, key, type, unit, range, required, default: byDefault }) =>
+      `${node} ${key} = ${[
+        type,
+        ...(unit === null ? [] : [`in ${unit}`]),
+        required ? 'required' : `default "${byDefault}"`,
+        ...(range === null ? [] : [`range ${range}`])
+      ].join('; ')}`
+  )
 }
 
 function output(args: readonly string[]): string {
@@ -48,7 +60,10 @@ function grpcLines({ root: checkout }: Release): readonly string[] {
   const directory = join(checkout, 'proto')
   const root = new protobuf.Root()
   root.resolvePath = (_origin, target) => join(directory, target)
-  root.loadSync(readdirSync(directory).filter((file) => file.endsWith('.proto')), { keepCase: true })
+  root.loadSync(
+    readdirSync(directory).filter((file) => file.endsWith('.proto')),
+    { keepCase: true }
+  )
   root.resolveAll()
   return nestedLines(root).sort()
 }
@@ -60,23 +75,41 @@ function nestedLines(space: protobuf.NamespaceBase): string[] {
       return [`${name} = enum`, ...Object.entries(one.values).map(([value, id]) => `${name} ${value} = ${id}`)]
     }
     if (one instanceof protobuf.Service) {
-      return [`${name} = service`, ...one.methodsArray.map((method) => `${name} ${method.name} = `
-        + `${stream(method.requestStream)}${method.requestType} → ${stream(method.responseStream)}`
-        + method.responseType)]
+      return [
+        `${name} = service`,
+        ...one.methodsArray.map(
+          (method) =>
+            `${name} ${method.name} = ` +
+            `${stream(method.requestStream)}${method.requestType} → ${stream(method.responseStream)}` +
+            method.responseType
+        )
+      ]
     }
     if (!(one instanceof protobuf.Namespace)) return []
-    const fields = one instanceof protobuf.Type ? [`${name} = message`, ...one.fieldsArray.map((field) => (
-      `${name} ${field.name} = ${field.id}, ${kindOf(field)}`))] : []
+    const fields =
+      one instanceof protobuf.Type
+        ? [
+            `${name} = message`,
+            ...one.fieldsArray.map((field) => `${name} ${field.name} = ${field.id}, ${kindOf(field)}`)
+          ]
+        : []
     return [...fields, ...nestedLines(one)]
   })
 }
 
-function stream(streams: boolean | undefined): string { return streams === true ? 'stream ' : '' }
+function stream(streams: boolean | undefined): string {
+  return streams === true ? 'stream ' : ''
+}
 
 function kindOf(field: protobuf.Field): string {
   const group = field.partOf
-  const rule = field.repeated ? 'repeated ' : group === null ? '' : group.isProto3Optional ? 'optional '
-    : `one of ${group.name}: `
+  const rule = field.repeated
+    ? 'repeated '
+    : group === null
+      ? ''
+      : group.isProto3Optional
+        ? 'optional '
+        : `one of ${group.name}: `
   return `${rule}${field.resolvedType?.fullName.slice(1) ?? field.type}`
 }
 

@@ -20,7 +20,12 @@ export interface UpDocument {
   readonly controllers: readonly NodeProcess[]
   readonly brokers: readonly (NodeProcess & { readonly kafka: string; readonly dir: string })[]
 }
-interface NodeProcess { readonly id: number; readonly pid: number; readonly grpc: string; readonly http: string }
+interface NodeProcess {
+  readonly id: number
+  readonly pid: number
+  readonly grpc: string
+  readonly http: string
+}
 
 export class Release {
   readonly root: string
@@ -31,7 +36,9 @@ export class Release {
     this.#manifest = JSON.parse(readFileSync(join(this.root, 'package.json'), 'utf8')) as Manifest
   }
 
-  get main(): string { return join(this.root, this.#manifest.bin.weir) }
+  get main(): string {
+    return join(this.root, this.#manifest.bin.weir)
+  }
 
   sdk(): Promise<typeof sdk> {
     const entry = pathToFileURL(join(this.root, this.#manifest.exports['.'].default)).href
@@ -44,19 +51,32 @@ export class Release {
   }
 
   /** `weir up`; resolves with what it prints once the cluster is ready, rejects with what it says when it ends. */
-  async up(args: readonly string[], env: Readonly<Record<string, string>> = {}):
-    Promise<{ readonly process: ChildProcess; readonly document: UpDocument }> {
+  async up(
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {}
+  ): Promise<{ readonly process: ChildProcess; readonly document: UpDocument }> {
     const child = spawn(process.execPath, [this.main, 'up', '--format', 'json', ...args], {
-      stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } })
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...env }
+    })
     // It must not outlive a test that is interrupted.
-    const kill = () => { child.kill('SIGTERM') }
+    const kill = () => {
+      child.kill('SIGTERM')
+    }
     process.once('exit', kill)
-    child.once('close', () => { process.off('exit', kill) })
+    child.once('close', () => {
+      process.off('exit', kill)
+    })
     let said = ''
-    child.stderr.setEncoding('utf8').on('data', (text: string) => { said += text })
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      said += text
+    })
     const line = await Promise.race([
       once(createInterface({ input: child.stdout }), 'line') as Promise<[string]>,
-      once(child, 'close').then(([code]) => { throw new Error(`weir up ended with ${String(code)}: ${said}`) })])
+      once(child, 'close').then(([code]) => {
+        throw new Error(`weir up ended with ${String(code)}: ${said}`)
+      })
+    ])
     return { process: child, document: JSON.parse(line[0]) as UpDocument }
   }
 }

@@ -31,13 +31,20 @@ export async function nodeLines(running: Running): Promise<readonly string[]> {
   const [{ base, document }, settings, apis] = [running, await settingLines(running), await kafkaLines(running)]
   const nodes = [
     ...document.controllers.map((node) => ({ kind: 'controller', ...node, kafka: undefined })),
-    ...document.brokers.map((node) => ({ kind: 'broker', ...node }))]
-  const ports = nodes.flatMap(({ kind, id, grpc, http, kafka }) => (
-    Object.entries({ grpc, http, kafka }).flatMap(([protocol, address]) => (
-      address === undefined ? [] : [`${kind} ${id} ${protocol} = port ${address.split(':')[0]}:BASE+${
-        Number(address.split(':')[1]) - base}`]))))
-  const pages = await Promise.all([nodes[0]!, nodes.at(-1)!].map(async ({ kind, http }) => (
-    (await Promise.all(HTTP_PATHS.map((path) => pageLines(kind, http, path)))).flat())))
+    ...document.brokers.map((node) => ({ kind: 'broker', ...node }))
+  ]
+  const ports = nodes.flatMap(({ kind, id, grpc, http, kafka }) =>
+    Object.entries({ grpc, http, kafka }).flatMap(([protocol, address]) =>
+      address === undefined
+        ? []
+        : [`${kind} ${id} ${protocol} = port ${address.split(':')[0]}:BASE+${Number(address.split(':')[1]) - base}`]
+    )
+  )
+  const pages = await Promise.all(
+    [nodes[0]!, nodes.at(-1)!].map(async ({ kind, http }) =>
+      (await Promise.all(HTTP_PATHS.map((path) => pageLines(kind, http, path)))).flat()
+    )
+  )
   return [...ports, ...pages.flat(), ...settings, ...apis]
 }
 
@@ -45,8 +52,12 @@ async function pageLines(kind: string, address: string, path: string): Promise<s
   const response = await fetch(`http://${address}${path}`)
   const body = await response.text()
   const type = response.headers.get('content-type') ?? ''
-  return [`${kind} ${path} = ${response.status}, ${type}`, ...type.startsWith('application/json')
-    ? fieldLines(`${kind} ${path}`, [JSON.parse(body)]) : metricLines(kind, body)]
+  return [
+    `${kind} ${path} = ${response.status}, ${type}`,
+    ...(type.startsWith('application/json')
+      ? fieldLines(`${kind} ${path}`, [JSON.parse(body)])
+      : metricLines(kind, body))
+  ]
 }
 
 function metricLines(kind: string, page: string): string[] {
@@ -68,15 +79,22 @@ async function settingLines({ release, document }: Running): Promise<string[]> {
   try {
     await weir.admin.createTopic({ name: PROBE, replicationFactor: 1 })
     await weir.admin.waitForTopic(PROBE, TIMEOUT_MS)
-    const resources = [{ scope: 'topic', name: PROBE }, { scope: 'broker', name: '1' }] as const
-    const lines = await Promise.all(resources.map(async (resource) => {
-      const values = await weir.admin.describeConfigs(resource)
-      return values.flatMap(({ key, type, unit, defaultValue, readOnly }) => {
-        const name = `${resource.scope} setting ${key}`
-        return [`${name} = ${type}${unit === '' ? '' : ` in ${unit}`}, default "${defaultValue}"`,
-          ...readOnly ? [] : [`${name} changes = while it runs`]]
+    const resources = [
+      { scope: 'topic', name: PROBE },
+      { scope: 'broker', name: '1' }
+    ] as const
+    const lines = await Promise.all(
+      resources.map(async (resource) => {
+        const values = await weir.admin.describeConfigs(resource)
+        return values.flatMap(({ key, type, unit, defaultValue, readOnly }) => {
+          const name = `${resource.scope} setting ${key}`
+          return [
+            `${name} = ${type}${unit === '' ? '' : ` in ${unit}`}, default "${defaultValue}"`,
+            ...(readOnly ? [] : [`${name} changes = while it runs`])
+          ]
+        })
       })
-    }))
+    )
     await weir.admin.deleteTopic(PROBE)
     return lines.flat()
   } finally {
@@ -88,8 +106,9 @@ async function kafkaLines({ document }: Running): Promise<string[]> {
   const client = await KafkaClient.connect(document.brokers[0]!.kafka)
   try {
     const { apiKeys } = await client.send(apiVersions, 0, {})
-    return apiKeys.map(({ apiKey, minVersion, maxVersion }) => (
-      `Kafka API ${apiKey} = range ${minVersion} to ${maxVersion}`))
+    return apiKeys.map(
+      ({ apiKey, minVersion, maxVersion }) => `Kafka API ${apiKey} = range ${minVersion} to ${maxVersion}`
+    )
   } finally {
     client.close()
   }
@@ -99,24 +118,41 @@ async function kafkaLines({ document }: Running): Promise<string[]> {
 
 /** Runs the commands of `directory`/commands.txt but `omitted`, one after the other, with `--format json`. */
 export async function commandOutput(
-  { release, document }: Running, directory: string, omitted?: string): Promise<readonly string[]> {
-  const commands = readFileSync(join(directory, 'commands.txt'), 'utf8').trimEnd().split('\n')
+  { release, document }: Running,
+  directory: string,
+  omitted?: string
+): Promise<readonly string[]> {
+  const commands = readFileSync(join(directory, 'commands.txt'), 'utf8')
+    .trimEnd()
+    .split('\n')
     .filter((command) => command !== omitted)
-  const placed = (word: string) => (
-    word.replace('$BROKER_DIR', document.brokers[0]!.dir).replace('$SAMPLE', directory))
-  const args = commands.map((command) => [...command.split(' ').slice(1).map(placed), '--format', 'json',
-    ...command.includes('--timeout') ? [] : PATIENT])
-  const child = spawn(process.execPath, [builtPath('test/compat/take/run-commands/main.ts'), release.main,
-    JSON.stringify(args)], {
-    stdio: ['ignore', 'pipe', 'ignore'],
-    env: { ...process.env, WEIR_BOOTSTRAP: document.brokers.map(({ grpc }) => grpc).join(',') } })
+  const placed = (word: string) => word.replace('$BROKER_DIR', document.brokers[0]!.dir).replace('$SAMPLE', directory)
+  const args = commands.map((command) => [
+    ...command.split(' ').slice(1).map(placed),
+    '--format',
+    'json',
+    ...(command.includes('--timeout') ? [] : PATIENT)
+  ])
+  const child = spawn(
+    process.execPath,
+    [builtPath('test/compat/take/run-commands/main.ts'), release.main, JSON.stringify(args)],
+    {
+      stdio: ['ignore', 'pipe', 'ignore'],
+      env: { ...process.env, WEIR_BOOTSTRAP: document.brokers.map(({ grpc }) => grpc).join(',') }
+    }
+  )
   let out = ''
-  child.stdout.setEncoding('utf8').on('data', (text: string) => { out += text })
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    out += text
+  })
   await once(child, 'close')
   const outputs = [...out.matchAll(/((?:\{.*\n)*)exit (.*)\n/g)]
   return commands.flatMap((command, index) => {
     const [, documents = '', code] = outputs[index] ?? []
-    const lines = documents.split('\n').slice(0, -1).map((line): unknown => JSON.parse(line))
+    const lines = documents
+      .split('\n')
+      .slice(0, -1)
+      .map((line): unknown => JSON.parse(line))
     return [`${command} = exit ${code}`, ...fieldLines(' ', lines)]
   })
 }

@@ -20,7 +20,11 @@ function start(): StateCluster {
   cluster.setIsr([2, 1])
   cluster.run({ kind: 'electLeaders', partitions: [], unclean: false })
   expect(cluster.partition()).to.deep.include({
-    leader: 1, leaderEpoch: 2, partitionEpoch: 3, isr: [1, 2] })
+    leader: 1,
+    leaderEpoch: 2,
+    partitionEpoch: 3,
+    isr: [1, 2]
+  })
   return cluster
 }
 
@@ -30,7 +34,11 @@ describe('alter partition', () => {
     const [result] = cluster.run(cluster.proposal([3, 1]))
     expect(result).to.deep.include({ partition: 0, fault: undefined })
     expect(cluster.partition()).to.deep.include({
-      leader: 1, leaderEpoch: 2, partitionEpoch: 4, isr: [1, 3] })
+      leader: 1,
+      leaderEpoch: 2,
+      partitionEpoch: 4,
+      isr: [1, 3]
+    })
     expect(result!.image).to.deep.equal(cluster.partition())
   })
 
@@ -49,48 +57,78 @@ describe('alter partition', () => {
     expect(nameOf(tried)).to.equal('STALE_BROKER_EPOCH')
   })
 
-  const isr = (cluster: StateCluster, ...ids: readonly number[]) => ids.map((id) => (
-    { brokerId: id, brokerEpoch: cluster.image.brokers.get(id)?.epoch ?? 0 }))
+  const isr = (cluster: StateCluster, ...ids: readonly number[]) =>
+    ids.map((id) => ({ brokerId: id, brokerEpoch: cluster.image.brokers.get(id)?.epoch ?? 0 }))
   const table: readonly [string, string, (cluster: StateCluster) => Alter][] = [
     ['an unknown topic', 'UNKNOWN_TOPIC_ID', (c) => changed(c.proposal([1]), { topicId: 'none' })],
     ['an unknown partition', 'UNKNOWN_TOPIC_OR_PARTITION', (c) => changed(c.proposal([1]), { partition: 1 })],
-    ['a leader epoch from the future', 'NOT_CONTROLLER',
-      (c) => changed(c.proposal([1]), { leaderEpoch: 3 })],
+    ['a leader epoch from the future', 'NOT_CONTROLLER', (c) => changed(c.proposal([1]), { leaderEpoch: 3 })],
     ['a partition epoch from the future', 'NOT_CONTROLLER', (c) => changed(c.proposal([1]), { partitionEpoch: 4 })],
-    ['a future partition epoch in a past leader epoch', 'NOT_CONTROLLER',
-      (c) => changed(c.proposal([1]), { leaderEpoch: 1, partitionEpoch: 4 })],
+    [
+      'a future partition epoch in a past leader epoch',
+      'NOT_CONTROLLER',
+      (c) => changed(c.proposal([1]), { leaderEpoch: 1, partitionEpoch: 4 })
+    ],
     ['a past leader epoch', 'FENCED_LEADER_EPOCH', (c) => changed(c.proposal([1]), { leaderEpoch: 1 })],
-    ['a past leader epoch of another broker', 'FENCED_LEADER_EPOCH',
+    [
+      'a past leader epoch of another broker',
+      'FENCED_LEADER_EPOCH',
       (c) => ({
-        ...changed(c.proposal([1]), { leaderEpoch: 1 }), brokerId: 2, brokerEpoch: c.epoch(2) })],
-    ['a broker that does not lead', 'INVALID_REQUEST',
-      (c) => ({ ...changed(c.proposal([1]), { partitionEpoch: 2 }), brokerId: 2, brokerEpoch: c.epoch(2) })],
+        ...changed(c.proposal([1]), { leaderEpoch: 1 }),
+        brokerId: 2,
+        brokerEpoch: c.epoch(2)
+      })
+    ],
+    [
+      'a broker that does not lead',
+      'INVALID_REQUEST',
+      (c) => ({ ...changed(c.proposal([1]), { partitionEpoch: 2 }), brokerId: 2, brokerEpoch: c.epoch(2) })
+    ],
     ['a past partition epoch', 'INVALID_UPDATE_VERSION', (c) => changed(c.proposal([1]), { partitionEpoch: 2 })],
-    ['a past partition epoch and a bad ISR', 'INVALID_UPDATE_VERSION',
-      (c) => changed(c.proposal([1, 4]), { partitionEpoch: 2 })],
+    [
+      'a past partition epoch and a bad ISR',
+      'INVALID_UPDATE_VERSION',
+      (c) => changed(c.proposal([1, 4]), { partitionEpoch: 2 })
+    ],
     ['a broker twice', 'INVALID_REQUEST', (c) => changed(c.proposal([1]), { newIsr: isr(c, 1, 1) })],
     ['a broker that is no replica', 'INVALID_REQUEST', (c) => c.proposal([1, 4])],
     ['an ISR without its leader', 'INVALID_REQUEST', (c) => c.proposal([2])],
     ['an empty ISR', 'INVALID_REQUEST', (c) => c.proposal([])],
-    ['a former self of a follower', 'INELIGIBLE_REPLICA', (c) => {
-      const command = c.proposal([1, 2, 3])
-      c.register(3, { incarnationId: 'next' })
-      c.unfence(3)
-      return command
-    }],
-    ['a fenced follower', 'INELIGIBLE_REPLICA', (c) => {
-      c.fence(3)
-      return c.proposal([1, 2, 3])
-    }],
-    ['a draining follower', 'INELIGIBLE_REPLICA', (c) => {
-      c.run({ kind: 'drainBroker', brokerId: 3 })
-      return c.proposal([1, 2, 3])
-    }],
-    ['a follower that is forgotten', 'INELIGIBLE_REPLICA', (c) => {
-      c.fence(3)
-      c.run({ kind: 'unregisterBroker', brokerId: 3 })
-      return c.proposal([1, 2, 3])
-    }]
+    [
+      'a former self of a follower',
+      'INELIGIBLE_REPLICA',
+      (c) => {
+        const command = c.proposal([1, 2, 3])
+        c.register(3, { incarnationId: 'next' })
+        c.unfence(3)
+        return command
+      }
+    ],
+    [
+      'a fenced follower',
+      'INELIGIBLE_REPLICA',
+      (c) => {
+        c.fence(3)
+        return c.proposal([1, 2, 3])
+      }
+    ],
+    [
+      'a draining follower',
+      'INELIGIBLE_REPLICA',
+      (c) => {
+        c.run({ kind: 'drainBroker', brokerId: 3 })
+        return c.proposal([1, 2, 3])
+      }
+    ],
+    [
+      'a follower that is forgotten',
+      'INELIGIBLE_REPLICA',
+      (c) => {
+        c.fence(3)
+        c.run({ kind: 'unregisterBroker', brokerId: 3 })
+        return c.proposal([1, 2, 3])
+      }
+    ]
   ]
   for (const [what, expected, make] of table) {
     it(`refuses ${what}: ${expected}`, () => {
@@ -105,7 +143,10 @@ describe('alter partition', () => {
 
   it('checks each partition by itself, and a repeated one only once', () => {
     const cluster = start()
-    const { partitions: [first], ...rest } = cluster.proposal([1])
+    const {
+      partitions: [first],
+      ...rest
+    } = cluster.proposal([1])
     const results = cluster.run({ ...rest, partitions: [first!, { ...first!, partition: 7 }, first!] })
     expect(results.map(nameOf)).to.deep.equal(['', 'UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_REQUEST'])
   })

@@ -13,8 +13,17 @@ describe('register broker', () => {
     expect(cluster.register(1, { rack: 'a' })).to.deep.equal(ok({ brokerEpoch: offset + 1 }))
     expect(cluster.image.offset).to.equal(offset + 1)
     expect(cluster.image.brokers.get(1)).to.deep.equal({
-      id: 1, epoch: offset + 1, incarnationId: 'i1', address: 'h1:1', httpAddress: '', kafkaAddress: '', rack: 'a',
-      fenced: true, draining: false, directoryId: 'd1' })
+      id: 1,
+      epoch: offset + 1,
+      incarnationId: 'i1',
+      address: 'h1:1',
+      httpAddress: '',
+      kafkaAddress: '',
+      rack: 'a',
+      fenced: true,
+      draining: false,
+      directoryId: 'd1'
+    })
   })
 
   it('keeps the epoch of an incarnation that asks again', () => {
@@ -32,24 +41,28 @@ describe('register broker', () => {
     expect(cluster.records.map(({ kind }) => kind)).to.deep.equal(['partitionChange', 'registerBroker'])
     expect(cluster.epoch(1)).to.be.greaterThan(old)
     expect(cluster.image.brokers.get(1)!.fenced).to.equal(true)
-    expect(cluster.partition()).to.include({ leader: 2, leaderEpoch: 1 })
+    expect(cluster.partition())
+      .to.include({ leader: 2, leaderEpoch: 1 })
       .and.deep.include({ isr: [2, 3] })
   })
 
   it('keeps the leader epoch of partitions that the former incarnation only followed', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
     cluster.register(2, { incarnationId: 'next' })
-    expect(cluster.partition()).to.include({ leader: 1, leaderEpoch: 0, partitionEpoch: 1 })
+    expect(cluster.partition())
+      .to.include({ leader: 1, leaderEpoch: 0, partitionEpoch: 1 })
       .and.deep.include({ isr: [1, 3] })
   })
 
   it('keeps a broker that is the last member of an ISR, and lets it lead again once it is unfenced', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     cluster.register(1, { incarnationId: 'next' })
-    expect(cluster.partition()).to.include({ leader: -1, leaderEpoch: 1 })
+    expect(cluster.partition())
+      .to.include({ leader: -1, leaderEpoch: 1 })
       .and.deep.include({ isr: [1] })
     cluster.unfence(1)
-    expect(cluster.partition()).to.include({ leader: 1, leaderEpoch: 2 })
+    expect(cluster.partition())
+      .to.include({ leader: 1, leaderEpoch: 2 })
       .and.deep.include({ isr: [1] })
   })
 
@@ -75,8 +88,11 @@ describe('register broker', () => {
     ['no address', 'INVALID_REQUEST', { address: '' }],
     ['an endless rack', 'INVALID_REQUEST', { rack: 'x'.repeat(65) }],
     ['an endless address', 'INVALID_REQUEST', { httpAddress: 'x'.repeat(256) }],
-    ['an active broker with another disk', 'DUPLICATE_BROKER_REGISTRATION',
-      { incarnationId: 'next', directoryId: 'other' }],
+    [
+      'an active broker with another disk',
+      'DUPLICATE_BROKER_REGISTRATION',
+      { incarnationId: 'next', directoryId: 'other' }
+    ],
     ['the address of another broker', '', { brokerId: 9, address: 'h1:1' }]
   ]
   for (const [what, expected, more] of refusals) {
@@ -92,13 +108,16 @@ describe('fence and unfence', () => {
   it('moves leaderships in order of assignment within the ISR', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 3, 2])
     cluster.fence(1)
-    expect(cluster.partition()).to.include({ leader: 3, leaderEpoch: 1 })
+    expect(cluster.partition())
+      .to.include({ leader: 3, leaderEpoch: 1 })
       .and.deep.include({ isr: [3, 2] })
     cluster.fence(2)
-    expect(cluster.partition()).to.include({ leader: 3, leaderEpoch: 1 })
+    expect(cluster.partition())
+      .to.include({ leader: 3, leaderEpoch: 1 })
       .and.deep.include({ isr: [3] })
     cluster.fence(3)
-    expect(cluster.partition()).to.include({ leader: -1, leaderEpoch: 2 })
+    expect(cluster.partition())
+      .to.include({ leader: -1, leaderEpoch: 2 })
       .and.deep.include({ isr: [3] })
     cluster.unfence(1)
     expect(cluster.partition().leader, '1 is not in sync').to.equal(-1)
@@ -116,10 +135,21 @@ describe('fence and unfence', () => {
   it('elects outside the ISR only where the topic allows it, and starts a new ISR', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     cluster.run({
-      kind: 'alterConfigs', validateOnly: false, resources: [{
-        scope: 'topic', name: 't', set: [{ key: 'unclean.leader.election.enable', value: 'true' }], unset: [] }] })
+      kind: 'alterConfigs',
+      validateOnly: false,
+      resources: [
+        {
+          scope: 'topic',
+          name: 't',
+          set: [{ key: 'unclean.leader.election.enable', value: 'true' }],
+          unset: []
+        }
+      ]
+    })
     cluster.fence(1)
-    expect(cluster.partition()).to.include({ leader: 2, leaderRecovering: true }).and.deep.include({ isr: [2] })
+    expect(cluster.partition())
+      .to.include({ leader: 2, leaderRecovering: true })
+      .and.deep.include({ isr: [2] })
   })
 
   it('refuses another epoch and unknown brokers', () => {
@@ -138,11 +168,14 @@ describe('drain, resume, unregister', () => {
     cluster.create('follows', { assignment: [[2, 1]] })
     cluster.create('stays', { assignment: [[1]] })
     expect(cluster.run({ kind: 'drainBroker', brokerId: 1 })).to.deep.equal({ moved: 1, remaining: 1 })
-    expect(cluster.partition('moves')).to.include({ leader: 2, leaderEpoch: 1 })
+    expect(cluster.partition('moves'))
+      .to.include({ leader: 2, leaderEpoch: 1 })
       .and.deep.include({ isr: [2] })
-    expect(cluster.partition('follows')).to.include({ leader: 2, leaderEpoch: 0 })
+    expect(cluster.partition('follows'))
+      .to.include({ leader: 2, leaderEpoch: 0 })
       .and.deep.include({ isr: [2] })
-    expect(cluster.partition('stays')).to.include({ leader: 1, leaderEpoch: 0 })
+    expect(cluster.partition('stays'))
+      .to.include({ leader: 1, leaderEpoch: 0 })
       .and.deep.include({ isr: [1] })
     expect(cluster.run({ kind: 'drainBroker', brokerId: 1 })).to.deep.equal({ moved: 0, remaining: 1 })
     expect(cluster.records, 'repeated').to.deep.equal([])
@@ -180,8 +213,15 @@ describe('drain, resume, unregister', () => {
 describe('producer ids', () => {
   it('come in blocks that never overlap', () => {
     const cluster = new StateCluster().brokers(1)
-    const allocate = () => cluster.run({
-      kind: 'allocateProducerIds', brokerId: 1, brokerEpoch: cluster.epoch(1) })
-    expect([allocate(), allocate()]).to.deep.equal([{ first: 0, count: 1000 }, { first: 1000, count: 1000 }])
+    const allocate = () =>
+      cluster.run({
+        kind: 'allocateProducerIds',
+        brokerId: 1,
+        brokerEpoch: cluster.epoch(1)
+      })
+    expect([allocate(), allocate()]).to.deep.equal([
+      { first: 0, count: 1000 },
+      { first: 1000, count: 1000 }
+    ])
   })
 })

@@ -6,7 +6,11 @@ import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, topicByName, type MetadataImage, type PartitionImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import {
-  handle, type Command, type CommandOf, type NewTopic, type ReplyOf
+  handle,
+  type Command,
+  type CommandOf,
+  type NewTopic,
+  type ReplyOf
 } from '../../../controller/state/commands.ts'
 
 export type Tried<C extends Command> = Result<ReplyOf<C['kind']>>
@@ -18,7 +22,9 @@ export class StateCluster {
   /** Every record so far with the metadata offset of its entry. */
   readonly log: { readonly offset: number; readonly records: readonly MetadataRecord[] }[] = []
 
-  constructor() { this.run({ kind: 'formCluster', clusterId: 'c' }) }
+  constructor() {
+    this.run({ kind: 'formCluster', clusterId: 'c' })
+  }
 
   /** Carries out a command and commits its records. */
   try<C extends Command>(command: C): Tried<C> {
@@ -54,9 +60,15 @@ export class StateCluster {
     return this
   }
 
-  epoch(id: number): number { return this.image.brokers.get(id)!.epoch }
-  fence(id: number): void { this.run({ kind: 'fenceBroker', brokerId: id, brokerEpoch: this.epoch(id) }) }
-  unfence(id: number): void { this.run({ kind: 'unfenceBroker', brokerId: id, brokerEpoch: this.epoch(id) }) }
+  epoch(id: number): number {
+    return this.image.brokers.get(id)!.epoch
+  }
+  fence(id: number): void {
+    this.run({ kind: 'fenceBroker', brokerId: id, brokerEpoch: this.epoch(id) })
+  }
+  unfence(id: number): void {
+    this.run({ kind: 'unfenceBroker', brokerId: id, brokerEpoch: this.epoch(id) })
+  }
 
   // ---- topics -------------------------------------------------------------------------------------------
 
@@ -80,22 +92,43 @@ export class StateCluster {
   proposal(isr: readonly number[]): CommandOf<'alterPartition'> {
     const { leader, leaderEpoch, partitionEpoch } = this.partition()
     return {
-      kind: 'alterPartition', brokerId: leader, brokerEpoch: this.epoch(leader),
-      partitions: [{
-        topicId: this.topicId(), partition: 0, leaderEpoch, partitionEpoch,
-        newIsr: isr.map((id) => ({ brokerId: id, brokerEpoch: this.image.brokers.get(id)?.epoch ?? 0 })) }]
+      kind: 'alterPartition',
+      brokerId: leader,
+      brokerEpoch: this.epoch(leader),
+      partitions: [
+        {
+          topicId: this.topicId(),
+          partition: 0,
+          leaderEpoch,
+          partitionEpoch,
+          newIsr: isr.map((id) => ({ brokerId: id, brokerEpoch: this.image.brokers.get(id)?.epoch ?? 0 }))
+        }
+      ]
     }
   }
 
-  topicId(name = 't'): string { return topicByName(this.image, name)!.id }
-  partition(name = 't', index = 0): PartitionImage { return topicByName(this.image, name)!.partitions[index]! }
+  topicId(name = 't'): string {
+    return topicByName(this.image, name)!.id
+  }
+  partition(name = 't', index = 0): PartitionImage {
+    return topicByName(this.image, name)!.partitions[index]!
+  }
 }
 
 export function registration(id: number): CommandOf<'registerBroker'> {
   return {
-    hasState: false, topicIds: [],
-    kind: 'registerBroker', clusterId: 'c', brokerId: id, incarnationId: `i${id}`, address: `h${id}:1`,
-    httpAddress: '', kafkaAddress: '', rack: '', directoryId: `d${id}` }
+    hasState: false,
+    topicIds: [],
+    kind: 'registerBroker',
+    clusterId: 'c',
+    brokerId: id,
+    incarnationId: `i${id}`,
+    address: `h${id}:1`,
+    httpAddress: '',
+    kafkaAddress: '',
+    rack: '',
+    directoryId: `d${id}`
+  }
 }
 
 export function newTopic(name: string): NewTopic {
@@ -103,10 +136,18 @@ export function newTopic(name: string): NewTopic {
 }
 
 export function creation(
-  topics: readonly NewTopic[], more: Partial<CommandOf<'createTopics'>> = {}): CommandOf<'createTopics'> {
+  topics: readonly NewTopic[],
+  more: Partial<CommandOf<'createTopics'>> = {}
+): CommandOf<'createTopics'> {
   return {
-    kind: 'createTopics', topics, validateOnly: false, defaults: { partitions: 1, replicationFactor: 3 },
-    partitionsMax: 100_000, seed: 1, ...more }
+    kind: 'createTopics',
+    topics,
+    validateOnly: false,
+    defaults: { partitions: 1, replicationFactor: 3 },
+    partitionsMax: 100_000,
+    seed: 1,
+    ...more
+  }
 }
 
 /** The name of an error, '' for none. */

@@ -15,33 +15,85 @@ interface Case {
 }
 
 const CASES: readonly Case[] = [
-  { title: 'an isolated leader is replaced', replicas: [1, 2, 3], minIsr: 2, cuts: '12 13',
-    expected: { leader: 2, isr: [2, 3] } },
-  { title: 'an isolated follower leaves the ISR', replicas: [1, 2, 3], minIsr: 2, cuts: '13 23',
-    expected: { leader: 1, isr: [1, 2] } },
-  { title: 'a leader that loses one follower stays', replicas: [1, 2, 3], minIsr: 2, cuts: '12',
-    expected: { leader: 1, isr: [1, 3] } },
-  { title: 'a cut between followers changes nothing', replicas: [1, 2, 3], minIsr: 2, cuts: '23',
-    expected: { leader: 1, isr: [1, 2, 3] } },
-  { title: 'a replica outside the ISR is never elected', replicas: [1, 2, 3], isr: [1], minIsr: 2, cuts: '12 13',
-    expected: { leader: 1, isr: [1] } },
-  { title: 'the last other member leads if it reaches a replica that can catch up', replicas: [1, 2, 3], isr: [1, 3],
-    minIsr: 2, cuts: '12 13', expected: { leader: 3, isr: [3] } },
-  { title: 'nothing changes when no broker could commit', replicas: [1, 2, 3], minIsr: 2, cuts: '12 13 23',
-    expected: { leader: 1, isr: [1, 2, 3] } },
-  { title: 'of two replicas, the one that reaches the rest of the cluster leads', replicas: [1, 2], minIsr: 1,
-    cuts: '12 13', expected: { leader: 2, isr: [2] } },
-  { title: 'an isolated leader is replaced even if its successor needs another replica to commit', replicas: [1, 2],
-    minIsr: 2, cuts: '12 13', expected: { leader: 2, isr: [1, 2] } },
-  { title: 'the larger side of a split leads', replicas: [1, 2, 3, 4, 5], minIsr: 2, cuts: '13 14 15 23 24 25',
-    expected: { leader: 3, isr: [3, 4, 5] } }
+  {
+    title: 'an isolated leader is replaced',
+    replicas: [1, 2, 3],
+    minIsr: 2,
+    cuts: '12 13',
+    expected: { leader: 2, isr: [2, 3] }
+  },
+  {
+    title: 'an isolated follower leaves the ISR',
+    replicas: [1, 2, 3],
+    minIsr: 2,
+    cuts: '13 23',
+    expected: { leader: 1, isr: [1, 2] }
+  },
+  {
+    title: 'a leader that loses one follower stays',
+    replicas: [1, 2, 3],
+    minIsr: 2,
+    cuts: '12',
+    expected: { leader: 1, isr: [1, 3] }
+  },
+  {
+    title: 'a cut between followers changes nothing',
+    replicas: [1, 2, 3],
+    minIsr: 2,
+    cuts: '23',
+    expected: { leader: 1, isr: [1, 2, 3] }
+  },
+  {
+    title: 'a replica outside the ISR is never elected',
+    replicas: [1, 2, 3],
+    isr: [1],
+    minIsr: 2,
+    cuts: '12 13',
+    expected: { leader: 1, isr: [1] }
+  },
+  {
+    title: 'the last other member leads if it reaches a replica that can catch up',
+    replicas: [1, 2, 3],
+    isr: [1, 3],
+    minIsr: 2,
+    cuts: '12 13',
+    expected: { leader: 3, isr: [3] }
+  },
+  {
+    title: 'nothing changes when no broker could commit',
+    replicas: [1, 2, 3],
+    minIsr: 2,
+    cuts: '12 13 23',
+    expected: { leader: 1, isr: [1, 2, 3] }
+  },
+  {
+    title: 'of two replicas, the one that reaches the rest of the cluster leads',
+    replicas: [1, 2],
+    minIsr: 1,
+    cuts: '12 13',
+    expected: { leader: 2, isr: [2] }
+  },
+  {
+    title: 'an isolated leader is replaced even if its successor needs another replica to commit',
+    replicas: [1, 2],
+    minIsr: 2,
+    cuts: '12 13',
+    expected: { leader: 2, isr: [1, 2] }
+  },
+  {
+    title: 'the larger side of a split leads',
+    replicas: [1, 2, 3, 4, 5],
+    minIsr: 2,
+    cuts: '13 14 15 23 24 25',
+    expected: { leader: 3, isr: [3, 4, 5] }
+  }
 ]
 
 function avoid(cluster: StateCluster, cuts: string): number {
   const disconnections = new Map<number, number[]>()
   for (const pair of cuts.split(' ')) {
     const [a, b] = [Number(pair[0]), Number(pair[1])]
-    disconnections.set(a, [...disconnections.get(a) ?? [], b]).set(b, [...disconnections.get(b) ?? [], a])
+    disconnections.set(a, [...(disconnections.get(a) ?? []), b]).set(b, [...(disconnections.get(b) ?? []), a])
   }
   return cluster.run({ kind: 'avoidDisconnections', disconnections })
 }

@@ -5,9 +5,13 @@ import { expect } from 'chai'
 import { nameOf, StateCluster } from './cluster.ts'
 
 describe('failed replicas', () => {
-  const fail = (cluster: StateCluster, brokerId: number, partition = 0) => cluster.run({
-    kind: 'failReplicas', brokerId, brokerEpoch: cluster.epoch(brokerId),
-    replicas: [{ topicId: cluster.topicId(), partition }] })
+  const fail = (cluster: StateCluster, brokerId: number, partition = 0) =>
+    cluster.run({
+      kind: 'failReplicas',
+      brokerId,
+      brokerEpoch: cluster.epoch(brokerId),
+      replicas: [{ topicId: cluster.topicId(), partition }]
+    })
 
   it('of a leader: another ISR member becomes the leader, other partitions do not change', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
@@ -37,8 +41,11 @@ describe('failed replicas', () => {
   it('of the last ISR member, whose files were deleted: there is no leader before an unclean election', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     cluster.run({
-      kind: 'failReplicas', brokerId: 1, brokerEpoch: cluster.epoch(1),
-      replicas: [{ topicId: cluster.topicId(), partition: 0, lost: true }] })
+      kind: 'failReplicas',
+      brokerId: 1,
+      brokerEpoch: cluster.epoch(1),
+      replicas: [{ topicId: cluster.topicId(), partition: 0, lost: true }]
+    })
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [] })
   })
 
@@ -54,7 +61,8 @@ describe('failed replicas', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1])
     expect([fail(cluster, 2), fail(cluster, 1, 7)]).to.deep.equal([[-1], [-1]])
     expect(cluster.records).to.deep.equal([])
-    expect(nameOf(cluster.try({ kind: 'failReplicas', brokerId: 1, brokerEpoch: 0, replicas: [] })))
-      .to.equal('STALE_BROKER_EPOCH')
+    expect(nameOf(cluster.try({ kind: 'failReplicas', brokerId: 1, brokerEpoch: 0, replicas: [] }))).to.equal(
+      'STALE_BROKER_EPOCH'
+    )
   })
 })

@@ -11,7 +11,9 @@ import { creation, newTopic, StateCluster } from './cluster.ts'
 
 describe('first leader epoch', () => {
   let cluster: StateCluster
-  beforeEach(() => { cluster = new StateCluster().brokers(1) })
+  beforeEach(() => {
+    cluster = new StateCluster().brokers(1)
+  })
 
   function create(name: string): number {
     cluster.create(name)
@@ -52,11 +54,12 @@ describe('first leader epoch', () => {
     createAndDelete(...Array.from({ length: 9_998 }, (_, index) => `t${index}`))
     loadFromSnapshot()
     expect([...MetadataDelta.between(before, cluster.image).apply(cluster.image.offset).deletedTopicNames])
-      .to.deep.equal([...cluster.image.deletedTopicNames]).and.have.length(10_000)
+      .to.deep.equal([...cluster.image.deletedTopicNames])
+      .and.have.length(10_000)
     expect(['oldest', 'second', 'renewed'].map((name) => create(name) === 0)).to.deep.equal([true, false, false])
   })
 
-  it('is above the old quorum\'s epochs after a recovery, which may have missed any topic', () => {
+  it("is above the old quorum's epochs after a recovery, which may have missed any topic", () => {
     cluster.image = recoveredImage(cluster.image, RECOVERY_GAP)
     loadFromSnapshot()
     cluster.brokers(1)

@@ -10,11 +10,11 @@ import { nameOf, StateCluster } from './cluster.ts'
 const OFFSETS = '__consumer_offsets'
 
 describe('internal topics', () => {
-  const create = (cluster: StateCluster, more: Partial<NewTopic> = {}) => (
-    cluster.create(OFFSETS, { partitions: 6, replicationFactor: 3, ...more }))
+  const create = (cluster: StateCluster, more: Partial<NewTopic> = {}) =>
+    cluster.create(OFFSETS, { partitions: 6, replicationFactor: 3, ...more })
   const partitions = (cluster: StateCluster) => topicByName(cluster.image, OFFSETS)!.partitions
-  const policy = (cluster: StateCluster) => cluster.image.configs.topics.get(cluster.topicId(OFFSETS))
-    ?.get('cleanup.policy')
+  const policy = (cluster: StateCluster) =>
+    cluster.image.configs.topics.get(cluster.topicId(OFFSETS))?.get('cleanup.policy')
   /** What an upgrade finds: a topic of this name with the settings of any other. */
   const ofClient = () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
@@ -31,13 +31,22 @@ describe('internal topics', () => {
     expect(nameOf(create(cluster, { configs: deleted }))).to.equal('INVALID_CONFIG')
     expect(nameOf(create(cluster))).to.equal('')
     expect(policy(cluster)).to.equal('compact')
-    for (const change of [{ set: deleted, unset: [] }, { set: [], unset: ['cleanup.policy'] }]) {
+    for (const change of [
+      { set: deleted, unset: [] },
+      { set: [], unset: ['cleanup.policy'] }
+    ]) {
       const [altered] = cluster.run({
-        kind: 'alterConfigs', validateOnly: false, resources: [{ scope: 'topic', name: OFFSETS, ...change }] })
+        kind: 'alterConfigs',
+        validateOnly: false,
+        resources: [{ scope: 'topic', name: OFFSETS, ...change }]
+      })
       expect(nameOf(altered)).to.equal('INVALID_CONFIG')
     }
-    const [altered] = cluster.run({ kind: 'alterConfigs', validateOnly: false,
-      resources: [{ scope: 'topic', name: OFFSETS, set: [{ key: 'segment.bytes', value: '2000000' }], unset: [] }] })
+    const [altered] = cluster.run({
+      kind: 'alterConfigs',
+      validateOnly: false,
+      resources: [{ scope: 'topic', name: OFFSETS, set: [{ key: 'segment.bytes', value: '2000000' }], unset: [] }]
+    })
     expect(nameOf(altered)).to.equal('')
   })
 
@@ -45,9 +54,16 @@ describe('internal topics', () => {
     const cluster = new StateCluster().brokers(1)
     create(cluster)
     expect(nameOf(cluster.run({ kind: 'deleteTopics', names: [OFFSETS] })[0])).to.equal('INVALID_TOPIC_EXCEPTION')
-    expect(nameOf(cluster.run({
-      kind: 'addPartitions', topics: [{ name: OFFSETS, total: 7 }], partitionsMax: 100, seed: 1 })[0]))
-      .to.equal('INVALID_TOPIC_EXCEPTION')
+    expect(
+      nameOf(
+        cluster.run({
+          kind: 'addPartitions',
+          topics: [{ name: OFFSETS, total: 7 }],
+          partitionsMax: 100,
+          seed: 1
+        })[0]
+      )
+    ).to.equal('INVALID_TOPIC_EXCEPTION')
     expect(partitions(cluster)).to.have.length(6)
   })
 

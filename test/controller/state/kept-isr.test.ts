@@ -51,8 +51,12 @@ describe('an ISR without a responsive member', () => {
 
   for (const [what, act] of Object.entries<(cluster: StateCluster) => void>({
     restarts: () => {},
-    'has lost its disk': (cluster) => { cluster.register(1, { directoryId: 'new' }) },
-    'was unregistered': (cluster) => { cluster.run({ kind: 'unregisterBroker', brokerId: 1 }) }
+    'has lost its disk': (cluster) => {
+      cluster.register(1, { directoryId: 'new' })
+    },
+    'was unregistered': (cluster) => {
+      cluster.run({ kind: 'unregisterBroker', brokerId: 1 })
+    }
   })) {
     it(`does not elect a member that ${what}`, () => {
       const cluster = allFenced()
@@ -103,8 +107,11 @@ describe('an ISR without a responsive member', () => {
     const cluster = allFenced()
     cluster.unfence(1)
     cluster.run({
-      kind: 'failReplicas', brokerId: 1, brokerEpoch: cluster.epoch(1),
-      replicas: [{ topicId: cluster.topicId(), partition: 0 }] })
+      kind: 'failReplicas',
+      brokerId: 1,
+      brokerEpoch: cluster.epoch(1),
+      replicas: [{ topicId: cluster.topicId(), partition: 0 }]
+    })
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [2, 3] })
   })
 
@@ -112,15 +119,21 @@ describe('an ISR without a responsive member', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
     fence(cluster, 3, [])
-    cluster.run({ kind: 'avoidDisconnections', disconnections: new Map([[1, [2]], [2, [1]]]) })
+    cluster.run({
+      kind: 'avoidDisconnections',
+      disconnections: new Map([
+        [1, [2]],
+        [2, [1]]
+      ])
+    })
     expect(cluster.partition().isr).to.deep.equal([1, 2, 3])
   })
 
   it('is not reduced to its fenced members by a reassignment', () => {
     const cluster = allFenced()
     cluster.unfence(1)
-    const move = (replicas: readonly number[]) => (
-      nameOf(cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })[0]))
+    const move = (replicas: readonly number[]) =>
+      nameOf(cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })[0])
     expect(move([2, 3])).to.equal('INVALID_REPLICA_ASSIGNMENT')
     expect(cluster.partition()).to.deep.include({ leader: 1, replicas: [1, 2, 3] })
     cluster.unfence(2)
@@ -130,8 +143,8 @@ describe('an ISR without a responsive member', () => {
 
   it('is not reduced to its fenced members by cancelling a reassignment', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1])
-    const move = (replicas: readonly number[]) => (
-      nameOf(cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })[0]))
+    const move = (replicas: readonly number[]) =>
+      nameOf(cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })[0])
     move([2, 3])
     cluster.setIsr([1, 2])
     fence(cluster, 1, [])

@@ -5,8 +5,14 @@ import { expect } from 'chai'
 import { nameOf, StateCluster } from './cluster.ts'
 
 describe('requested elections', () => {
-  const elect = (cluster: StateCluster, unclean: boolean, partition = 0) => cluster.run({
-    kind: 'electLeaders', unclean, partitions: [{ topic: 't', partition }] }).map(nameOf)
+  const elect = (cluster: StateCluster, unclean: boolean, partition = 0) =>
+    cluster
+      .run({
+        kind: 'electLeaders',
+        unclean,
+        partitions: [{ topic: 't', partition }]
+      })
+      .map(nameOf)
 
   it('moves leadership to the preferred leader, once it is in sync', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2])
@@ -45,7 +51,13 @@ describe('requested elections', () => {
 
   it('rebalances a limited number of partitions, for the given brokers', () => {
     const cluster = new StateCluster().brokers(1, 2)
-    cluster.create('t', { assignment: [[1, 2], [1, 2], [2, 1]] })
+    cluster.create('t', {
+      assignment: [
+        [1, 2],
+        [1, 2],
+        [2, 1]
+      ]
+    })
     cluster.fence(1)
     cluster.unfence(1)
     for (const partition of [0, 1, 2]) {
@@ -65,7 +77,11 @@ describe('requested elections', () => {
 describe('brokers whose volume is full', () => {
   it('lose a leadership when another ISR member has space, and keep it when none has', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
-    for (const [name, assignment] of [['both', [1, 2]], ['wide', [1, 2, 3]], ['other', [3, 1]]] as const) {
+    for (const [name, assignment] of [
+      ['both', [1, 2]],
+      ['wide', [1, 2, 3]],
+      ['other', [3, 1]]
+    ] as const) {
       cluster.create(name, { assignment: [assignment] })
     }
     const before = ['both', 'other'].map((name) => cluster.partition(name))
@@ -78,9 +94,20 @@ describe('brokers whose volume is full', () => {
 describe('damaged replicas', () => {
   it('hand their leadership to a good copy and stay in sync, or keep it when there is none', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
-    cluster.create('t', { assignment: [[1, 2, 3], [1, 2, 3]] })
-    const damaged = [[1, 0], [1, 0], [2, 0], [1, 1], [2, 1], [3, 1]].map(([brokerId, partition]) => (
-      { brokerId: brokerId!, topic: 't', partition: partition! }))
+    cluster.create('t', {
+      assignment: [
+        [1, 2, 3],
+        [1, 2, 3]
+      ]
+    })
+    const damaged = [
+      [1, 0],
+      [1, 0],
+      [2, 0],
+      [1, 1],
+      [2, 1],
+      [3, 1]
+    ].map(([brokerId, partition]) => ({ brokerId: brokerId!, topic: 't', partition: partition! }))
     expect(cluster.run({ kind: 'leaveDamagedReplicas', damaged })).to.equal(1)
     expect(cluster.partition('t', 0)).to.deep.include({ leader: 3, isr: [1, 2, 3] })
     expect(cluster.partition('t', 1).leader).to.equal(1)

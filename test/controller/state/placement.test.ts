@@ -21,7 +21,13 @@ function tally(values: readonly number[], brokers: number): number[] {
 const spread = (counts: readonly number[]) => Math.max(...counts) - Math.min(...counts)
 
 describe('placement', () => {
-  for (const [brokers, factor, partitions] of [[3, 3, 9], [3, 2, 6], [5, 3, 50], [7, 3, 10], [4, 1, 13]] as const) {
+  for (const [brokers, factor, partitions] of [
+    [3, 3, 9],
+    [3, 2, 6],
+    [5, 3, 50],
+    [7, 3, 10],
+    [4, 1, 13]
+  ] as const) {
     it(`spreads ${partitions} × ${factor} replicas evenly over ${brokers} brokers, for any seed`, () => {
       const { image } = racked(Array.from({ length: brokers }, () => ''))
       for (let seed = 0; seed < 20; seed++) {
@@ -29,7 +35,15 @@ describe('placement', () => {
         placement.beginTopic([])
         const assignment = Array.from({ length: partitions }, () => placement.next(factor))
         for (const replicas of assignment) expect(new Set(replicas).size).to.equal(factor)
-        expect(spread(tally(assignment.map(([leader]) => leader!), brokers)), 'leaders').to.be.at.most(1)
+        expect(
+          spread(
+            tally(
+              assignment.map(([leader]) => leader!),
+              brokers
+            )
+          ),
+          'leaders'
+        ).to.be.at.most(1)
         expect(spread(tally(assignment.flat(), brokers)), 'replicas').to.be.at.most(2)
       }
     })
@@ -70,8 +84,11 @@ describe('placement', () => {
   })
 
   it('spreads what a broker leads over the brokers that would lead it next', () => {
-    const successorsOf0 = (assignment: readonly (readonly number[])[]) => (
-      tally(assignment.filter(([leader]) => leader === 0).map(([, successor]) => successor!), 3))
+    const successorsOf0 = (assignment: readonly (readonly number[])[]) =>
+      tally(
+        assignment.filter(([leader]) => leader === 0).map(([, successor]) => successor!),
+        3
+      )
     const { image } = racked(['', '', ''])
     for (let seed = 0; seed < 20; seed++) {
       const placement = new Placement(image, seed)
@@ -114,7 +131,12 @@ describe('placement', () => {
       return Array.from({ length: 6 }, () => placement.next(factor))
     }
     expect(tally(chosen([1], 1).flat(), 3)).to.deep.equal([3, 0, 3])
-    expect(tally(chosen([1], 3).map(([leader]) => leader!), 3)).to.deep.equal([3, 0, 3])
+    expect(
+      tally(
+        chosen([1], 3).map(([leader]) => leader!),
+        3
+      )
+    ).to.deep.equal([3, 0, 3])
     expect(tally(chosen([0, 1, 2], 1).flat(), 3)).to.deep.equal([2, 2, 2])
   })
 })

@@ -9,7 +9,9 @@ import { StateCluster } from './cluster.ts'
 describe('metadata of a recovered quorum', () => {
   const EPOCH = RECOVERY_GAP + 100
   let cluster: StateCluster
-  beforeEach(() => { cluster = new StateCluster().brokers(1, 2, 3) })
+  beforeEach(() => {
+    cluster = new StateCluster().brokers(1, 2, 3)
+  })
 
   function recover(): void {
     cluster.image = recoveredImage(cluster.image, EPOCH)
@@ -18,8 +20,12 @@ describe('metadata of a recovered quorum', () => {
 
   /** The leader after the reports of brokers 1, 2 and so on. */
   function elect(...reports: readonly Partial<ReportedLogEnd>[]): number {
-    const ends = new Map(reports.map((end, at) => (
-      [at + 1, { brokerEpoch: cluster.epoch(at + 1), leaderEpoch: EPOCH, lastEpoch: 5, endOffset: 10, ...end }])))
+    const ends = new Map(
+      reports.map((end, at) => [
+        at + 1,
+        { brokerEpoch: cluster.epoch(at + 1), leaderEpoch: EPOCH, lastEpoch: 5, endOffset: 10, ...end }
+      ])
+    )
     cluster.run({ kind: 'electNewestLogs', partitions: [{ topicId: cluster.topicId(), partition: 0, ends }] })
     return cluster.partition().leader
   }
@@ -33,8 +39,15 @@ describe('metadata of a recovered quorum', () => {
   })
 
   it('has the permissions of the survivor, also one that was revoked after it stopped', () => {
-    const acl = { principal: 'User:alice', host: '*', operation: 'READ', permission: 'ALLOW', resourceType: 'TOPIC',
-      resourceName: 't', patternType: 'LITERAL' } as const
+    const acl = {
+      principal: 'User:alice',
+      host: '*',
+      operation: 'READ',
+      permission: 'ALLOW',
+      resourceType: 'TOPIC',
+      resourceName: 't',
+      patternType: 'LITERAL'
+    } as const
     cluster.run({ kind: 'createAcls', acls: [acl] })
     recover()
     expect([...cluster.image.acls.values()]).to.deep.equal([acl])
@@ -59,8 +72,9 @@ describe('metadata of a recovered quorum', () => {
   it('waits for a current report of every replica, and for the newest to be active', () => {
     cluster.topic([2, 1, 3])
     recover()
-    expect([elect({}, {}), elect({}, {}, { brokerEpoch: 1 }), elect({}, {}, { leaderEpoch: 5 })])
-      .to.deep.equal([-1, -1, -1])
+    expect([elect({}, {}), elect({}, {}, { brokerEpoch: 1 }), elect({}, {}, { leaderEpoch: 5 })]).to.deep.equal([
+      -1, -1, -1
+    ])
     cluster.fence(3)
     expect([elect({}, {}, { endOffset: 11 }), elect({}, {}, {})]).to.deep.equal([-1, 2])
   })

@@ -18,32 +18,70 @@ const STEPS = 200
 function randomCommand(cluster: StateCluster, random: () => number, step: number): Command {
   const below = (bound: number) => Math.floor(random() * bound)
   const brokerId = below(BROKERS)
-  const brokerEpoch = random() < 0.95 ? cluster.image.brokers.get(brokerId)?.epoch ?? 1 : 1
+  const brokerEpoch = random() < 0.95 ? (cluster.image.brokers.get(brokerId)?.epoch ?? 1) : 1
   const topics = [...cluster.image.topics.values()]
   const topic = topics[below(topics.length)]
   const name = random() < 0.8 && topic !== undefined ? topic.name : `t${below(8)}`
   const unclean = String(random() < 0.3)
   const choices: readonly (() => Command)[] = [
-    () => ({ ...registration(brokerId), incarnationId: `i${step - below(2)}`, rack: `r${brokerId % 2}`,
-      directoryId: random() < 0.9 ? `d${brokerId}` : `d${step}` }),
-    ...Array.from({ length: 4 }, () => () => ({ kind: 'unfenceBroker', brokerId, brokerEpoch } as const)),
+    () => ({
+      ...registration(brokerId),
+      incarnationId: `i${step - below(2)}`,
+      rack: `r${brokerId % 2}`,
+      directoryId: random() < 0.9 ? `d${brokerId}` : `d${step}`
+    }),
+    ...Array.from({ length: 4 }, () => () => ({ kind: 'unfenceBroker', brokerId, brokerEpoch }) as const),
     () => ({ kind: 'fenceBroker', brokerId, brokerEpoch, responsive: [0, 1, 2, 3, 4].filter(() => random() < 0.5) }),
     () => ({ kind: 'removeFencedPeers', brokerId }),
     () => ({ kind: random() < 0.3 ? 'drainBroker' : random() < 0.9 ? 'resumeBroker' : 'unregisterBroker', brokerId }),
-    () => creation([{
-      ...newTopic(name), topicId: `id${step}`, partitions: below(4), replicationFactor: below(4),
-      configs: [{ key: 'unclean.leader.election.enable', value: unclean }] }], { seed: step }),
+    () =>
+      creation(
+        [
+          {
+            ...newTopic(name),
+            topicId: `id${step}`,
+            partitions: below(4),
+            replicationFactor: below(4),
+            configs: [{ key: 'unclean.leader.election.enable', value: unclean }]
+          }
+        ],
+        { seed: step }
+      ),
     () => ({ kind: 'deleteTopics', names: random() < 0.3 ? [name] : ['none'] }),
     () => ({ kind: 'addPartitions', topics: [{ name, total: below(8) }], partitionsMax: 40, seed: step }),
-    () => ({ kind: 'alterConfigs', validateOnly: false, resources: [{
-      scope: 'topic', name, set: [{ key: 'unclean.leader.election.enable', value: unclean }], unset: [] }] }),
-    () => ({ kind: 'electLeaders', partitions: random() < 0.5 ? [] : [{ topic: name, partition: below(4) }],
-      unclean: random() < 0.3 }),
+    () => ({
+      kind: 'alterConfigs',
+      validateOnly: false,
+      resources: [
+        {
+          scope: 'topic',
+          name,
+          set: [{ key: 'unclean.leader.election.enable', value: unclean }],
+          unset: []
+        }
+      ]
+    }),
+    () => ({
+      kind: 'electLeaders',
+      partitions: random() < 0.5 ? [] : [{ topic: name, partition: below(4) }],
+      unclean: random() < 0.3
+    }),
     () => ({ kind: 'rebalanceLeaders', brokers: [0, 1, 2, 3, 4], max: below(5) }),
     () => ({ kind: 'allocateProducerIds', brokerId, brokerEpoch }),
-    ...Array.from({ length: 2 }, () => () => ({ kind: 'movePartitions', moves: [{
-      topic: name, partition: below(4), replicas: [0, 1, 2, 3, 4].sort(() => random() - 0.5).slice(0, below(4)) }]
-    } as const)),
+    ...Array.from(
+      { length: 2 },
+      () => () =>
+        ({
+          kind: 'movePartitions',
+          moves: [
+            {
+              topic: name,
+              partition: below(4),
+              replicas: [0, 1, 2, 3, 4].sort(() => random() - 0.5).slice(0, below(4))
+            }
+          ]
+        }) as const
+    ),
     () => ({ kind: 'decommissionBroker', brokerId, seed: step }),
     ...Array.from({ length: 6 }, () => () => randomProposal(cluster.image, random))
   ]
@@ -58,16 +96,23 @@ function randomProposal(image: MetadataImage, random: () => number): Command {
   if (topic === undefined) return { kind: 'rebalanceLeaders', brokers: [], max: 0 }
   const partition = below(topic.partitions.length)
   const state = topic.partitions[partition]!
-  const skew = () => random() < 0.9 ? 0 : below(3) - 1
+  const skew = () => (random() < 0.9 ? 0 : below(3) - 1)
   const proposal: IsrProposal = {
-    topicId: topic.id, partition, leaderEpoch: state.leaderEpoch + skew(),
+    topicId: topic.id,
+    partition,
+    leaderEpoch: state.leaderEpoch + skew(),
     partitionEpoch: state.partitionEpoch + skew(),
-    newIsr: state.replicas.filter((id) => id === state.leader || random() < 0.6)
+    newIsr: state.replicas
+      .filter((id) => id === state.leader || random() < 0.6)
       .map((id) => ({ brokerId: id, brokerEpoch: image.brokers.get(id)?.epoch ?? 0 }))
   }
   const brokerId = random() < 0.9 ? state.leader : below(BROKERS)
-  return { kind: 'alterPartition', brokerId, brokerEpoch: image.brokers.get(brokerId)?.epoch ?? 0,
-    partitions: [proposal] }
+  return {
+    kind: 'alterPartition',
+    brokerId,
+    brokerEpoch: image.brokers.get(brokerId)?.epoch ?? 0,
+    partitions: [proposal]
+  }
 }
 
 function checkState(image: MetadataImage): void {
@@ -78,7 +123,10 @@ function checkState(image: MetadataImage): void {
       expect(new Set(replicas).size, what).to.equal(replicas.length)
       expect(isr.every((id) => replicas.includes(id)) && new Set(isr).size === isr.length, what).to.equal(true)
       expect(leader === -1 || isr.includes(leader), what).to.equal(true)
-      expect([...adding, ...removing].every((id) => replicas.includes(id)), what).to.equal(true)
+      expect(
+        [...adding, ...removing].every((id) => replicas.includes(id)),
+        what
+      ).to.equal(true)
       // The first ISR proposal of an uncleanly elected leader ends its recovery.
       const isThere = !leaderRecovering && replicas.every((id) => isr.includes(id) || removing.includes(id))
       expect(isThere && adding.length + removing.length > 0, `${what}: a move that is over ended`).to.equal(false)
@@ -100,8 +148,11 @@ function checkStep(before: MetadataImage, after: MetadataImage): void {
       if (!old.replicas.every((replica) => next.replicas.includes(replica))) {
         expect(next.leaderEpoch, `${what}: who goes is fenced`).to.equal(old.leaderEpoch + 1)
       }
-      expect(next.leaderEpoch === old.leaderEpoch + 1 || (next.leaderEpoch === old.leaderEpoch
-        && next.leader === old.leader), what).to.equal(true)
+      expect(
+        next.leaderEpoch === old.leaderEpoch + 1 ||
+          (next.leaderEpoch === old.leaderEpoch && next.leader === old.leader),
+        what
+      ).to.equal(true)
     }
   }
   for (const [id, broker] of after.brokers) {
@@ -152,8 +203,9 @@ describe('random commands', () => {
         const loaded = decodeSnapshot(encodeSnapshot(cluster.image), cluster.image.offset)
         expect(imageHash(loaded)).to.equal(imageHash(cluster.image))
         expect(recordsOf(loaded)).to.deep.equal(recordsOf(cluster.image))
-        expect(recordsOf(MetadataDelta.between(before, loaded).apply(loaded.offset)))
-          .to.deep.equal(recordsOf(cluster.image))
+        expect(recordsOf(MetadataDelta.between(before, loaded).apply(loaded.offset))).to.deep.equal(
+          recordsOf(cluster.image)
+        )
       }
       expect(effective, 'commands that changed something').to.be.greaterThan(STEPS / 8)
     })

@@ -22,32 +22,55 @@ describe('reassignment', () => {
     const cluster = start()
     expect(move(cluster, 4, 5, 3)).to.equal('')
     expect(cluster.partition()).to.deep.include({
-      replicas: [4, 5, 3, 1, 2], adding: [4, 5], removing: [1, 2], isr: [1, 2, 3], leader: 1,
-      leaderEpoch: 0 })
+      replicas: [4, 5, 3, 1, 2],
+      adding: [4, 5],
+      removing: [1, 2],
+      isr: [1, 2, 3],
+      leader: 1,
+      leaderEpoch: 0
+    })
     cluster.setIsr([1, 2, 3, 4])
     expect(cluster.partition()).to.deep.include({ replicas: [4, 5, 3, 1, 2], adding: [4, 5], leader: 1 })
     cluster.setIsr([1, 2, 3, 4, 5])
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [4, 5, 3], isr: [4, 5, 3], leader: 4, leaderEpoch: 1 })
+      ...NOWHERE,
+      replicas: [4, 5, 3],
+      isr: [4, 5, 3],
+      leader: 4,
+      leaderEpoch: 1
+    })
   })
 
   it('begins a new leader epoch when a replica is removed, although the leader stays', () => {
     const cluster = start()
     move(cluster, 1, 2)
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [1, 2], isr: [1, 2], leader: 1, leaderEpoch: 1 })
+      ...NOWHERE,
+      replicas: [1, 2],
+      isr: [1, 2],
+      leader: 1,
+      leaderEpoch: 1
+    })
   })
 
   it('adds replicas and changes their order within the leader epoch', () => {
     const cluster = start()
     move(cluster, 3, 1, 2)
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [3, 1, 2], leader: 1, leaderEpoch: 0 })
+      ...NOWHERE,
+      replicas: [3, 1, 2],
+      leader: 1,
+      leaderEpoch: 0
+    })
     move(cluster, 3, 1, 2, 4)
     expect(cluster.partition()).to.deep.include({ adding: [4], removing: [] })
     cluster.setIsr([1, 2, 3, 4])
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [3, 1, 2, 4], leader: 1, leaderEpoch: 0 })
+      ...NOWHERE,
+      replicas: [3, 1, 2, 4],
+      leader: 1,
+      leaderEpoch: 0
+    })
   })
 
   it('removes no replica while one that stays is out of sync', () => {
@@ -66,7 +89,12 @@ describe('reassignment', () => {
     expect(cluster.partition()).to.deep.include({ replicas: [5, 1, 4, 2, 3], adding: [5, 4], removing: [4, 2, 3] })
     expect(move(cluster)).to.equal('')
     expect(cluster.partition()).to.deep.include({
-      ...NOWHERE, replicas: [1, 2, 3], isr: [1, 2, 3], leader: 1, leaderEpoch: 1 })
+      ...NOWHERE,
+      replicas: [1, 2, 3],
+      isr: [1, 2, 3],
+      leader: 1,
+      leaderEpoch: 1
+    })
     expect(move(cluster)).to.equal('NO_REASSIGNMENT_IN_PROGRESS')
   })
 
@@ -101,11 +129,21 @@ describe('reassignment', () => {
     const cluster = start()
     expect(move(cluster, 1, 1)).to.equal('INVALID_REPLICA_ASSIGNMENT')
     expect(move(cluster, 1, 9)).to.equal('INVALID_REPLICA_ASSIGNMENT')
-    const results = cluster.run({ kind: 'movePartitions', moves: [
-      { topic: 't', partition: 1, replicas: [1] }, { topic: 'no', partition: 0, replicas: [1] },
-      { topic: 't', partition: 0, replicas: [1, 4] }, { topic: 't', partition: 0, replicas: [2] }] })
-    expect(results.map(nameOf)).to.deep.equal(
-      ['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_OR_PARTITION', '', 'INVALID_REQUEST'])
+    const results = cluster.run({
+      kind: 'movePartitions',
+      moves: [
+        { topic: 't', partition: 1, replicas: [1] },
+        { topic: 'no', partition: 0, replicas: [1] },
+        { topic: 't', partition: 0, replicas: [1, 4] },
+        { topic: 't', partition: 0, replicas: [2] }
+      ]
+    })
+    expect(results.map(nameOf)).to.deep.equal([
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      '',
+      'INVALID_REQUEST'
+    ])
     expect(cluster.partition().adding).to.deep.equal([4])
   })
 })
@@ -148,8 +186,8 @@ describe('decommission', () => {
   it('moves a bounded number of partitions at a time', () => {
     const cluster = new StateCluster().brokers(1, 2)
     cluster.create('many', { assignment: Array.from({ length: 1_500 }, () => [1]) })
-    const moving = () => cluster.image.topics.get(cluster.topicId('many'))!.partitions
-      .filter(({ adding }) => adding.length > 0).length
+    const moving = () =>
+      cluster.image.topics.get(cluster.topicId('many'))!.partitions.filter(({ adding }) => adding.length > 0).length
     expect(cluster.run(ofBroker1)).to.deep.include({ remaining: 1_500 })
     expect(moving()).to.equal(1_000)
     cluster.run(ofBroker1)
@@ -161,7 +199,11 @@ describe('decommission', () => {
       const cluster = new StateCluster().brokers(1, 2).topic([1])
       cluster.fence(1)
       expect(cluster.run(ofBroker1)).to.deep.equal({
-        remaining: 1, forgotten: false, leaderless: 1, firstLeaderless: [{ topic: 't', partition: 0, isr: [1] }] })
+        remaining: 1,
+        forgotten: false,
+        leaderless: 1,
+        firstLeaderless: [{ topic: 't', partition: 0, isr: [1] }]
+      })
       if (way === 'back') {
         cluster.unfence(1)
         expect(cluster.run(ofBroker1)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })

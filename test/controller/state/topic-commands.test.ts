@@ -10,9 +10,20 @@ describe('create topics', () => {
   it('writes the topic, its partitions and its configuration', () => {
     const cluster = new StateCluster().brokers(1, 2)
     const result = cluster.create('t', {
-      topicId: 'id', assignment: [[1, 2], [2, 1]], configs: [{ key: 'retention.ms', value: '5' }] })
+      topicId: 'id',
+      assignment: [
+        [1, 2],
+        [2, 1]
+      ],
+      configs: [{ key: 'retention.ms', value: '5' }]
+    })
     expect(result).to.deep.equal({
-      name: 't', fault: undefined, topicId: 'id', partitions: 2, replicationFactor: 2 })
+      name: 't',
+      fault: undefined,
+      topicId: 'id',
+      partitions: 2,
+      replicationFactor: 2
+    })
     const state = { leaderEpoch: 0, partitionEpoch: 0, adding: [], removing: [], leaderRecovering: false }
     expect(cluster.records).to.deep.equal([
       { kind: 'topic', topicId: 'id', name: 't' },
@@ -33,7 +44,9 @@ describe('create topics', () => {
     cluster.fence(1)
     cluster.run({ kind: 'drainBroker', brokerId: 2 })
     cluster.create('t', { assignment: [[1, 2, 3]] })
-    expect(cluster.partition()).to.include({ leader: 3 }).and.deep.include({ isr: [3] })
+    expect(cluster.partition())
+      .to.include({ leader: 3 })
+      .and.deep.include({ isr: [3] })
   })
 
   const three = () => new StateCluster().brokers(1, 2, 3)
@@ -70,8 +83,12 @@ describe('create topics', () => {
     ['a broker twice', 'INVALID_REPLICA_ASSIGNMENT', three, { assignment: [[1, 1]] }],
     ['an unknown broker', 'INVALID_REPLICA_ASSIGNMENT', three, { assignment: [[1, 4]] }],
     ['an assignment with another number of partitions', 'INVALID_REQUEST', three, { assignment: [[1]], partitions: 2 }],
-    ['an assignment with another replication factor', 'INVALID_REQUEST', three,
-      { assignment: [[1]], replicationFactor: 2 }],
+    [
+      'an assignment with another replication factor',
+      'INVALID_REQUEST',
+      three,
+      { assignment: [[1]], replicationFactor: 2 }
+    ],
     ['an assignment and numbers that agree', '', three, { assignment: [[1, 2]], partitions: 1, replicationFactor: 2 }]
   ]
   for (const [what, expected, start, topic, command] of refusals) {
@@ -93,16 +110,22 @@ describe('create topics', () => {
 
   it('checks each topic of a request against the cluster and the topics before it', () => {
     const cluster = three()
-    const results = cluster.run(creation(
-      ['a', '/', 'a', 'x.y', 'x_y', 'b'].map(newTopic)))
-    expect(results.map(nameOf)).to.deep.equal(
-      ['', 'INVALID_TOPIC_EXCEPTION', 'INVALID_REQUEST', '', 'INVALID_TOPIC_EXCEPTION', ''])
+    const results = cluster.run(creation(['a', '/', 'a', 'x.y', 'x_y', 'b'].map(newTopic)))
+    expect(results.map(nameOf)).to.deep.equal([
+      '',
+      'INVALID_TOPIC_EXCEPTION',
+      'INVALID_REQUEST',
+      '',
+      'INVALID_TOPIC_EXCEPTION',
+      ''
+    ])
     expect([...cluster.image.topicIdByName.keys()]).to.deep.equal(['a', 'x.y', 'b'])
   })
 
   it('creates at most 10000 partitions with one request', () => {
-    const results = three().run(creation(['a', 'b', 'c'].map((name) => (
-      { ...newTopic(name), partitions: 4000, replicationFactor: 1 }))))
+    const results = three().run(
+      creation(['a', 'b', 'c'].map((name) => ({ ...newTopic(name), partitions: 4000, replicationFactor: 1 })))
+    )
     expect(results.map(nameOf)).to.deep.equal(['', '', 'INVALID_PARTITIONS'])
   })
 
@@ -118,13 +141,24 @@ describe('brokers that can hold few replicas', () => {
     const cluster = new StateCluster().brokers(1, 2)
     cluster.create('old', { partitions: 4, replicationFactor: 2 })
     const limits = { replicas: new Map([[2, 10]]), full: [] }
-    const [big, small] = cluster.run(creation([
-      { ...newTopic('big'), partitions: 7, replicationFactor: 2 },
-      { ...newTopic('small'), partitions: 6, replicationFactor: 2 }], { limits }))
+    const [big, small] = cluster.run(
+      creation(
+        [
+          { ...newTopic('big'), partitions: 7, replicationFactor: 2 },
+          { ...newTopic('small'), partitions: 6, replicationFactor: 2 }
+        ],
+        { limits }
+      )
+    )
     expect(big!.fault!.message).to.match(/broker 2 has 4 replicas and would get 7 more: .* most max.replicas=10/)
     expect(nameOf(small)).to.equal('')
     const grown = cluster.run({
-      kind: 'addPartitions', topics: [{ name: 'old', total: 5 }], partitionsMax: 100, seed: 1, limits })
+      kind: 'addPartitions',
+      topics: [{ name: 'old', total: 5 }],
+      partitionsMax: 100,
+      seed: 1,
+      limits
+    })
     expect(grown.map(nameOf)).to.deep.equal(['POLICY_VIOLATION'])
     expect(cluster.records).to.deep.equal([])
   })
@@ -136,14 +170,23 @@ describe('delete topics and add partitions', () => {
     const epochs = () => topicByName(cluster.image, 't')!.partitions.map(({ leaderEpoch }) => leaderEpoch)
     let highest = -1
     for (let life = 0; life < 3; life++) {
-      cluster.create('t', { assignment: [[1, 2], [2, 1]] })
+      cluster.create('t', {
+        assignment: [
+          [1, 2],
+          [2, 1]
+        ]
+      })
       expect(Math.min(...epochs())).to.be.greaterThan(highest)
       for (const id of [1, 2]) {
         cluster.fence(id)
         cluster.unfence(id)
       }
       cluster.run({
-        kind: 'addPartitions', topics: [{ name: 't', total: 3, assignment: [[1, 2]] }], partitionsMax: 9, seed: 1 })
+        kind: 'addPartitions',
+        topics: [{ name: 't', total: 3, assignment: [[1, 2]] }],
+        partitionsMax: 9,
+        seed: 1
+      })
       highest = Math.max(...epochs())
       cluster.run({ kind: 'deleteTopics', names: ['t'] })
     }
@@ -162,7 +205,11 @@ describe('delete topics and add partitions', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     cluster.create('t', { assignment: [[1], [1], [2]] })
     const results = cluster.run({
-      kind: 'addPartitions', topics: [{ name: 't', total: 6 }], partitionsMax: 100, seed: 1 })
+      kind: 'addPartitions',
+      topics: [{ name: 't', total: 6 }],
+      partitionsMax: 100,
+      seed: 1
+    })
     expect(results.map(nameOf)).to.deep.equal([''])
     const leaders = [0, 1, 2, 3, 4, 5].map((index) => cluster.partition('t', index).leader)
     expect(leaders.slice(0, 3)).to.deep.equal([1, 1, 2])
@@ -172,31 +219,70 @@ describe('delete topics and add partitions', () => {
   it('adds partitions on the given brokers, or only validates the request', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     cluster.create('t', { assignment: [[1, 2]] })
-    const add = (assignment: readonly (readonly number[])[], validateOnly = false) => cluster.run({
-      kind: 'addPartitions', topics: [{ name: 't', total: 3, assignment }], partitionsMax: 100, seed: 1, validateOnly
-    }).map(nameOf)
-    for (const wrong of [[[3, 1]], [[3, 1], [3]], [[3, 1], [3, 3]], [[3, 1], [3, 4]]]) {
+    const add = (assignment: readonly (readonly number[])[], validateOnly = false) =>
+      cluster
+        .run({
+          kind: 'addPartitions',
+          topics: [{ name: 't', total: 3, assignment }],
+          partitionsMax: 100,
+          seed: 1,
+          validateOnly
+        })
+        .map(nameOf)
+    for (const wrong of [
+      [[3, 1]],
+      [[3, 1], [3]],
+      [
+        [3, 1],
+        [3, 3]
+      ],
+      [
+        [3, 1],
+        [3, 4]
+      ]
+    ]) {
       expect(add(wrong)).to.deep.equal(['INVALID_REPLICA_ASSIGNMENT'])
     }
-    expect(add([[3, 1], [2, 3]], true)).to.deep.equal([''])
+    expect(
+      add(
+        [
+          [3, 1],
+          [2, 3]
+        ],
+        true
+      )
+    ).to.deep.equal([''])
     expect(cluster.image.topics.get(cluster.topicId())!.partitions).to.have.length(1)
-    expect(add([[3, 1], [2, 3]])).to.deep.equal([''])
-    expect([1, 2].map((index) => cluster.partition('t', index).replicas)).to.deep.equal([[3, 1], [2, 3]])
+    expect(
+      add([
+        [3, 1],
+        [2, 3]
+      ])
+    ).to.deep.equal([''])
+    expect([1, 2].map((index) => cluster.partition('t', index).replicas)).to.deep.equal([
+      [3, 1],
+      [2, 3]
+    ])
   })
 
   it('refuses fewer, as many, or too many partitions, unknown topics and repetitions', () => {
     const cluster = new StateCluster().brokers(1)
     cluster.create('t', { partitions: 2 })
     cluster.create('u')
-    const add = (topics: readonly { name: string; total: number }[], partitionsMax = 100) => (
-      cluster.run({ kind: 'addPartitions', topics, partitionsMax, seed: 1 }).map(nameOf))
+    const add = (topics: readonly { name: string; total: number }[], partitionsMax = 100) =>
+      cluster.run({ kind: 'addPartitions', topics, partitionsMax, seed: 1 }).map(nameOf)
     expect(add([{ name: 't', total: 1 }])).to.deep.equal(['INVALID_PARTITIONS'])
     expect(add([{ name: 't', total: 2 }])).to.deep.equal(['INVALID_PARTITIONS'])
     expect(add([{ name: 't', total: 10_001 }])).to.deep.equal(['INVALID_PARTITIONS'])
     expect(add([{ name: 't', total: 5 }], 5)).to.deep.equal(['POLICY_VIOLATION'])
     expect(add([{ name: 'x', total: 5 }])).to.deep.equal(['UNKNOWN_TOPIC_OR_PARTITION'])
     expect(cluster.image.topics.get(cluster.topicId())!.partitions).to.have.length(2)
-    expect(add([{ name: 'u', total: 2 }, { name: 'u', total: 3 }])).to.deep.equal(['', 'INVALID_REQUEST'])
+    expect(
+      add([
+        { name: 'u', total: 2 },
+        { name: 'u', total: 3 }
+      ])
+    ).to.deep.equal(['', 'INVALID_REQUEST'])
     cluster.fence(1)
     expect(add([{ name: 't', total: 5 }])).to.deep.equal(['INVALID_REPLICATION_FACTOR'])
   })

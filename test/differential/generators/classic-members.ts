@@ -3,7 +3,11 @@
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { writeConsumerAssignment, writeConsumerSubscription } from '../../../src/kafka/consumer-protocol.ts'
 import {
-  describeGroups, heartbeat, joinGroup, leaveGroup, syncGroup
+  describeGroups,
+  heartbeat,
+  joinGroup,
+  leaveGroup,
+  syncGroup
 } from '../../../src/kafka/messages/group-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
 import type { Connection } from '../conversation.ts'
@@ -39,8 +43,16 @@ export class ClassicMembers {
     const { conversation } = scene
     this.#scene = scene
     this.#members = instanceIds.map((groupInstanceId) => ({
-      connection: conversation.connect('admin'), groupInstanceId, memberId: '', generationId: -1, protocolName: 'range',
-      topics: this.#someTopics(), followers: [], needsSync: false, pending: undefined }))
+      connection: conversation.connect('admin'),
+      groupInstanceId,
+      memberId: '',
+      generationId: -1,
+      protocolName: 'range',
+      topics: this.#someTopics(),
+      followers: [],
+      needsSync: false,
+      pending: undefined
+    }))
   }
 
   sender(): Identity {
@@ -55,9 +67,12 @@ export class ClassicMembers {
       if (idle.length > 0) await act(dice.pick(idle))
     }
     return [
-      [3, () => this.rebalance()], [3, withIdle((member) => this.#join(member, true))],
+      [3, () => this.rebalance()],
+      [3, withIdle((member) => this.#join(member, true))],
       [2, withIdle((member) => this.#sync(member, this.#identity(member)))],
-      [3, () => this.#heartbeat()], [1.5, withIdle((member) => this.#leave(member))]]
+      [3, () => this.#heartbeat()],
+      [1.5, withIdle((member) => this.#leave(member))]
+    ]
   }
 
   /** Every member does what a correct client would do next. */
@@ -74,8 +89,8 @@ export class ClassicMembers {
   async #join(member: Member, mayVary: boolean): Promise<void> {
     const { conversation, groupId } = this.#scene
     const { dice } = conversation
-    const vary = <T>(usual: T, unusual: readonly T[], probability: number) => (
-      dice.mostly(usual, unusual, mayVary ? probability : 0))
+    const vary = <T>(usual: T, unusual: readonly T[], probability: number) =>
+      dice.mostly(usual, unusual, mayVary ? probability : 0)
     const { groupInstanceId } = member
     // A static member restarts without its member id. With other topics that would be an intended difference.
     if (groupInstanceId !== null) member.memberId = vary(member.memberId, [''], 0.4)
@@ -83,9 +98,14 @@ export class ClassicMembers {
     const metadata = writeConsumerSubscription({ topics: member.topics, userData: null }, 1)
     const version = conversation.version(joinGroup, groupInstanceId === null ? 0 : STATIC_FROM.join)
     const request = {
-      groupId: vary(groupId, [''], 0.03), groupInstanceId, sessionTimeoutMs: vary(LONG_TIMEOUT_MS, [1, 2e9], 0.05),
-      rebalanceTimeoutMs: LONG_TIMEOUT_MS, protocolType: vary('consumer', ['connect', ''], 0.08), reason: null,
-      protocols: vary(['range'], PROTOCOLS, 0.25).map((name) => ({ name, metadata })) }
+      groupId: vary(groupId, [''], 0.03),
+      groupInstanceId,
+      sessionTimeoutMs: vary(LONG_TIMEOUT_MS, [1, 2e9], 0.05),
+      rebalanceTimeoutMs: LONG_TIMEOUT_MS,
+      protocolType: vary('consumer', ['connect', ''], 0.08),
+      reason: null,
+      protocols: vary(['range'], PROTOCOLS, 0.25).map((name) => ({ name, metadata }))
+    }
     if (member.memberId === '' && groupInstanceId === null && version >= KNOWN_IDS_FROM) {
       const first = await member.connection.send(joinGroup, { ...request, memberId: '' }, version)
       if (first.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) return
@@ -97,7 +117,11 @@ export class ClassicMembers {
     } else {
       const started = await member.connection.start(joinGroup, complete, version)
       member.pending = {
-        isAnswered: () => started.isAnswered, receive: async () => { this.#joined(member, await started.response()) } }
+        isAnswered: () => started.isAnswered,
+        receive: async () => {
+          this.#joined(member, await started.response())
+        }
+      }
     }
     await this.#settle()
   }
@@ -116,32 +140,60 @@ export class ClassicMembers {
     const { conversation, groupId, topics } = this.#scene
     const { dice } = conversation
     const assignments = member.followers.slice(0, topics.length).map((memberId, index) => ({
-      memberId, assignment: writeConsumerAssignment(
-        { assignedPartitions: [{ topic: topics[index]!.name, partitions: [0] }], userData: null }, 1) }))
-    const started = await member.connection.start(syncGroup, {
-      groupId, ...identity, generationId: identity.generationIdOrMemberEpoch, assignments,
-      protocolType: dice.mostly('consumer', ['connect', null], 0.04),
-      protocolName: dice.mostly(member.protocolName, ['other', null], 0.04)
-    }, conversation.version(syncGroup, member.groupInstanceId === null ? 0 : STATIC_FROM.others))
+      memberId,
+      assignment: writeConsumerAssignment(
+        { assignedPartitions: [{ topic: topics[index]!.name, partitions: [0] }], userData: null },
+        1
+      )
+    }))
+    const started = await member.connection.start(
+      syncGroup,
+      {
+        groupId,
+        ...identity,
+        generationId: identity.generationIdOrMemberEpoch,
+        assignments,
+        protocolType: dice.mostly('consumer', ['connect', null], 0.04),
+        protocolName: dice.mostly(member.protocolName, ['other', null], 0.04)
+      },
+      conversation.version(syncGroup, member.groupInstanceId === null ? 0 : STATIC_FROM.others)
+    )
     member.needsSync = false
-    member.pending = { isAnswered: () => started.isAnswered, receive: async () => { await started.response() } }
+    member.pending = {
+      isAnswered: () => started.isAnswered,
+      receive: async () => {
+        await started.response()
+      }
+    }
     await this.#settle()
   }
 
   #heartbeat(): Promise<unknown> {
-    const { conversation: { dice }, groupId } = this.#scene
+    const {
+      conversation: { dice },
+      groupId
+    } = this.#scene
     const identity = this.#identity(dice.pick(this.#members))
     return this.#scene.caller().send(heartbeat, {
-      groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05), ...identity,
-      generationId: identity.generationIdOrMemberEpoch })
+      groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05),
+      ...identity,
+      generationId: identity.generationIdOrMemberEpoch
+    })
   }
 
   async #leave(member: Member): Promise<void> {
-    const { conversation: { dice }, groupId } = this.#scene
+    const {
+      conversation: { dice },
+      groupId
+    } = this.#scene
     const members = [member, ...dice.some(this.#members, 0, 1).filter((other) => other.pending === undefined)]
-      .map((one) => this.#identity(one)).map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId }))
+      .map((one) => this.#identity(one))
+      .map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId }))
     await this.#scene.caller().send(leaveGroup, {
-      groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05), memberId: members[0]!.memberId, members })
+      groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05),
+      memberId: members[0]!.memberId,
+      members
+    })
     await this.#settle()
   }
 
@@ -156,7 +208,9 @@ export class ClassicMembers {
     }
   }
 
-  #identity(member: Member): Identity { return this.#scene.mistaken(identityOf(member), this.#generations) }
+  #identity(member: Member): Identity {
+    return this.#scene.mistaken(identityOf(member), this.#generations)
+  }
 
   #someTopics(): readonly string[] {
     return this.#scene.conversation.dice.some(this.#scene.topics).map(({ name }) => name)

@@ -11,12 +11,19 @@ const BROKER = 4
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
 
 export const CONFIGS: Generator = {
-  name: 'configs', weight: 1.5,
+  name: 'configs',
+  weight: 1.5,
   async run(c) {
     const scene = await Scene.create(c)
     await c.repeat(8, 16, [
-      [4, () => describe(scene)], [2, () => replace(scene)], [4, () => increment(scene)], [2, () => validate(scene)],
-      [0.5, () => scene.recreate()], [0.5, () => describeBroker(scene)], [0.5, () => validateForBroker(scene)]])
+      [4, () => describe(scene)],
+      [2, () => replace(scene)],
+      [4, () => increment(scene)],
+      [2, () => validate(scene)],
+      [0.5, () => scene.recreate()],
+      [0.5, () => describeBroker(scene)],
+      [0.5, () => validateForBroker(scene)]
+    ])
   }
 }
 
@@ -27,32 +34,48 @@ function resources(scene: Scene) {
 function describe(scene: Scene) {
   const { dice } = scene.c
   return scene.caller().send(describeConfigs, {
-    includeSynonyms: dice.chance(0.3), includeDocumentation: dice.chance(0.2),
-    resources: resources(scene).map((resource) => (
-      { ...resource, configurationKeys: dice.chance(0.7) ? null : dice.some(SETTING_NAMES, 0, 3) })) })
+    includeSynonyms: dice.chance(0.3),
+    includeDocumentation: dice.chance(0.2),
+    resources: resources(scene).map((resource) => ({
+      ...resource,
+      configurationKeys: dice.chance(0.7) ? null : dice.some(SETTING_NAMES, 0, 3)
+    }))
+  })
 }
 
 function replace(scene: Scene) {
   const { dice } = scene.c
   return scene.caller().send(alterConfigs, {
     validateOnly: dice.chance(0.15),
-    resources: resources(scene).map((resource) => ({ ...resource, configs: someSettings(dice, 0, 2) })) })
+    resources: resources(scene).map((resource) => ({ ...resource, configs: someSettings(dice, 0, 2) }))
+  })
 }
 
 function increment(scene: Scene) {
   const { dice } = scene.c
   return scene.caller().send(incrementalAlterConfigs, {
     validateOnly: dice.chance(0.15),
-    resources: resources(scene).map((resource) => ({ ...resource, configs: someSettings(dice, 1, 2).map((setting) => {
-      const isList = /policy|replicas$/.test(setting.name)
-      return { ...setting, configOperation: dice.mostly(SET, [DELETE, DELETE, APPEND, SUBTRACT], isList ? 0.7 : 0.2) }
-    }) })) })
+    resources: resources(scene).map((resource) => ({
+      ...resource,
+      configs: someSettings(dice, 1, 2).map((setting) => {
+        const isList = /policy|replicas$/.test(setting.name)
+        return { ...setting, configOperation: dice.mostly(SET, [DELETE, DELETE, APPEND, SUBTRACT], isList ? 0.7 : 0.2) }
+      })
+    }))
+  })
 }
 
 function validate({ c }: Scene) {
-  return c.admin.send(createTopics, { validateOnly: true, topics: c.dice.times(1, 3, (index) => ({
-    name: c.name(`new-${index}`), numPartitions: 1, replicationFactor: 1, assignments: [],
-    configs: someSettings(c.dice, 1, 1) })) })
+  return c.admin.send(createTopics, {
+    validateOnly: true,
+    topics: c.dice.times(1, 3, (index) => ({
+      name: c.name(`new-${index}`),
+      numPartitions: 1,
+      replicationFactor: 1,
+      assignments: [],
+      configs: someSettings(c.dice, 1, 1)
+    }))
+  })
 }
 
 /** Most settings of a broker describe its implementation; these are the ones that clients and tools read. */
@@ -60,13 +83,25 @@ function describeBroker(scene: Scene) {
   const { dice } = scene.c
   const configurationKeys = dice.some(['message.max.bytes', 'log.cleanup.policy', 'log.segment.bytes', 'unknown'])
   return scene.caller().send(describeConfigs, {
-    resources: [{ resourceType: BROKER, resourceName: dice.mostly('1', ['', 'one', '2'], 0.4), configurationKeys }] })
+    resources: [{ resourceType: BROKER, resourceName: dice.mostly('1', ['', 'one', '2'], 0.4), configurationKeys }]
+  })
 }
 
 function validateForBroker(scene: Scene) {
   const { dice } = scene.c
-  const [name, value] = dice.pick([['log.cleanup.policy', 'delete'], ['message.max.bytes', 'many'], ['node.id', '5']])
-  return scene.caller().send(incrementalAlterConfigs, { validateOnly: true, resources: [{
-    resourceType: BROKER, resourceName: dice.pick(['1', '', 'one']),
-    configs: [{ name, value, configOperation: SET }] }] })
+  const [name, value] = dice.pick([
+    ['log.cleanup.policy', 'delete'],
+    ['message.max.bytes', 'many'],
+    ['node.id', '5']
+  ])
+  return scene.caller().send(incrementalAlterConfigs, {
+    validateOnly: true,
+    resources: [
+      {
+        resourceType: BROKER,
+        resourceName: dice.pick(['1', '', 'one']),
+        configs: [{ name, value, configOperation: SET }]
+      }
+    ]
+  })
 }

@@ -1,30 +1,53 @@
 // Conversations about the cluster and the connection itself: versions, brokers, the quorum, and authentication.
 
 import {
-  apiVersions, describeCluster, describeQuorum, metadata, saslAuthenticate, saslHandshake
+  apiVersions,
+  describeCluster,
+  describeQuorum,
+  metadata,
+  saslAuthenticate,
+  saslHandshake
 } from '../../../src/kafka/messages/cluster-messages.ts'
 import type { Connection, Conversation, Generator } from '../conversation.ts'
 import { NOBODY, passwordOf } from '../users.ts'
 import { Scene } from './scene.ts'
 
 export const CLUSTER: Generator = {
-  name: 'cluster', weight: 0.5,
+  name: 'cluster',
+  weight: 0.5,
   async run(c) {
     const { dice } = c
     const scene = new Scene(c)
     await c.repeat(5, 10, [
       [2, () => askVersions(c, scene.caller())],
-      [1, () => scene.caller().send(describeCluster, {
-        includeClusterAuthorizedOperations: dice.chance(0.5), endpointType: dice.mostly(1, [0, 2, 3], 0.3),
-        includeFencedBrokers: dice.chance(0.3) })],
-      [1, () => scene.caller().send(describeQuorum, { topics: [{
-        topicName: dice.mostly('__cluster_metadata', [c.name('a')]),
-        partitions: [{ partitionIndex: dice.mostly(0, [1]) }] }] })]])
+      [
+        1,
+        () =>
+          scene.caller().send(describeCluster, {
+            includeClusterAuthorizedOperations: dice.chance(0.5),
+            endpointType: dice.mostly(1, [0, 2, 3], 0.3),
+            includeFencedBrokers: dice.chance(0.3)
+          })
+      ],
+      [
+        1,
+        () =>
+          scene.caller().send(describeQuorum, {
+            topics: [
+              {
+                topicName: dice.mostly('__cluster_metadata', [c.name('a')]),
+                partitions: [{ partitionIndex: dice.mostly(0, [1]) }]
+              }
+            ]
+          })
+      ]
+    ])
   }
 }
 
 export const AUTHENTICATION: Generator = {
-  name: 'authentication', weight: 0.5,
+  name: 'authentication',
+  weight: 0.5,
   async run(c) {
     await c.repeat(3, 6, [[1, () => authenticate(c)]])
   }
@@ -33,7 +56,8 @@ export const AUTHENTICATION: Generator = {
 function askVersions({ dice }: Conversation, connection: Connection) {
   return connection.trySend(apiVersions, {
     clientSoftwareName: dice.mostly('differential', ['', 'two words'], 0.1),
-    clientSoftwareVersion: dice.mostly('1.0', ['', '-'], 0.1) })
+    clientSoftwareVersion: dice.mostly('1.0', ['', '-'], 0.1)
+  })
 }
 
 /** The steps of a login, of which some are left out, repeated or wrong. It ends when the connection does. */
@@ -41,9 +65,19 @@ async function authenticate(c: Conversation): Promise<void> {
   const { dice } = c
   const connection = c.connect(NOBODY)
   const user = () => dice.mostly('alice', ['bob', 'stranger'], 0.2)
-  const token = (name = user()) => dice.mostly(`\0${name}\0${passwordOf(name)}`, [
-    `\0${name}\0wrong`, `${name}\0${name}\0${passwordOf(name)}`, `admin\0${name}\0${passwordOf(name)}`, `\0${name}\0`,
-    name, ''], 0.3)
+  const token = (name = user()) =>
+    dice.mostly(
+      `\0${name}\0${passwordOf(name)}`,
+      [
+        `\0${name}\0wrong`,
+        `${name}\0${name}\0${passwordOf(name)}`,
+        `admin\0${name}\0${passwordOf(name)}`,
+        `\0${name}\0`,
+        name,
+        ''
+      ],
+      0.3
+    )
   const steps = {
     versions: () => askVersions(c, connection),
     handshake: () => connection.trySend(saslHandshake, { mechanism: dice.mostly('PLAIN', ['GSSAPI', 'plain', '']) }, 1),
@@ -56,6 +90,6 @@ async function authenticate(c: Conversation): Promise<void> {
     return
   }
   for (const usual of [steps.versions, steps.handshake, steps.token, steps.use]) {
-    if (await dice.mostly<() => Promise<unknown>>(usual, Object.values(steps), 0.12)() === undefined) return
+    if ((await dice.mostly<() => Promise<unknown>>(usual, Object.values(steps), 0.12)()) === undefined) return
   }
 }

@@ -6,9 +6,7 @@
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
 import type { Sent } from '../../../src/kafka/schema.ts'
-import {
-  FUTURE_EPOCH, LONG_TIMEOUT_MS, NO_MEMBER, type Action, type GroupScene, type Identity
-} from './group-scene.ts'
+import { FUTURE_EPOCH, LONG_TIMEOUT_MS, NO_MEMBER, type Action, type GroupScene, type Identity } from './group-scene.ts'
 
 type Request = Sent<typeof consumerGroupHeartbeat.request>
 type Partitions = NonNullable<Request['topicPartitions']>
@@ -26,12 +24,24 @@ interface Member {
 
 /** Requests that every broker must reject. */
 const INVALID: readonly Partial<Request>[] = [
-  { groupId: '' }, { memberEpoch: -3 }, { instanceId: '' }, { rackId: '' }, { instanceId: ' ' }, { rackId: ' ' },
-  { serverAssignor: 'unknown' }, { memberEpoch: 0, rebalanceTimeoutMs: -1 }, { memberEpoch: 0, topicPartitions: null },
-  { memberEpoch: 0, subscribedTopicNames: null }, { memberEpoch: -2, instanceId: null },
-  { memberEpoch: FUTURE_EPOCH }, { memberEpoch: FUTURE_EPOCH, memberId: '' },
-  { memberEpoch: FUTURE_EPOCH, memberId: 'stranger' }, { memberEpoch: -1, memberId: 'stranger' },
-  { memberEpoch: FUTURE_EPOCH, instanceId: 'stranger' }, { memberEpoch: -1, instanceId: 'stranger' }]
+  { groupId: '' },
+  { memberEpoch: -3 },
+  { instanceId: '' },
+  { rackId: '' },
+  { instanceId: ' ' },
+  { rackId: ' ' },
+  { serverAssignor: 'unknown' },
+  { memberEpoch: 0, rebalanceTimeoutMs: -1 },
+  { memberEpoch: 0, topicPartitions: null },
+  { memberEpoch: 0, subscribedTopicNames: null },
+  { memberEpoch: -2, instanceId: null },
+  { memberEpoch: FUTURE_EPOCH },
+  { memberEpoch: FUTURE_EPOCH, memberId: '' },
+  { memberEpoch: FUTURE_EPOCH, memberId: 'stranger' },
+  { memberEpoch: -1, memberId: 'stranger' },
+  { memberEpoch: FUTURE_EPOCH, instanceId: 'stranger' },
+  { memberEpoch: -1, instanceId: 'stranger' }
+]
 
 export class ConsumerMembers {
   readonly #scene: GroupScene
@@ -45,24 +55,36 @@ export class ConsumerMembers {
     this.#scene = scene
     this.#serverAssignor = isAlone ? dice.pick([null, 'uniform', 'range']) : 'range'
     this.#members = instanceIds.map((instanceId) => ({
-      instanceId, memberId: isAlone && dice.chance(0.3) ? '' : this.#newId(), memberEpoch: 0, epochs: [], assigned: [],
-      reported: [] }))
+      instanceId,
+      memberId: isAlone && dice.chance(0.3) ? '' : this.#newId(),
+      memberEpoch: 0,
+      epochs: [],
+      assigned: [],
+      reported: []
+    }))
   }
 
   sender(): Identity {
     const { dice } = this.#scene.conversation
     const { epochs, instanceId, memberEpoch, memberId } = dice.pick(this.#members)
-    return dice.chance(0.15) ? NO_MEMBER : this.#scene.mistaken(
-      { memberId, groupInstanceId: instanceId, generationIdOrMemberEpoch: memberEpoch || -1 }, epochs)
+    return dice.chance(0.15)
+      ? NO_MEMBER
+      : this.#scene.mistaken(
+          { memberId, groupInstanceId: instanceId, generationIdOrMemberEpoch: memberEpoch || -1 },
+          epochs
+        )
   }
 
   actions(): Action[] {
     const { dice } = this.#scene.conversation
     const some = () => dice.pick(this.#members)
     return [
-      [9, () => this.#heartbeat(some())], [1.5, () => this.#heartbeat(some(), this.#subscription())],
-      [1, () => this.#repeatEarlier(some())], [1, () => this.#leave(some())],
-      [1, () => this.#send(some(), { ...this.#join(some()), ...dice.pick(INVALID) })]]
+      [9, () => this.#heartbeat(some())],
+      [1.5, () => this.#heartbeat(some(), this.#subscription())],
+      [1, () => this.#repeatEarlier(some())],
+      [1, () => this.#leave(some())],
+      [1, () => this.#send(some(), { ...this.#join(some()), ...dice.pick(INVALID) })]
+    ]
   }
 
   /** Kafka assigns partitions only during a heartbeat, so one follows each change from outside. */
@@ -77,15 +99,21 @@ export class ConsumerMembers {
     const isSlow = dice.chance(0.15)
     const mustReport = member.assigned !== member.reported || dice.chance(0.3)
     await this.#send(member, {
-      ...this.#identity(member), topicPartitions: !mustReport ? null : isSlow ? member.reported : member.assigned,
-      ...changes })
+      ...this.#identity(member),
+      topicPartitions: !mustReport ? null : isSlow ? member.reported : member.assigned,
+      ...changes
+    })
   }
 
   /** As after a lost response, or from a member that fell further behind. */
   #repeatEarlier(member: Member): Promise<void> {
     const memberEpoch = this.#scene.conversation.dice.pick([0, ...member.epochs.slice(-3)])
-    return this.#send(member, memberEpoch === 0 ? this.#join(member)
-      : { ...this.#identity(member), memberEpoch, topicPartitions: member.reported })
+    return this.#send(
+      member,
+      memberEpoch === 0
+        ? this.#join(member)
+        : { ...this.#identity(member), memberEpoch, topicPartitions: member.reported }
+    )
   }
 
   async #leave(member: Member): Promise<void> {
@@ -120,9 +148,14 @@ export class ConsumerMembers {
 
   #join(member: Member): Request {
     return {
-      ...this.#identity(member), memberEpoch: 0, rebalanceTimeoutMs: LONG_TIMEOUT_MS, ...this.#subscription(),
-      rackId: this.#scene.conversation.dice.mostly(null, ['rack']), serverAssignor: this.#serverAssignor,
-      topicPartitions: [] }
+      ...this.#identity(member),
+      memberEpoch: 0,
+      rebalanceTimeoutMs: LONG_TIMEOUT_MS,
+      ...this.#subscription(),
+      rackId: this.#scene.conversation.dice.mostly(null, ['rack']),
+      serverAssignor: this.#serverAssignor,
+      topicPartitions: []
+    }
   }
 
   #identity({ instanceId, memberEpoch, memberId }: Member): Request {
@@ -132,10 +165,16 @@ export class ConsumerMembers {
   #subscription(): Partial<Request> {
     const { conversation, topics } = this.#scene
     const { dice } = conversation
-    return { subscribedTopicNames: [
-      ...dice.some(topics).map(({ name }) => name), ...dice.mostly([], [[conversation.name('none')]], 0.1)] }
+    return {
+      subscribedTopicNames: [
+        ...dice.some(topics).map(({ name }) => name),
+        ...dice.mostly([], [[conversation.name('none')]], 0.1)
+      ]
+    }
   }
 
   /** Sorts before every id that a broker generates. */
-  #newId(): string { return `!${++this.#lastId}` }
+  #newId(): string {
+    return `!${++this.#lastId}`
+  }
 }

@@ -2,7 +2,13 @@
 // It also sends the requests that are the same for both group protocols: those for offsets and for administration.
 
 import {
-  consumerGroupDescribe, deleteGroups, describeGroups, findCoordinator, listGroups, offsetCommit, offsetDelete,
+  consumerGroupDescribe,
+  deleteGroups,
+  describeGroups,
+  findCoordinator,
+  listGroups,
+  offsetCommit,
+  offsetDelete,
   offsetFetch
 } from '../../../src/kafka/messages/group-messages.ts'
 import { createPartitions, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
@@ -52,35 +58,57 @@ export class GroupScene {
     const rights: Right[] = [
       ...(['READ', 'DESCRIBE', 'DELETE'] as const).map((one): Right => ['GROUP', scene.groupId, one]),
       ...(['WRITE', 'DESCRIBE'] as const).map((one): Right => ['TRANSACTIONAL_ID', scene.transactionalId, one]),
-      ...scene.topics.flatMap(({ name }) => (
-        (['READ', 'WRITE', 'DESCRIBE'] as const).map((one): Right => ['TOPIC', name, one])))]
+      ...scene.topics.flatMap(({ name }) =>
+        (['READ', 'WRITE', 'DESCRIBE'] as const).map((one): Right => ['TOPIC', name, one])
+      )
+    ]
     const share = dice.pick([0.3, 0.6, 0.8])
-    if (isRestricted) await grant(conversation, 'alice', rights.filter(() => dice.chance(share)))
+    if (isRestricted)
+      await grant(
+        conversation,
+        'alice',
+        rights.filter(() => dice.chance(share))
+      )
     return scene
   }
 
   /** The connection for a request that does not stay pending. */
-  caller(): Connection { return this.conversation.dice.chance(0.4) ? this.#user : this.conversation.admin }
+  caller(): Connection {
+    return this.conversation.dice.chance(0.4) ? this.#user : this.conversation.admin
+  }
 
-  someGroupId(): string { return this.conversation.dice.mostly(this.groupId, this.#otherGroupIds, 0.06) }
+  someGroupId(): string {
+    return this.conversation.dice.mostly(this.groupId, this.#otherGroupIds, 0.06)
+  }
 
   /** Distinct topics and partitions, of which a few do not exist. */
   somePartitions(): (Topic & { readonly indexes: readonly number[] })[] {
     const { dice } = this.conversation
-    return dice.some(this.topics).map((topic) => dice.mostly(topic, this.#missing, 0.12))
+    return dice
+      .some(this.topics)
+      .map((topic) => dice.mostly(topic, this.#missing, 0.12))
       .filter(({ name }, index, all) => all.findIndex((other) => other.name === name) === index)
-      .map((topic) => ({ ...topic, indexes: [
-        ...dice.some(Array.from({ length: topic.partitions }, (_, index) => index)),
-        ...dice.mostly([], [[9], [-1]], 0.08)] }))
+      .map((topic) => ({
+        ...topic,
+        indexes: [
+          ...dice.some(Array.from({ length: topic.partitions }, (_, index) => index)),
+          ...dice.mostly([], [[9], [-1]], 0.08)
+        ]
+      }))
   }
 
   someOffsets() {
     const { dice } = this.conversation
     return this.somePartitions().map(({ name, topicId, indexes }) => ({
-      name, topicId, partitions: indexes.map((partitionIndex) => ({
-        partitionIndex, committedOffset: dice.mostly(++this.#lastOffset, [-1, 0, -7], 0.08),
+      name,
+      topicId,
+      partitions: indexes.map((partitionIndex) => ({
+        partitionIndex,
+        committedOffset: dice.mostly(++this.#lastOffset, [-1, 0, -7], 0.08),
         committedLeaderEpoch: dice.mostly(-1, [0, 3, -5]),
-        committedMetadata: dice.chance(0.02) ? 'x'.repeat(4097) : dice.pick(['', null, 'note']) })) }))
+        committedMetadata: dice.chance(0.02) ? 'x'.repeat(4097) : dice.pick(['', null, 'note'])
+      }))
+    }))
   }
 
   /** `identity`, or now and then with one mistake. `epochs` are earlier ones of the group. */
@@ -89,41 +117,89 @@ export class GroupScene {
     if (dice.chance(0.2)) {
       return { ...identity, generationIdOrMemberEpoch: dice.pick([FUTURE_EPOCH, ...epochs.slice(-3, -1)]) }
     }
-    return { ...identity, ...dice.mostly<Partial<Identity>>({}, [
-      { memberId: 'stranger' }, { memberId: '' }, { groupInstanceId: 'stranger' }, { groupInstanceId: null },
-      { generationIdOrMemberEpoch: -1 }]) }
+    return {
+      ...identity,
+      ...dice.mostly<Partial<Identity>>({}, [
+        { memberId: 'stranger' },
+        { memberId: '' },
+        { groupInstanceId: 'stranger' },
+        { groupInstanceId: null },
+        { generationIdOrMemberEpoch: -1 }
+      ])
+    }
   }
 
   offsetActions(sender: () => Identity): Action[] {
     const { dice } = this.conversation
     return [
-      [3, () => this.caller().send(offsetCommit, {
-        groupId: this.someGroupId(), ...sender(), retentionTimeMs: dice.pick([-1, LONG_TIMEOUT_MS]),
-        topics: this.someOffsets() })],
+      [
+        3,
+        () =>
+          this.caller().send(offsetCommit, {
+            groupId: this.someGroupId(),
+            ...sender(),
+            retentionTimeMs: dice.pick([-1, LONG_TIMEOUT_MS]),
+            topics: this.someOffsets()
+          })
+      ],
       [3, () => this.#fetchOffsets(dice.chance(0.5) ? sender() : undefined)],
-      [1, () => this.caller().send(offsetDelete, {
-        groupId: this.someGroupId(), topics: this.somePartitions().map(({ name, indexes }) => (
-          { name, partitions: indexes.map((partitionIndex) => ({ partitionIndex })) })) })]]
+      [
+        1,
+        () =>
+          this.caller().send(offsetDelete, {
+            groupId: this.someGroupId(),
+            topics: this.somePartitions().map(({ name, indexes }) => ({
+              name,
+              partitions: indexes.map((partitionIndex) => ({ partitionIndex }))
+            }))
+          })
+      ]
+    ]
   }
 
   adminActions(): Action[] {
     const { dice } = this.conversation
     const groupIds = () => [this.groupId, ...dice.some(this.#otherGroupIds, 0, 1)]
     return [
-      [1, () => this.caller().send(
-        describeGroups, { groups: groupIds(), includeAuthorizedOperations: dice.chance(0.5) })],
-      [1, () => this.caller().send(
-        consumerGroupDescribe, { groupIds: groupIds(), includeAuthorizedOperations: dice.chance(0.5) })],
-      [1, () => this.caller().send(listGroups, {
-        statesFilter: dice.some(['Stable', 'empty', 'PreparingRebalance', 'Reconciling', 'unknown'], 0, 2),
-        typesFilter: dice.some(['classic', 'Consumer', 'unknown'], 0, 1) })],
-      [0.5, () => this.caller().send(
-        deleteGroups, { groupsNames: [dice.mostly(this.groupId, [this.conversation.name('other')])] })],
-      [0.5, () => {
-        const keys = [this.groupId, this.transactionalId]
-        return this.caller().send(
-          findCoordinator, { keyType: dice.int(0, 1), key: dice.pick(keys), coordinatorKeys: dice.some(keys) })
-      }]]
+      [
+        1,
+        () => this.caller().send(describeGroups, { groups: groupIds(), includeAuthorizedOperations: dice.chance(0.5) })
+      ],
+      [
+        1,
+        () =>
+          this.caller().send(consumerGroupDescribe, {
+            groupIds: groupIds(),
+            includeAuthorizedOperations: dice.chance(0.5)
+          })
+      ],
+      [
+        1,
+        () =>
+          this.caller().send(listGroups, {
+            statesFilter: dice.some(['Stable', 'empty', 'PreparingRebalance', 'Reconciling', 'unknown'], 0, 2),
+            typesFilter: dice.some(['classic', 'Consumer', 'unknown'], 0, 1)
+          })
+      ],
+      [
+        0.5,
+        () =>
+          this.caller().send(deleteGroups, {
+            groupsNames: [dice.mostly(this.groupId, [this.conversation.name('other')])]
+          })
+      ],
+      [
+        0.5,
+        () => {
+          const keys = [this.groupId, this.transactionalId]
+          return this.caller().send(findCoordinator, {
+            keyType: dice.int(0, 1),
+            key: dice.pick(keys),
+            coordinatorKeys: dice.some(keys)
+          })
+        }
+      ]
+    ]
   }
 
   /** Adds a partition to a topic, or deletes and re-creates it. */
@@ -134,7 +210,10 @@ export class GroupScene {
     if (dice.chance(0.4)) {
       const partitions = topic.partitions + 1
       await admin.send(createPartitions, {
-        topics: [{ name: topic.name, count: partitions, assignments: null }], timeoutMs: 30_000, validateOnly: false })
+        topics: [{ name: topic.name, count: partitions, assignments: null }],
+        timeoutMs: 30_000,
+        validateOnly: false
+      })
       this.topics[index] = { ...topic, partitions }
       return
     }
@@ -143,16 +222,23 @@ export class GroupScene {
     this.topics[index] = await createTopic(this.conversation, topic.name, dice.int(1, 3), ONE_SEGMENT)
   }
 
-  get #otherGroupIds(): readonly string[] { return [this.conversation.name('other')] }
+  get #otherGroupIds(): readonly string[] {
+    return [this.conversation.name('other')]
+  }
 
   #fetchOffsets(sender: Identity | undefined): Promise<unknown> {
     const { dice } = this.conversation
     const version = this.conversation.version(offsetFetch)
-    const topics = version > 1 && dice.chance(0.3) ? null
-      : this.somePartitions().map(({ name, topicId, indexes }) => ({ name, topicId, partitionIndexes: indexes }))
+    const topics =
+      version > 1 && dice.chance(0.3)
+        ? null
+        : this.somePartitions().map(({ name, topicId, indexes }) => ({ name, topicId, partitionIndexes: indexes }))
     const group = { groupId: this.someGroupId(), topics }
     const member = { memberId: sender?.memberId ?? null, memberEpoch: sender?.generationIdOrMemberEpoch ?? -1 }
     return this.caller().send(
-      offsetFetch, { ...group, groups: [{ ...group, ...member }], requireStable: dice.chance(0.5) }, version)
+      offsetFetch,
+      { ...group, groups: [{ ...group, ...member }], requireStable: dice.chance(0.5) },
+      version
+    )
   }
 }

@@ -4,7 +4,9 @@
 // member joins repeatedly until it has the matching topics.
 
 import {
-  consumerGroupDescribe, consumerGroupHeartbeat, offsetDelete
+  consumerGroupDescribe,
+  consumerGroupHeartbeat,
+  offsetDelete
 } from '../../../src/kafka/messages/group-messages.ts'
 import type { Conversation, Generator } from '../conversation.ts'
 import { LONG_TIMEOUT_MS } from './group-scene.ts'
@@ -14,17 +16,32 @@ import { createTopic, grant } from './setup.ts'
 const TOPICS = ['named', 'a.1', 'A-22']
 /** What follows the conversation's prefix, and the topics that it matches. The last ones are invalid in RE2. */
 const EXPRESSIONS: readonly (readonly [string, readonly string[]])[] = [
-  ['a.*', ['a.1']], ['(?i)a.*', ['a.1', 'A-22']], ['[aA].\\d+', ['a.1', 'A-22']], ['..\\d', ['a.1']],
-  ['\\Qa.1\\E', ['a.1']], ['[[:upper:]]-2{2}$', ['A-22']], ['\\pL\\W(?P<n>1|22)', ['a.1', 'A-22']],
-  ['(?U).*\\d\\z', ['a.1', 'A-22']], ['a', []], ['(', []], ['(?=a).*', []], ['(a)\\1', []], ['a*+', []], ['[b-a]', []]]
+  ['a.*', ['a.1']],
+  ['(?i)a.*', ['a.1', 'A-22']],
+  ['[aA].\\d+', ['a.1', 'A-22']],
+  ['..\\d', ['a.1']],
+  ['\\Qa.1\\E', ['a.1']],
+  ['[[:upper:]]-2{2}$', ['A-22']],
+  ['\\pL\\W(?P<n>1|22)', ['a.1', 'A-22']],
+  ['(?U).*\\d\\z', ['a.1', 'A-22']],
+  ['a', []],
+  ['(', []],
+  ['(?=a).*', []],
+  ['(a)\\1', []],
+  ['a*+', []],
+  ['[b-a]', []]
+]
 
 export const REGEX_SUBSCRIPTIONS: Generator = {
-  name: 'regex-subscriptions', weight: 0.4,
+  name: 'regex-subscriptions',
+  weight: 0.4,
   async run(c) {
     for (const topic of TOPICS) await createTopic(c, c.name(topic), c.dice.int(1, 2))
     const groupIds = c.dice.times(2, 5, (index) => c.name(`group-${index}`))
-    await grant(c, 'alice', [...groupIds.map((groupId) => ['GROUP', groupId, 'READ'] as const),
-      ...TOPICS.slice(0, 2).map((topic) => ['TOPIC', c.name(topic), 'DESCRIBE'] as const)])
+    await grant(c, 'alice', [
+      ...groupIds.map((groupId) => ['GROUP', groupId, 'READ'] as const),
+      ...TOPICS.slice(0, 2).map((topic) => ['TOPIC', c.name(topic), 'DESCRIBE'] as const)
+    ])
     for (const groupId of groupIds) await subscribe(c, groupId)
   }
 }
@@ -37,16 +54,27 @@ async function subscribe(c: Conversation, groupId: string): Promise<void> {
   const subscribedTopicNames = dice.pick([null, [], [c.name('named')]])
   const expected = matched + (subscribedTopicNames?.length ?? 0)
   const member = { groupId, memberId: 'member' }
-  const { errorCode } = await (isRestricted ? c.connect('alice') : admin).poll(consumerGroupHeartbeat, {
-    ...member, memberEpoch: 0, rebalanceTimeoutMs: LONG_TIMEOUT_MS, subscribedTopicNames,
-    subscribedTopicRegex: c.name(expression), topicPartitions: []
-  }, (response) => response.errorCode !== 0 || response.assignment?.topicPartitions.length === expected, 1)
+  const { errorCode } = await (isRestricted ? c.connect('alice') : admin).poll(
+    consumerGroupHeartbeat,
+    {
+      ...member,
+      memberEpoch: 0,
+      rebalanceTimeoutMs: LONG_TIMEOUT_MS,
+      subscribedTopicNames,
+      subscribedTopicRegex: c.name(expression),
+      topicPartitions: []
+    },
+    (response) => response.errorCode !== 0 || response.assignment?.topicPartitions.length === expected,
+    1
+  )
   if (errorCode !== 0) return
   // Otherwise nothing shows whether Kafka has resolved the expression.
   if (matched > 0) {
     await admin.send(consumerGroupDescribe, { groupIds: [groupId], includeAuthorizedOperations: false })
     await admin.send(offsetDelete, {
-      groupId, topics: TOPICS.map((topic) => ({ name: c.name(topic), partitions: [{ partitionIndex: 0 }] })) })
+      groupId,
+      topics: TOPICS.map((topic) => ({ name: c.name(topic), partitions: [{ partitionIndex: 0 }] }))
+    })
   }
   await admin.send(consumerGroupHeartbeat, { ...member, memberEpoch: -1 })
 }

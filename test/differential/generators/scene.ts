@@ -7,7 +7,16 @@ import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type Topic } from '.
 
 export const TIMEOUT_MS = 30_000
 const TOPIC_OPERATIONS: readonly Operation[] = [
-  'READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'ALL']
+  'READ',
+  'WRITE',
+  'CREATE',
+  'DELETE',
+  'ALTER',
+  'DESCRIBE',
+  'DESCRIBE_CONFIGS',
+  'ALTER_CONFIGS',
+  'ALL'
+]
 
 export class Scene {
   readonly c: Conversation
@@ -29,21 +38,34 @@ export class Scene {
     for (const name of scene.names.slice(0, 2)) {
       scene.topics.push(await createTopic(c, name, c.dice.int(1, 3), configs()))
     }
-    await grant(c, 'alice', scene.names.flatMap((name) => (
-      c.dice.some(TOPIC_OPERATIONS, 0, 3).map((operation) => ['TOPIC', name, operation] as const))))
+    await grant(
+      c,
+      'alice',
+      scene.names.flatMap((name) =>
+        c.dice.some(TOPIC_OPERATIONS, 0, 3).map((operation) => ['TOPIC', name, operation] as const)
+      )
+    )
     return scene
   }
 
-  caller(): Connection { return this.c.dice.mostly(this.c.admin, this.#restricted, 0.3) }
+  caller(): Connection {
+    return this.c.dice.mostly(this.c.admin, this.#restricted, 0.3)
+  }
 
   name(): string {
     const { c } = this
-    return c.dice.weighted([[10, this.names[0]!], [6, this.names[1]!], [2, this.names[2]!],
-      [1, c.dice.pick([c.name('not valid'), c.name('x'.repeat(241)), '', '..'])]])
+    return c.dice.weighted([
+      [10, this.names[0]!],
+      [6, this.names[1]!],
+      [2, this.names[2]!],
+      [1, c.dice.pick([c.name('not valid'), c.name('x'.repeat(241)), '', '..'])]
+    ])
   }
 
   /** From 1 to `max` names, seldom with a repeat. */
-  someNames(max = 3): string[] { return this.seldomRepeated(this.c.dice.times(1, max, () => this.name())) }
+  someNames(max = 3): string[] {
+    return this.seldomRepeated(this.c.dice.times(1, max, () => this.name()))
+  }
 
   /** Mostly the id of the latest topic called `name`. */
   idOf(name: string): string {
@@ -51,11 +73,23 @@ export class Scene {
     return this.c.dice.mostly(ids.at(-1) ?? UNKNOWN_TOPIC_ID, [...ids, UNKNOWN_TOPIC_ID])
   }
 
-  partition(): number { return this.c.dice.weighted([[20, 0], [6, 1], [2, 2], [1, 7], [1, -1]]) }
+  partition(): number {
+    return this.c.dice.weighted([
+      [20, 0],
+      [6, 1],
+      [2, 2],
+      [1, 7],
+      [1, -1]
+    ])
+  }
 
-  somePartitions(): number[] { return this.seldomRepeated(this.c.dice.times(1, 2, () => this.partition())) }
+  somePartitions(): number[] {
+    return this.seldomRepeated(this.c.dice.times(1, 2, () => this.partition()))
+  }
 
-  seldomRepeated<T>(values: readonly T[]): T[] { return [...this.c.dice.chance(0.1) ? values : new Set(values)] }
+  seldomRepeated<T>(values: readonly T[]): T[] {
+    return [...(this.c.dice.chance(0.1) ? values : new Set(values))]
+  }
 
   /** Deletes a topic, and mostly creates it again. */
   async recreate(): Promise<void> {

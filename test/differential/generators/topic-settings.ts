@@ -20,15 +20,39 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   'min.insync.replicas': ['0', '1', '2', '100'],
   'leader.replication.throttled.replicas': THROTTLED,
   'follower.replication.throttled.replicas': THROTTLED,
-  ...Object.fromEntries([
-    'preallocate', 'unclean.leader.election.enable', 'remote.storage.enable', 'remote.log.copy.disable',
-    'remote.log.delete.on.disable'].map((name) => [name, BOOLEANS])),
-  ...Object.fromEntries([
-    'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'index.interval.bytes',
-    'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes',
-    'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'min.compaction.lag.ms', 'retention.bytes',
-    'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms', 'no.such.setting',
-    'message.format.version'].map((name) => [name, NUMBERS]))
+  ...Object.fromEntries(
+    [
+      'preallocate',
+      'unclean.leader.election.enable',
+      'remote.storage.enable',
+      'remote.log.copy.disable',
+      'remote.log.delete.on.disable'
+    ].map((name) => [name, BOOLEANS])
+  ),
+  ...Object.fromEntries(
+    [
+      'delete.retention.ms',
+      'file.delete.delay.ms',
+      'flush.messages',
+      'flush.ms',
+      'index.interval.bytes',
+      'local.retention.bytes',
+      'local.retention.ms',
+      'max.compaction.lag.ms',
+      'max.message.bytes',
+      'message.timestamp.after.max.ms',
+      'message.timestamp.before.max.ms',
+      'min.compaction.lag.ms',
+      'retention.bytes',
+      'retention.ms',
+      'segment.bytes',
+      'segment.index.bytes',
+      'segment.jitter.ms',
+      'segment.ms',
+      'no.such.setting',
+      'message.format.version'
+    ].map((name) => [name, NUMBERS])
+  )
 }
 
 export const SETTING_NAMES = Object.keys(VALUES)
@@ -39,6 +63,7 @@ export function settingValue(dice: Dice, name: string): string | null {
 }
 
 export function someSettings(dice: Dice, min: number, max: number): { name: string; value: string | null }[] {
-  return dice.times(min, max, () => dice.mostly(dice.pick(SETTING_NAMES), ['cleanup.policy'], 0.1))
+  return dice
+    .times(min, max, () => dice.mostly(dice.pick(SETTING_NAMES), ['cleanup.policy'], 0.1))
     .map((name) => ({ name, value: settingValue(dice, name) }))
 }

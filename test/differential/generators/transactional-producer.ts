@@ -1,16 +1,29 @@
 // A producer of either transaction protocol, with its former instances, and the readers of what it writes.
 
 import {
-  describeProducers, fetch, initProducerId, listOffsets, produce
+  describeProducers,
+  fetch,
+  initProducerId,
+  listOffsets,
+  produce
 } from '../../../src/kafka/messages/record-messages.ts'
 import {
-  addOffsetsToTxn, addPartitionsToTxn, describeTransactions, endTxn, listTransactions, txnOffsetCommit, writeTxnMarkers
+  addOffsetsToTxn,
+  addPartitionsToTxn,
+  describeTransactions,
+  endTxn,
+  listTransactions,
+  txnOffsetCommit,
+  writeTxnMarkers
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import { LONG_TIMEOUT_MS, type Action, type GroupScene, type Identity } from './group-scene.ts'
 import { batchOf } from './setup.ts'
 
-interface Producer { readonly producerId: number; readonly producerEpoch: number }
+interface Producer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
 
 const UNKNOWN_PRODUCER_ID = 8_000_000_000
 /** The first versions of the protocol with an epoch for each transaction (KIP-890). */
@@ -30,39 +43,61 @@ export class TransactionalProducer {
   }
 
   offsetActions(sender: () => Identity): Action[] {
-    return [[3, () => this.#commitOffsets(sender())], [1.5, () => this.#end()]]
+    return [
+      [3, () => this.#commitOffsets(sender())],
+      [1.5, () => this.#end()]
+    ]
   }
 
   recordActions(): Action[] {
     return [
-      [7, () => this.#produce()], [3, () => this.#end()], [1, () => this.#reinitialize()],
-      [1, () => this.#addPartitions()], [4, () => this.#read()], [2, () => this.#describe()],
-      [0.4, () => this.#writeMarker()], [0.2, () => this.#timeOut()]]
+      [7, () => this.#produce()],
+      [3, () => this.#end()],
+      [1, () => this.#reinitialize()],
+      [1, () => this.#addPartitions()],
+      [4, () => this.#read()],
+      [2, () => this.#describe()],
+      [0.4, () => this.#writeMarker()],
+      [0.2, () => this.#timeOut()]
+    ]
   }
 
   /** Retries as clients do, while the broker aborts the transaction of the former instance. */
   async initialize(former?: Producer, transactionTimeoutMs = LONG_TIMEOUT_MS): Promise<void> {
     const { conversation, transactionalId } = this.#scene
-    const { errorCode, producerEpoch, producerId } = await conversation.admin.retry(
-      initProducerId, { transactionalId, transactionTimeoutMs, ...former })
+    const { errorCode, producerEpoch, producerId } = await conversation.admin.retry(initProducerId, {
+      transactionalId,
+      transactionTimeoutMs,
+      ...former
+    })
     if (errorCode === 0) this.#history.push({ producerId, producerEpoch })
     else await conversation.admin.poll(describeTransactions, { transactionalIds: [transactionalId] })
   }
 
   async #reinitialize(): Promise<void> {
-    const { conversation: { dice }, transactionalId } = this.#scene
+    const {
+      conversation: { dice },
+      transactionalId
+    } = this.#scene
     if (dice.chance(0.8)) return this.initialize(dice.chance(0.5) ? this.#producer(0.4) : undefined)
-    await this.#scene.caller().send(initProducerId, dice.pick([
-      { transactionalId, transactionTimeoutMs: 0 }, { transactionalId, transactionTimeoutMs: 2e9 },
-      { transactionalId: '', transactionTimeoutMs: LONG_TIMEOUT_MS }]))
+    await this.#scene.caller().send(
+      initProducerId,
+      dice.pick([
+        { transactionalId, transactionTimeoutMs: 0 },
+        { transactionalId, transactionTimeoutMs: 2e9 },
+        { transactionalId: '', transactionTimeoutMs: LONG_TIMEOUT_MS }
+      ])
+    )
   }
 
   #addPartitions(partitions: readonly { name: string; indexes: readonly number[] }[] = this.#scene.somePartitions()) {
     const { producerEpoch, producerId, transactionalId } = this.#identity()
     return this.#scene.caller().send(addPartitionsToTxn, {
-      v3AndBelowTransactionalId: transactionalId, v3AndBelowProducerId: producerId,
+      v3AndBelowTransactionalId: transactionalId,
+      v3AndBelowProducerId: producerId,
       v3AndBelowProducerEpoch: producerEpoch,
-      v3AndBelowTopics: partitions.map(({ name, indexes }) => ({ name, partitions: indexes })) })
+      v3AndBelowTopics: partitions.map(({ name, indexes }) => ({ name, partitions: indexes }))
+    })
   }
 
   async #produce(): Promise<void> {
@@ -76,9 +111,16 @@ export class TransactionalProducer {
     const baseSequence = dice.mostly(next, [next + 5, Math.max(next - 1, 0)], 0.08)
     const isPlain = dice.chance(0.15)
     const records = batchOf([`v${baseSequence}`], isPlain ? {} : { ...producer, baseSequence, transactional: true })
-    const { responses } = await this.#scene.caller().send(produce, {
-      transactionalId: isPlain ? null : transactionalId, acks: -1, timeoutMs: 30_000,
-      topicData: [{ name, partitionData: [{ index, records }] }] }, this.#version(produce))
+    const { responses } = await this.#scene.caller().send(
+      produce,
+      {
+        transactionalId: isPlain ? null : transactionalId,
+        acks: -1,
+        timeoutMs: 30_000,
+        topicData: [{ name, partitionData: [{ index, records }] }]
+      },
+      this.#version(produce)
+    )
     if (!isPlain && responses[0]!.partitionResponses[0]!.errorCode === 0) {
       this.#sequences.set(key, Math.max(next, baseSequence + 1))
     }
@@ -86,25 +128,44 @@ export class TransactionalProducer {
 
   async #commitOffsets(sender: Identity): Promise<void> {
     const scene = this.#scene
-    const { conversation: { dice }, groupId } = scene
+    const {
+      conversation: { dice },
+      groupId
+    } = scene
     if (!this.#isNewProtocol && dice.chance(0.9)) {
       await scene.caller().send(addOffsetsToTxn, { ...this.#identity(), groupId })
     }
-    await scene.caller().send(txnOffsetCommit, {
-      ...this.#identity(), groupId: dice.mostly(groupId, [''], 0.02), ...sender, topics: scene.someOffsets()
-    }, this.#version(txnOffsetCommit))
+    await scene.caller().send(
+      txnOffsetCommit,
+      {
+        ...this.#identity(),
+        groupId: dice.mostly(groupId, [''], 0.02),
+        ...sender,
+        topics: scene.someOffsets()
+      },
+      this.#version(txnOffsetCommit)
+    )
   }
 
   async #end(): Promise<void> {
-    const { errorCode, producerEpoch, producerId } = await this.#scene.caller().send(
-      endTxn, { ...this.#identity(), committed: this.#scene.conversation.dice.chance(0.6) }, this.#version(endTxn))
+    const { errorCode, producerEpoch, producerId } = await this.#scene
+      .caller()
+      .send(
+        endTxn,
+        { ...this.#identity(), committed: this.#scene.conversation.dice.chance(0.6) },
+        this.#version(endTxn)
+      )
     if (errorCode !== 0) return
     if (producerId >= 0) this.#history.push({ producerId, producerEpoch })
     await this.#awaitCompletion()
   }
 
   async #timeOut(): Promise<void> {
-    const { conversation: { admin }, groupId, transactionalId } = this.#scene
+    const {
+      conversation: { admin },
+      groupId,
+      transactionalId
+    } = this.#scene
     await this.initialize(undefined, 1)
     await admin.send(addOffsetsToTxn, { transactionalId, ...this.#history.at(-1)!, groupId })
     await this.#awaitCompletion()
@@ -113,55 +174,97 @@ export class TransactionalProducer {
   }
 
   #awaitCompletion(): Promise<unknown> {
-    const { conversation: { admin }, transactionalId } = this.#scene
-    return admin.poll(describeTransactions, { transactionalIds: [transactionalId] },
-      ({ transactionStates }) => transactionStates[0]!.transactionState.startsWith('Complete'))
+    const {
+      conversation: { admin },
+      transactionalId
+    } = this.#scene
+    return admin.poll(describeTransactions, { transactionalIds: [transactionalId] }, ({ transactionStates }) =>
+      transactionStates[0]!.transactionState.startsWith('Complete')
+    )
   }
 
   /** As Kafka's tool aborts a hanging transaction. After a marker of a future epoch Kafka could end none again. */
   #writeMarker(): Promise<unknown> {
     const { indexes, name } = this.#scene.somePartitions()[0]!
-    return this.#scene.caller().send(writeTxnMarkers, { markers: [{
-      ...this.#history.at(-1)!, transactionResult: false, topics: [{ name, partitionIndexes: indexes }],
-      coordinatorEpoch: 0 }] })
+    return this.#scene.caller().send(writeTxnMarkers, {
+      markers: [
+        {
+          ...this.#history.at(-1)!,
+          transactionResult: false,
+          topics: [{ name, partitionIndexes: indexes }],
+          coordinatorEpoch: 0
+        }
+      ]
+    })
   }
 
   #read(): Promise<unknown> {
-    const { conversation: { admin, dice }, topics } = this.#scene
+    const {
+      conversation: { admin, dice },
+      topics
+    } = this.#scene
     const { name, topicId } = dice.pick(topics)
     const isolationLevel = dice.mostly(1, [0])
     return dice.chance(0.3)
       ? admin.send(listOffsets, {
-        replicaId: -1, isolationLevel, topics: [{ name, partitions: [{ partitionIndex: 0, timestamp: -1 }] }] })
-      : admin.send(fetch, { maxWaitMs: 0, minBytes: 0, isolationLevel, topics: [{
-        topic: name, topicId,
-        partitions: [{ partition: 0, fetchOffset: dice.mostly(0, [1, 2, 3], 0.3), partitionMaxBytes: 1_000_000 }] }] })
+          replicaId: -1,
+          isolationLevel,
+          topics: [{ name, partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
+        })
+      : admin.send(fetch, {
+          maxWaitMs: 0,
+          minBytes: 0,
+          isolationLevel,
+          topics: [
+            {
+              topic: name,
+              topicId,
+              partitions: [{ partition: 0, fetchOffset: dice.mostly(0, [1, 2, 3], 0.3), partitionMaxBytes: 1_000_000 }]
+            }
+          ]
+        })
   }
 
   #describe(): Promise<unknown> {
     const scene = this.#scene
-    const { conversation: { dice }, transactionalId } = scene
+    const {
+      conversation: { dice },
+      transactionalId
+    } = scene
     return dice.pick<() => Promise<unknown>>([
-      () => scene.caller().send(describeTransactions, {
-        transactionalIds: [transactionalId, ...dice.some([`${transactionalId}-none`, ''], 0, 1)] }),
-      () => scene.caller().send(listTransactions, {
-        stateFilters: dice.some(['Ongoing', 'Empty', 'CompleteCommit', 'CompleteAbort', 'Dead', 'unknown'], 0, 3),
-        producerIdFilters: dice.chance(0.5) ? [] : [this.#producer().producerId],
-        durationFilter: dice.mostly(-1, [LONG_TIMEOUT_MS]) }),
-      () => scene.caller().send(describeProducers, {
-        topics: scene.somePartitions().map(({ name, indexes }) => ({ name, partitionIndexes: indexes })) })])()
+      () =>
+        scene.caller().send(describeTransactions, {
+          transactionalIds: [transactionalId, ...dice.some([`${transactionalId}-none`, ''], 0, 1)]
+        }),
+      () =>
+        scene.caller().send(listTransactions, {
+          stateFilters: dice.some(['Ongoing', 'Empty', 'CompleteCommit', 'CompleteAbort', 'Dead', 'unknown'], 0, 3),
+          producerIdFilters: dice.chance(0.5) ? [] : [this.#producer().producerId],
+          durationFilter: dice.mostly(-1, [LONG_TIMEOUT_MS])
+        }),
+      () =>
+        scene.caller().send(describeProducers, {
+          topics: scene.somePartitions().map(({ name, indexes }) => ({ name, partitionIndexes: indexes }))
+        })
+    ])()
   }
 
   #identity(): Producer & { readonly transactionalId: string } {
-    const { conversation: { dice }, transactionalId } = this.#scene
+    const {
+      conversation: { dice },
+      transactionalId
+    } = this.#scene
     return { transactionalId: dice.mostly(transactionalId, [`${transactionalId}-none`], 0.02), ...this.#producer() }
   }
 
   /** The current id and epoch, or with `probability` others. */
   #producer(probability = 0.1): Producer {
     const current = this.#history.at(-1)!
-    return this.#scene.conversation.dice.mostly(current,
-      [...this.#history.slice(-3), { ...current, producerEpoch: current.producerEpoch + 7 }], probability)
+    return this.#scene.conversation.dice.mostly(
+      current,
+      [...this.#history.slice(-3), { ...current, producerEpoch: current.producerEpoch + 7 }],
+      probability
+    )
   }
 
   #version(api: Pick<Api, 'name' | 'first' | 'last'>): number {

@@ -11,13 +11,19 @@ import { replayStored, signatureOf } from '../replay.ts'
 const corpus = readCorpus('random')
 let weir: Broker | undefined
 // The cluster would keep this process alive after the runner has ended.
-process.once('disconnect', () => { process.exit() })
+process.once('disconnect', () => {
+  process.exit()
+})
 
 serve(async ({ seed }: MutantTask): Promise<MutantOutcome> => {
   const stored = corpus[seed - 1]
   if (stored === undefined) return { failure: undefined }
   weir ??= await startWeir()
   const { divergence } = await replayStored(weir.address, stored.exchanges)
-  return { failure: divergence && {
-    checker: 'Kafka', message: `${signatureOf(divergence)} (${stored.title})\n${printDivergence(divergence)}` } }
+  return {
+    failure: divergence && {
+      checker: 'Kafka',
+      message: `${signatureOf(divergence)} (${stored.title})\n${printDivergence(divergence)}`
+    }
+  }
 })

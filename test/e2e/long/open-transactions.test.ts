@@ -32,27 +32,41 @@ describe(`${TRANSACTIONS} open transactions`, () => {
   })
 
   async function leaveOpen(client: KafkaClient, transactionalId: string, transactionTimeoutMs: number): Promise<void> {
-    const { errorCode, producerEpoch, producerId } = await client.send(
-      initProducerId, 4, { transactionalId, transactionTimeoutMs })
+    const { errorCode, producerEpoch, producerId } = await client.send(initProducerId, 4, {
+      transactionalId,
+      transactionTimeoutMs
+    })
     expect(errorCode).to.equal(0)
-    const records = buildBatch([{ key: null, value: Buffer.from('left open'), headers: [], timestamp: Date.now() }],
-      { producerId, producerEpoch, baseSequence: 0, transactional: true })
-    const { responses } = await client.send(produce, 12, { transactionalId, acks: -1, timeoutMs: 10_000,
-      topicData: [{ name: TOPIC, partitionData: [{ index: 0, records }] }] })
+    const records = buildBatch([{ key: null, value: Buffer.from('left open'), headers: [], timestamp: Date.now() }], {
+      producerId,
+      producerEpoch,
+      baseSequence: 0,
+      transactional: true
+    })
+    const { responses } = await client.send(produce, 12, {
+      transactionalId,
+      acks: -1,
+      timeoutMs: 10_000,
+      topicData: [{ name: TOPIC, partitionData: [{ index: 0, records }] }]
+    })
     expect(responses[0]!.partitionResponses[0]!.errorCode).to.equal(0)
   }
 
   async function committed(): Promise<string[]> {
     const values: string[] = []
     for await (const { value } of weir.consumer({
-      topics: [TOPIC], from: 'start', until: 'end', isolation: 'read_committed' })) {
+      topics: [TOPIC],
+      from: 'start',
+      until: 'end',
+      isolation: 'read_committed'
+    })) {
       values.push(Buffer.from(value!).toString())
     }
     return values
   }
 
-  const countIn = async (wanted: string) => (
-    (await weir.admin.listTransactions()).filter(({ state }) => state === wanted).length)
+  const countIn = async (wanted: string) =>
+    (await weir.admin.listTransactions()).filter(({ state }) => state === wanted).length
 
   it('show nothing, and hold nothing for ever', async () => {
     const producer = weir.producer({ transactionalId: 'bystander' })
@@ -60,16 +74,18 @@ describe(`${TRANSACTIONS} open transactions`, () => {
     await commit('before')
     const dueMs = Date.now() + OPEN_MS
     let begun = 0
-    await Promise.all(Array.from({ length: CONNECTIONS }, async () => {
-      const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
-      while (begun < TRANSACTIONS) await leaveOpen(client, `sleeper-${begun++}`, dueMs - Date.now())
-      client.close()
-    }))
+    await Promise.all(
+      Array.from({ length: CONNECTIONS }, async () => {
+        const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
+        while (begun < TRANSACTIONS) await leaveOpen(client, `sleeper-${begun++}`, dueMs - Date.now())
+        client.close()
+      })
+    )
     const openedMs = Date.now() - dueMs + OPEN_MS
     await commit('meanwhile')
     expect([await countIn('Ongoing'), await committed()]).to.deep.equal([TRANSACTIONS, ['before']])
     await pause(dueMs - Date.now())
-    while (await countIn('CompleteAbort') < TRANSACTIONS) {
+    while ((await countIn('CompleteAbort')) < TRANSACTIONS) {
       expect(Date.now() - dueMs, 'ms since their time is up').to.be.below(ENDED_WITHIN_MS)
       await pause(500)
     }

@@ -12,21 +12,41 @@ const MIB = 1024 * 1024
 
 const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e3
 const retained: Buffer[] = []
-const reportInternalError = internalErrorReporter({
-  clock: { monotonicMs: () => 0 }, metrics: { count: () => {} },
-  logger: { error: (msg: string) => { appendFileSync(process.argv.at(-1)!, `${JSON.stringify({ msg })}\n`) } }
-} as unknown as Ports, {})
+const reportInternalError = internalErrorReporter(
+  {
+    clock: { monotonicMs: () => 0 },
+    metrics: { count: () => {} },
+    logger: {
+      error: (msg: string) => {
+        appendFileSync(process.argv.at(-1)!, `${JSON.stringify({ msg })}\n`)
+      }
+    }
+  } as unknown as Ports,
+  {}
+)
 
 const FAULTS = {
-  'compute': () => { for (const start = cpuMs(); cpuMs() - start < BUSY_MS;); },
-  'compute in another thread': async () => {
-    for (const start = cpuMs(); cpuMs() - start < BUSY_MS;) await promisify(pbkdf2)('', '', 200_000, 32, 'sha256')
+  compute: () => {
+    for (const start = cpuMs(); cpuMs() - start < BUSY_MS; );
   },
-  'stall without CPU': () => { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2 * BUSY_MS) },
-  'contain an error': () => { reportInternalError(new Error('planted'), {}) },
-  'retain 16 MiB': () => { retained.push(Buffer.alloc(16 * MIB, 1)) },
-  'use 128 MiB': () => { Buffer.alloc(128 * MIB, 1) },
-  'exit': () => { process.exit(3) }
+  'compute in another thread': async () => {
+    for (const start = cpuMs(); cpuMs() - start < BUSY_MS; ) await promisify(pbkdf2)('', '', 200_000, 32, 'sha256')
+  },
+  'stall without CPU': () => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2 * BUSY_MS)
+  },
+  'contain an error': () => {
+    reportInternalError(new Error('planted'), {})
+  },
+  'retain 16 MiB': () => {
+    retained.push(Buffer.alloc(16 * MIB, 1))
+  },
+  'use 128 MiB': () => {
+    Buffer.alloc(128 * MIB, 1)
+  },
+  exit: () => {
+    process.exit(3)
+  }
 }
 
 export type PlantedFault = keyof typeof FAULTS

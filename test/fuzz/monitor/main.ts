@@ -48,18 +48,31 @@ function monitor(directory: string): void {
   }
   setInterval(sample, SAMPLE_MS).unref()
   createServer((socket) => {
-    socket.unref().on('error', () => { socket.destroy() }).on('data', (command: Buffer) => {
-      sample()
-      if (command.toString() === 'collect') collectGarbage()
-      cpuMs = readCpuMs()
-      const { external, heapUsed } = process.memoryUsage()
-      socket.write(JSON.stringify({
-        cpuMs, longestTurnMs, peakRssBytes: peakRssKib() * 1024, usedBytes: heapUsed + external,
-        idleMs: performance.eventLoopUtilization().idle, processCpuMs: processCpuMs()
-      } satisfies Measurement))
-      longestTurnMs = 0
-    })
-  }).listen(`${directory}.monitor`).unref()
+    socket
+      .unref()
+      .on('error', () => {
+        socket.destroy()
+      })
+      .on('data', (command: Buffer) => {
+        sample()
+        if (command.toString() === 'collect') collectGarbage()
+        cpuMs = readCpuMs()
+        const { external, heapUsed } = process.memoryUsage()
+        socket.write(
+          JSON.stringify({
+            cpuMs,
+            longestTurnMs,
+            peakRssBytes: peakRssKib() * 1024,
+            usedBytes: heapUsed + external,
+            idleMs: performance.eventLoopUtilization().idle,
+            processCpuMs: processCpuMs()
+          } satisfies Measurement)
+        )
+        longestTurnMs = 0
+      })
+  })
+    .listen(`${directory}.monitor`)
+    .unref()
 }
 
 function collectGarbage(): void {

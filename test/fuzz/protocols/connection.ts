@@ -17,8 +17,10 @@ const CHUNK_BYTES = 128 * 1024
 const KEPT_BYTES_MAX = 256 * 1024
 
 export function dial({ port, secureContext }: Endpoint, alpn?: string): Socket {
-  const socket = secureContext === undefined ? connect({ host: HOST, port })
-    : connectTls({ host: HOST, port, secureContext, ...alpn === undefined ? {} : { ALPNProtocols: [alpn] } })
+  const socket =
+    secureContext === undefined
+      ? connect({ host: HOST, port })
+      : connectTls({ host: HOST, port, secureContext, ...(alpn === undefined ? {} : { ALPNProtocols: [alpn] }) })
   // A 'close' event follows every error.
   return socket.setNoDelay().on('error', noop)
 }
@@ -28,7 +30,11 @@ export const outgoing = { chunks: 0, pending: 0 }
 const closings = new WeakMap<Writable, Promise<void>>()
 
 export async function deliver(to: Writable, bytes: Buffer, delivery: Step['delivery']): Promise<void> {
-  const closed = closings.get(to) ?? new Promise<void>((resolve) => { to.once('close', resolve) })
+  const closed =
+    closings.get(to) ??
+    new Promise<void>((resolve) => {
+      to.once('close', resolve)
+    })
   closings.set(to, closed)
   let at = 0
   for (const cut of delivery === 'split' ? CUTS : []) {
@@ -40,12 +46,14 @@ export async function deliver(to: Writable, bytes: Buffer, delivery: Step['deliv
     const isLast = at + CHUNK_BYTES >= bytes.length
     outgoing.pending++
     const written = new Promise<void>((resolve) => {
-      to.write(bytes.subarray(at, at += CHUNK_BYTES), () => {
+      to.write(bytes.subarray(at, (at += CHUNK_BYTES)), () => {
         outgoing.chunks++
         resolve()
       })
     })
-    const finished = Promise.race([written, closed]).then(() => { outgoing.pending-- })
+    const finished = Promise.race([written, closed]).then(() => {
+      outgoing.pending--
+    })
     if (!isLast) await finished
   } while (at < bytes.length && to.writable)
 }
@@ -65,7 +73,7 @@ export class FrameQueue {
   }
 
   push(bytes: Buffer): void {
-    for (let rest = bytes; rest.length > 0;) {
+    for (let rest = bytes; rest.length > 0; ) {
       const part = rest.subarray(0, this.#missing ?? this.#headerBytes - this.#current.length)
       rest = rest.subarray(part.length)
       if (this.#current.length < KEPT_BYTES_MAX) this.#current = Buffer.concat([this.#current, part])
@@ -80,7 +88,9 @@ export class FrameQueue {
     }
   }
 
-  get isClosed(): boolean { return this.#isClosed }
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
 
   close(): void {
     this.#isClosed = true
@@ -88,14 +98,23 @@ export class FrameQueue {
   }
 
   /** Drops the frames that nobody has taken. */
-  clear(): void { this.#frames.length = 0 }
+  clear(): void {
+    this.#frames.length = 0
+  }
 
   /** Undefined once the peer has closed. The payload is undefined if it was too long to keep. */
   async next(): Promise<{ readonly kind: number; readonly payload: Buffer | undefined } | undefined> {
-    while (this.#frames.length === 0 && !this.#isClosed) await new Promise<void>((resolve) => { this.#wake = resolve })
+    while (this.#frames.length === 0 && !this.#isClosed)
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
     const frame = this.#frames.shift()
-    return frame && {
-      kind: frame[0]!, payload: frame.length < KEPT_BYTES_MAX ? frame.subarray(this.#headerBytes) : undefined }
+    return (
+      frame && {
+        kind: frame[0]!,
+        payload: frame.length < KEPT_BYTES_MAX ? frame.subarray(this.#headerBytes) : undefined
+      }
+    )
   }
 }
 
@@ -105,8 +124,13 @@ export class FramedConnection {
 
   constructor(endpoint: Endpoint, headerBytes: number) {
     this.frames = new FrameQueue(headerBytes)
-    this.socket = dial(endpoint).on('data', (bytes: Buffer) => { this.frames.push(bytes) })
-      .on('close', () => { this.frames.close() })
+    this.socket = dial(endpoint)
+      .on('data', (bytes: Buffer) => {
+        this.frames.push(bytes)
+      })
+      .on('close', () => {
+        this.frames.close()
+      })
   }
 
   async send(bytes: Buffer, delivery: Step['delivery']): Promise<void> {
@@ -119,6 +143,7 @@ export class FramedConnection {
 /** Whether a decoded response has an error code at any depth. */
 export function hasError(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
-  return Object.entries(value).some(([name, member]) => (
-    /^code$|errorCode$/i.test(name) ? (member ?? 0) !== 0 : hasError(member)))
+  return Object.entries(value).some(([name, member]) =>
+    /^code$|errorCode$/i.test(name) ? (member ?? 0) !== 0 : hasError(member)
+  )
 }

@@ -13,28 +13,45 @@ const YEAR_2100_SECONDS = '4102444800'
 
 /** The parts of a JWT. They are edited before it is signed, so that the node reads them. */
 export const TOKEN_FIELDS: readonly Field[] = [
-  text('algorithm', 'EdDSA', 'none', 'HS256', 'RS256'), text('keyId', 'key'), text('subject', USER, 'bob'),
-  text('issuer', ISSUER), text('audience', AUDIENCE), text('expiry', YEAR_2100_SECONDS, '0', '1e300', '4102444800.5')]
+  text('algorithm', 'EdDSA', 'none', 'HS256', 'RS256'),
+  text('keyId', 'key'),
+  text('subject', USER, 'bob'),
+  text('issuer', ISSUER),
+  text('audience', AUDIENCE),
+  text('expiry', YEAR_2100_SECONDS, '0', '1e300', '4102444800.5')
+]
 
 export function token(fields: Struct, key: KeyObject): string {
   const quoted = (name: string) => JSON.stringify(bytesOf(fields[name]).toString())
   const signed = [
     join(`{"alg":${quoted('algorithm')},"kid":${quoted('keyId')}}`),
     join(`{"sub":${quoted('subject')},"iss":${quoted('issuer')},"aud":${quoted('audience')},"exp":`, fields.expiry, '}')
-  ].map((part) => part.toString('base64url')).join('.')
+  ]
+    .map((part) => part.toString('base64url'))
+    .join('.')
   return `${signed}.${sign(null, Buffer.from(signed), key).toString('base64url')}`
 }
 
 export const AUTHORIZATION: Field = {
-  name: 'authorization', kind: 'struct', isShared: true,
-  fields: [text('scheme', 'Basic', 'Bearer'), text('user', USER), text('password', PASSWORD), text('suffix', ''),
-    ...TOKEN_FIELDS].map((field) => ({ ...field, isShared: true })) }
+  name: 'authorization',
+  kind: 'struct',
+  isShared: true,
+  fields: [
+    text('scheme', 'Basic', 'Bearer'),
+    text('user', USER),
+    text('password', PASSWORD),
+    text('suffix', ''),
+    ...TOKEN_FIELDS
+  ].map((field) => ({ ...field, isShared: true }))
+}
 
 /** The value of the header; undefined when the client sends none. */
 export function authorization(value: Value | undefined, { identity, tokenKey }: Endpoint): Buffer | undefined {
   if (identity !== 'user' || value === null) return undefined
   const fields = value as Struct
-  const credentials = bytesOf(fields.scheme).toString() === 'Bearer' ? token(fields, tokenKey)
-    : join(fields.user, ':', fields.password).toString('base64')
+  const credentials =
+    bytesOf(fields.scheme).toString() === 'Bearer'
+      ? token(fields, tokenKey)
+      : join(fields.user, ':', fields.password).toString('base64')
   return join(fields.scheme, ' ', credentials, fields.suffix)
 }

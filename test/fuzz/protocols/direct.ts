@@ -12,16 +12,26 @@ import { authorization, AUTHORIZATION } from './credentials.ts'
 import { encodeProtobuf, openingsOf, rpcsOf, type Rpc } from './protobuf.ts'
 
 const FRAME_FIELDS: readonly Field[] = [
-  { name: 'frameKind', kind: 'integer', bits: 8, isShared: true,
-    samples: [frameKind.message, ...Object.values(frameKind)] },
-  { ...text('pathSuffix', ''), isShared: true }, { ...text('dialled', '127.0.0.1:1'), isShared: true }, AUTHORIZATION]
+  {
+    name: 'frameKind',
+    kind: 'integer',
+    bits: 8,
+    isShared: true,
+    samples: [frameKind.message, ...Object.values(frameKind)]
+  },
+  { ...text('pathSuffix', ''), isShared: true },
+  { ...text('dialled', '127.0.0.1:1'), isShared: true },
+  AUTHORIZATION
+]
 
 export function directProtocol(kind: 'broker' | 'controller'): Protocol {
   const rpcs = rpcsOf(kind).filter(({ path }) => directMethods.has(path))
   return {
     messages: rpcs.map(({ fields, name }) => ({ name, versions: [[...fields, ...FRAME_FIELDS]] })),
-    openings: [...openingsOf(rpcs), ...rpcs.map(({ name }) => [name])], elementsMax: ELEMENTS_MAX,
-    connect: (endpoint) => new DirectSession(endpoint, rpcs) }
+    openings: [...openingsOf(rpcs), ...rpcs.map(({ name }) => [name])],
+    elementsMax: ELEMENTS_MAX,
+    connect: (endpoint) => new DirectSession(endpoint, rpcs)
+  }
 }
 
 /** Keeps one connection for each method. */
@@ -44,12 +54,17 @@ class DirectSession implements Session {
       connection = new FramedConnection(this.#endpoint, 5)
       this.#connections.set(rpc, connection)
       const header = authorization(request.authorization, this.#endpoint)
-      opening = withLength(
-        join(rpc.path, request.pathSuffix, ' ', request.dialled, header && join(' ', header)), [frameKind.open])
+      opening = withLength(join(rpc.path, request.pathSuffix, ' ', request.dialled, header && join(' ', header)), [
+        frameKind.open
+      ])
     }
-    const bytes = framed(step, encodeProtobuf(rpc.fields, request), (message) => Buffer.concat([
-      opening, withLength(message, [Number(request.frameKind)]),
-      ...step.delivery === 'last' ? [withLength(Buffer.alloc(0), [frameKind.end])] : []]))
+    const bytes = framed(step, encodeProtobuf(rpc.fields, request), (message) =>
+      Buffer.concat([
+        opening,
+        withLength(message, [Number(request.frameKind)]),
+        ...(step.delivery === 'last' ? [withLength(Buffer.alloc(0), [frameKind.end])] : [])
+      ])
+    )
     await connection.send(bytes, step.delivery)
     for (;;) {
       const frame = await connection.frames.next()

@@ -19,7 +19,8 @@ const HEADER_BYTES_MAX = 12 * 1024
 const HEADERS: readonly Field[] = [
   text('content-type', 'application/grpc', 'application/grpc+proto'),
   text('grpc-timeout', null, '5S', '1n', '99999999H'),
-  text('grpc-encoding', null, 'gzip', 'gzip', 'deflate'), text('weir-forwarded-host', null, '127.0.0.1'),
+  text('grpc-encoding', null, 'gzip', 'gzip', 'deflate'),
+  text('weir-forwarded-host', null, '127.0.0.1'),
   text('weir-forwarded-caller-bin', null, '1 1 User:admin', '2 -1 :')
 ].map((field) => ({ ...field, isShared: true }))
 
@@ -27,10 +28,17 @@ export function grpcProtocol(kind: 'broker' | 'controller'): Protocol {
   const rpcs = rpcsOf(kind)
   return {
     messages: rpcs.map(({ fields, name }) => ({ name, versions: [[...fields, ...HEADERS, AUTHORIZATION]] })),
-    openings: openingsOf(rpcs), elementsMax: ELEMENTS_MAX, connect: (endpoint) => new GrpcSession(endpoint, rpcs) }
+    openings: openingsOf(rpcs),
+    elementsMax: ELEMENTS_MAX,
+    connect: (endpoint) => new GrpcSession(endpoint, rpcs)
+  }
 }
 
-interface Call { readonly stream: ClientHttp2Stream; readonly frames: FrameQueue; readonly isCompressed: boolean }
+interface Call {
+  readonly stream: ClientHttp2Stream
+  readonly frames: FrameQueue
+  readonly isCompressed: boolean
+}
 
 /** A step for a streaming method continues the stream of the previous one, while that is open. */
 class GrpcSession implements Session {
@@ -50,8 +58,9 @@ class GrpcSession implements Session {
     const call = previous?.stream.writable === true && !previous.frames.isClosed ? previous : this.#start(rpc, request)
     this.#calls.set(rpc, call)
     call.frames.clear()
-    const bytes = framed(step, encodeProtobuf(rpc.fields, request), (message) => (
-      call.isCompressed ? withLength(gzipSync(message), [1]) : withLength(message, [0])))
+    const bytes = framed(step, encodeProtobuf(rpc.fields, request), (message) =>
+      call.isCompressed ? withLength(gzipSync(message), [1]) : withLength(message, [0])
+    )
     await deliver(call.stream, bytes, step.delivery)
     if (!rpc.streamsRequests || step.delivery === 'last') call.stream.end()
     const frame = await call.frames.next()
@@ -59,16 +68,26 @@ class GrpcSession implements Session {
   }
 
   #start(rpc: Rpc, request: Struct): Call {
-    const headers: OutgoingHttpHeaders = { ':method': 'POST', ':path': rpc.path, 'te': 'trailers' }
+    const headers: OutgoingHttpHeaders = { ':method': 'POST', ':path': rpc.path, te: 'trailers' }
     const given = { ...request, authorization: authorization(request.authorization, this.#endpoint) ?? null } as Struct
     for (const { name } of [...HEADERS, AUTHORIZATION].filter((field) => given[field.name] !== null)) {
-      headers[name] = bytesOf(given[name]).subarray(0, HEADER_BYTES_MAX)
+      headers[name] = bytesOf(given[name])
+        .subarray(0, HEADER_BYTES_MAX)
         .toString(name.endsWith('-bin') ? 'base64' : 'latin1')
     }
     const frames = new FrameQueue(5)
-    const stream = this.#session().request(headers).on('error', noop)
-      .on('data', (bytes: Buffer) => { frames.push(bytes) })
-      .on('end', () => { frames.close() }).on('close', () => { frames.close() })
+    const stream = this.#session()
+      .request(headers)
+      .on('error', noop)
+      .on('data', (bytes: Buffer) => {
+        frames.push(bytes)
+      })
+      .on('end', () => {
+        frames.close()
+      })
+      .on('close', () => {
+        frames.close()
+      })
     return { stream, frames, isCompressed: headers['grpc-encoding'] === 'gzip' }
   }
 
@@ -78,7 +97,9 @@ class GrpcSession implements Session {
     this.disconnect()
     const socket = dial(this.#endpoint, 'h2')
     const session = connect(`http://127.0.0.1:${this.#endpoint.port}`, {
-      createConnection: () => socket, maxSessionMemory: 256 }).on('error', noop)
+      createConnection: () => socket,
+      maxSessionMemory: 256
+    }).on('error', noop)
     this.#connection = { session, socket }
     return session
   }

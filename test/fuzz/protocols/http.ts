@@ -10,19 +10,33 @@ import { deliver, dial } from './connection.ts'
 import { authorization, AUTHORIZATION } from './credentials.ts'
 
 const PATHS = ['/metrics', '/health', '/live', '/status']
-const HEADERS = ['accept: */*', 'connection: close', 'expect: 100-continue', 'transfer-encoding: chunked',
-  'connection: upgrade\r\nupgrade: h2c', 'accept-encoding: gzip', 'authorization: Basic']
+const HEADERS = [
+  'accept: */*',
+  'connection: close',
+  'expect: 100-continue',
+  'transfer-encoding: chunked',
+  'connection: upgrade\r\nupgrade: h2c',
+  'accept-encoding: gzip',
+  'authorization: Basic'
+]
 
 function fieldsOf(path: string): Field[] {
   return [
-    text('method', 'GET', 'GET', 'HEAD', 'POST', 'OPTIONS', 'CONNECT'), text('path', path), text('query', '', '?a=b'),
-    text('version', 'HTTP/1.1', 'HTTP/1.0'), text('host', '127.0.0.1'),
-    { ...text('headers', ...HEADERS), repeated: true }, text('body', null, null, '0\r\n\r\n'),
-    { ...AUTHORIZATION, fields: AUTHORIZATION.fields!.map((field) => ({ ...field, isShared: false })) }]
+    text('method', 'GET', 'GET', 'HEAD', 'POST', 'OPTIONS', 'CONNECT'),
+    text('path', path),
+    text('query', '', '?a=b'),
+    text('version', 'HTTP/1.1', 'HTTP/1.0'),
+    text('host', '127.0.0.1'),
+    { ...text('headers', ...HEADERS), repeated: true },
+    text('body', null, null, '0\r\n\r\n'),
+    { ...AUTHORIZATION, fields: AUTHORIZATION.fields!.map((field) => ({ ...field, isShared: false })) }
+  ]
 }
 
 export const HTTP: Protocol = {
-  messages: PATHS.map((name) => ({ name, versions: [fieldsOf(name)] })), openings: [], elementsMax: 2_000,
+  messages: PATHS.map((name) => ({ name, versions: [fieldsOf(name)] })),
+  openings: [],
+  elementsMax: 2_000,
   connect: (endpoint) => new HttpSession(endpoint)
 }
 
@@ -42,14 +56,20 @@ class HttpSession implements Session {
         const status = /HTTP\/1\.1 (\d+)/.exec(bytes.toString('latin1'))?.[1]
         if (status !== undefined) settle(status === '200' ? 'accepted' : 'rejected')
       }
-      const onClose = () => { settle('closed') }
+      const onClose = () => {
+        settle('closed')
+      }
       const settle = (outcome: Reply['outcome']) => {
         socket.off('data', onData).off('close', onClose)
         resolve({ outcome })
       }
       socket.on('data', onData).on('close', onClose)
     })
-    await deliver(socket, framed(step, this.#encode(request), (message) => message), step.delivery)
+    await deliver(
+      socket,
+      framed(step, this.#encode(request), (message) => message),
+      step.delivery
+    )
     if (step.delivery === 'last') socket.end()
     return reply
   }
@@ -58,12 +78,16 @@ class HttpSession implements Session {
     const credentials = authorization(request.authorization, this.#endpoint)
     const length = body instanceof WrongLength ? body.declared : bytesOf(body).length
     const lines = [
-      join(request.method, ' ', request.path, request.query, ' ', request.version), join('host: ', request.host),
-      ...credentials === undefined ? [] : [join('authorization: ', credentials)],
-      ...body === null ? [] : [join(`content-length: ${length}`)],
-      ...Array.isArray(headers) ? headers : []]
+      join(request.method, ' ', request.path, request.query, ' ', request.version),
+      join('host: ', request.host),
+      ...(credentials === undefined ? [] : [join('authorization: ', credentials)]),
+      ...(body === null ? [] : [join(`content-length: ${length}`)]),
+      ...(Array.isArray(headers) ? headers : [])
+    ]
     return Buffer.concat([...lines.map((line) => join(line, '\r\n')), join('\r\n', body)])
   }
 
-  disconnect(): void { this.#socket?.destroy() }
+  disconnect(): void {
+    this.#socket?.destroy()
+  }
 }

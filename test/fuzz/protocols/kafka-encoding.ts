@@ -8,19 +8,34 @@ const BITS = { int8: 8, int16: 16, uint16: 16, int32: 32, int64: 64 }
 const UUID_BYTES = 16
 
 export function kafkaFields(shape: Shape, version: number): Field[] {
-  return Object.entries(shape).filter(([, { traits }]) => traits.first <= version && version <= traits.last)
+  return Object.entries(shape)
+    .filter(([, { traits }]) => traits.first <= version && version <= traits.last)
     .map(([name, { traits }]) => ({
-      name, ...typeOf(traits.type, version), id: traits.tag < 0 ? undefined : traits.tag,
-      optional: traits.tag >= 0 || version >= traits.nullableFrom }))
+      name,
+      ...typeOf(traits.type, version),
+      id: traits.tag < 0 ? undefined : traits.tag,
+      optional: traits.tag >= 0 || version >= traits.nullableFrom
+    }))
 }
 
 function typeOf(type: Type, version: number): Omit<Field, 'name'> {
   switch (type.kind) {
-    case 'list': return { ...typeOf(type.of, version), repeated: true }
-    case 'struct': return { kind: 'struct', fields: kafkaFields(type.shape, version) }
-    case 'float64': return { kind: 'float' }
-    case 'bool': case 'uuid': case 'string': case 'bytes': return { kind: type.kind }
-    case 'int8': case 'int16': case 'uint16': case 'int32': case 'int64':
+    case 'list':
+      return { ...typeOf(type.of, version), repeated: true }
+    case 'struct':
+      return { kind: 'struct', fields: kafkaFields(type.shape, version) }
+    case 'float64':
+      return { kind: 'float' }
+    case 'bool':
+    case 'uuid':
+    case 'string':
+    case 'bytes':
+      return { kind: type.kind }
+    case 'int8':
+    case 'int16':
+    case 'uint16':
+    case 'int32':
+    case 'int64':
       return { kind: 'integer', bits: BITS[type.kind] }
   }
 }
@@ -72,7 +87,7 @@ export class KafkaEncoder {
       this.#scratch.writeDoubleBE(Number(value))
       this.out.bytes(this.#scratch)
     } else {
-      this.#integer(value as bigint | null ?? -1n, bits)
+      this.#integer((value as bigint | null) ?? -1n, bits)
     }
   }
 

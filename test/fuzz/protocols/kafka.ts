@@ -19,18 +19,28 @@ const UNKNOWN_TAG: Field = { name: 'unknownTag', kind: 'integer', bits: 64, id: 
 export const KAFKA: Protocol = {
   messages: APIS.map((api) => ({
     name: api.name,
-    versions: Array.from({ length: api.last - api.first + 1 }, (_, index) => (
-      [CLIENT_ID, ...body(api, api.first + index)]))
+    versions: Array.from({ length: api.last - api.first + 1 }, (_, index) => [
+      CLIENT_ID,
+      ...body(api, api.first + index)
+    ])
   })),
   openings: [
-    ['JoinGroup', 'JoinGroup'], ['JoinGroup', 'JoinGroup', 'SyncGroup'], ['ConsumerGroupHeartbeat'], ['OffsetCommit'],
-    ['InitProducerId'], ['InitProducerId', 'AddOffsetsToTxn', 'AddPartitionsToTxn'], ['Produce', 'Fetch'],
-    ['CreateTopics']],
+    ['JoinGroup', 'JoinGroup'],
+    ['JoinGroup', 'JoinGroup', 'SyncGroup'],
+    ['ConsumerGroupHeartbeat'],
+    ['OffsetCommit'],
+    ['InitProducerId'],
+    ['InitProducerId', 'AddOffsetsToTxn', 'AddPartitionsToTxn'],
+    ['Produce', 'Fetch'],
+    ['CreateTopics']
+  ],
   elementsMax: ELEMENTS_MAX,
   connect: (endpoint) => new KafkaSession(endpoint)
 }
 
-function body(api: Api, version: number): Field[] { return [...kafkaFields(api.request, version), UNKNOWN_TAG] }
+function body(api: Api, version: number): Field[] {
+  return [...kafkaFields(api.request, version), UNKNOWN_TAG]
+}
 
 /** A valid request without its length prefix. */
 export function validRequest<Req extends Shape>(api: Api<Req>, version: number, request: Sent<Req>): Buffer {
@@ -87,13 +97,17 @@ export class KafkaSession implements Session {
     const connection = new FramedConnection(this.#endpoint, 4)
     this.#connection = connection
     if (this.#endpoint.identity !== 'user') return connection
-    for (const request of [validRequest(saslHandshake, 1, { mechanism: 'PLAIN' }),
-      validRequest(saslAuthenticate, 2, { authBytes: Buffer.from(`\0${USER}\0${PASSWORD}`) })]) {
+    for (const request of [
+      validRequest(saslHandshake, 1, { mechanism: 'PLAIN' }),
+      validRequest(saslAuthenticate, 2, { authBytes: Buffer.from(`\0${USER}\0${PASSWORD}`) })
+    ]) {
       await connection.send(withLength(request), 'whole')
       await connection.frames.next()
     }
     return connection
   }
 
-  disconnect(): void { this.#connection?.socket.destroy() }
+  disconnect(): void {
+    this.#connection?.socket.destroy()
+  }
 }

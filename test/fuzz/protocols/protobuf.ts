@@ -14,20 +14,35 @@ const WIRE_TYPES = { integer: 0, bool: 0, float: 1, uuid: 2, string: 2, bytes: 2
 const STANDARD_PROTOS = [
   ['grpc-health-check', 'proto/health/v1/health.proto'],
   ['@grpc/reflection', 'build/proto/grpc/reflection/v1/reflection.proto'],
-  ['@grpc/reflection', 'build/proto/grpc/reflection/v1alpha/reflection.proto']] as const
+  ['@grpc/reflection', 'build/proto/grpc/reflection/v1alpha/reflection.proto']
+] as const
 const STANDARD_SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
-  service: ['', 'liveness', 'weir.v1.Node'], fileByFilename: ['weir_v1.proto', 'node.proto'],
-  fileContainingSymbol: ['weir.v1.Node', 'weir.v1.Admin.ListTopics'], containingType: ['weir.v1.Status'] }
+  service: ['', 'liveness', 'weir.v1.Node'],
+  fileByFilename: ['weir_v1.proto', 'node.proto'],
+  fileContainingSymbol: ['weir.v1.Node', 'weir.v1.Admin.ListTopics'],
+  containingType: ['weir.v1.Status']
+}
 const UNKNOWN_FIELD: Field = {
-  name: 'unknownField', kind: 'integer', bits: 64, id: 31, optional: true, isShared: true }
+  name: 'unknownField',
+  kind: 'integer',
+  bits: 64,
+  id: 31,
+  optional: true,
+  isShared: true
+}
 
 /** Controllers trust each other, and process an envelope in one turn however long its lists are. */
 const RAFT_ITEMS_MAX = 100
 
 /** Services that only one kind of node has. All others are sent to both. */
 const SERVED_BY: Readonly<Record<string, 'broker' | 'controller'>> = {
-  Data: 'broker', Groups: 'broker', Transactions: 'broker', Replica: 'broker', BrokerLink: 'controller',
-  Raft: 'controller' }
+  Data: 'broker',
+  Groups: 'broker',
+  Transactions: 'broker',
+  Replica: 'broker',
+  BrokerLink: 'controller',
+  Raft: 'controller'
+}
 
 export interface Rpc {
   /** `Data/Produce`, or `grpc.health.v1.Health/Check`. */
@@ -40,27 +55,34 @@ export interface Rpc {
 
 export function rpcsOf(kind: 'broker' | 'controller'): Rpc[] {
   const require = createRequire(import.meta.url)
-  const standard = protobuf.loadSync(STANDARD_PROTOS.map(([name, file]) => (
-    joinPath(dirname(require.resolve(`${name}/package.json`)), file))))
-  return [protoRoot, standard].flatMap((root) => servicesIn(root.resolveAll() as protobuf.Root))
-    .filter(({ name }) => (SERVED_BY[name] ?? kind) === kind).flatMap(({ methodsArray }) => methodsArray.map(rpcOf))
+  const standard = protobuf.loadSync(
+    STANDARD_PROTOS.map(([name, file]) => joinPath(dirname(require.resolve(`${name}/package.json`)), file))
+  )
+  return [protoRoot, standard]
+    .flatMap((root) => servicesIn(root.resolveAll() as protobuf.Root))
+    .filter(({ name }) => (SERVED_BY[name] ?? kind) === kind)
+    .flatMap(({ methodsArray }) => methodsArray.map(rpcOf))
 }
 
 function servicesIn(namespace: protobuf.Namespace): protobuf.Service[] {
-  return namespace.nestedArray.flatMap((nested) => (nested instanceof protobuf.Service ? [nested]
-    : nested instanceof protobuf.Namespace ? servicesIn(nested) : []))
+  return namespace.nestedArray.flatMap((nested) =>
+    nested instanceof protobuf.Service ? [nested] : nested instanceof protobuf.Namespace ? servicesIn(nested) : []
+  )
 }
 
 function rpcOf(method: protobuf.Method): Rpc {
   const path = `/${method.parent!.fullName.slice(1)}/${method.name}`
   const responseType = method.resolvedResponseType!
   return {
-    name: path.replace(/^\/(weir\.v1\.)?/, ''), path, streamsRequests: method.requestStream === true,
+    name: path.replace(/^\/(weir\.v1\.)?/, ''),
+    path,
+    streamsRequests: method.requestStream === true,
     fields: [...fieldsOf(method.resolvedRequestType!), UNKNOWN_FIELD],
     reply: (bytes) => {
       const response = bytes && decodeResponse(responseType, bytes)
       return { outcome: hasError(response) ? 'rejected' : 'accepted', response }
-    } }
+    }
+  }
 }
 
 /** Throws RangeError, which the fuzzer reports as a finding. protobufjs also throws other errors for bad bytes. */
@@ -78,8 +100,14 @@ function fieldsOf(message: protobuf.Type): Field[] {
     // A field that is marked `optional` is the only member of a oneof.
     const isOptional = partOf?.oneof.length === 1
     return {
-      name, id, repeated, optional: isOptional, oneof: isOptional ? undefined : partOf?.name, ...typeOf(field),
-      ...message.name.startsWith('Raft') ? { itemsMax: RAFT_ITEMS_MAX } : {} }
+      name,
+      id,
+      repeated,
+      optional: isOptional,
+      oneof: isOptional ? undefined : partOf?.name,
+      ...typeOf(field),
+      ...(message.name.startsWith('Raft') ? { itemsMax: RAFT_ITEMS_MAX } : {})
+    }
   })
 }
 
@@ -128,11 +156,20 @@ function writeVarint(out: ByteWriter, value: bigint): void {
 }
 
 const OPENINGS = [
-  ['Groups/Join'], ['Groups/CommitOffsets'], ['Transactions/InitProducerId'],
-  ['Transactions/InitProducerId', 'Data/Produce'], ['Data/Produce', 'Data/FetchStream'], ['Data/FetchStream'],
-  ['Replica/FetchStream'], ['Admin/CreateTopics'], ['BrokerLink/Register'],
-  ['BrokerLink/Register', 'BrokerLink/Watch'], ['Raft/Exchange'],
-  ['grpc.reflection.v1.ServerReflection/ServerReflectionInfo'], ['grpc.health.v1.Health/Watch']]
+  ['Groups/Join'],
+  ['Groups/CommitOffsets'],
+  ['Transactions/InitProducerId'],
+  ['Transactions/InitProducerId', 'Data/Produce'],
+  ['Data/Produce', 'Data/FetchStream'],
+  ['Data/FetchStream'],
+  ['Replica/FetchStream'],
+  ['Admin/CreateTopics'],
+  ['BrokerLink/Register'],
+  ['BrokerLink/Register', 'BrokerLink/Watch'],
+  ['Raft/Exchange'],
+  ['grpc.reflection.v1.ServerReflection/ServerReflectionInfo'],
+  ['grpc.health.v1.Health/Watch']
+]
 
 /** The openings that consist only of `rpcs`. */
 export function openingsOf(rpcs: readonly Rpc[]): string[][] {

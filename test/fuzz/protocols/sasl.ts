@@ -15,19 +15,35 @@ import { KafkaSession, validRequest } from './kafka.ts'
 /** -1: the token is sent without a handshake. */
 const HANDSHAKE: Field = { name: 'handshake', kind: 'integer', bits: 8, samples: [1, 1, 0, 0, -1] }
 const CLIENT_FIRST = [
-  text('binding', 'n', 'y', 'p=tls-unique'), text('actsFor', '', `a=${USER}`, 'a=bob'), text('user', USER, 'b=2Cob'),
-  text('nonce', 'nonce'), text('extensions', '', ',tokenauth=true')]
-const SCRAM_FIELDS = [HANDSHAKE, ...CLIENT_FIRST, text('password', PASSWORD, 'wrong'), text('bindingSuffix', ''),
-  text('noncePrefix', '', 'nonce'), text('finalExtensions', '', ',x=y'), text('proofSuffix', '')]
+  text('binding', 'n', 'y', 'p=tls-unique'),
+  text('actsFor', '', `a=${USER}`, 'a=bob'),
+  text('user', USER, 'b=2Cob'),
+  text('nonce', 'nonce'),
+  text('extensions', '', ',tokenauth=true')
+]
+const SCRAM_FIELDS = [
+  HANDSHAKE,
+  ...CLIENT_FIRST,
+  text('password', PASSWORD, 'wrong'),
+  text('bindingSuffix', ''),
+  text('noncePrefix', '', 'nonce'),
+  text('finalExtensions', '', ',x=y'),
+  text('proofSuffix', '')
+]
 
 export const SASL: Protocol = {
   messages: Object.entries({
-    'PLAIN': [HANDSHAKE, text('actsFor', '', USER, 'bob'), text('user', USER, 'bob'), text('password', PASSWORD)],
+    PLAIN: [HANDSHAKE, text('actsFor', '', USER, 'bob'), text('user', USER, 'bob'), text('password', PASSWORD)],
     'SCRAM-SHA-256': SCRAM_FIELDS,
     'SCRAM-SHA-512': SCRAM_FIELDS,
-    'OAUTHBEARER': [HANDSHAKE, text('header', 'n,,', `n,a=${USER},`), text('scheme', 'auth=Bearer '),
-      text('suffix', '\u0001\u0001', '\u0001key=value\u0001\u0001'), ...TOKEN_FIELDS],
-    'Metadata': []
+    OAUTHBEARER: [
+      HANDSHAKE,
+      text('header', 'n,,', `n,a=${USER},`),
+      text('scheme', 'auth=Bearer '),
+      text('suffix', '\u0001\u0001', '\u0001key=value\u0001\u0001'),
+      ...TOKEN_FIELDS
+    ],
+    Metadata: []
   }).map(([name, fields]) => ({ name, versions: [fields] })),
   openings: [['PLAIN'], ['SCRAM-SHA-256'], ['SCRAM-SHA-512'], ['OAUTHBEARER']],
   elementsMax: 0,
@@ -54,7 +70,7 @@ class SaslSession implements Session {
     const { message: mechanism } = step
     const valid = validStep(mechanism)
     if (mechanism === 'Metadata') {
-      return await this.#kafka.exchange(step, validRequest(metadata, 4, { topics: [] })) ? 'accepted' : 'closed'
+      return (await this.#kafka.exchange(step, validRequest(metadata, 4, { topics: [] }))) ? 'accepted' : 'closed'
     }
     const isBare = fields.handshake === 0n
     if (fields.handshake !== -1n) {
@@ -82,7 +98,9 @@ class SaslSession implements Session {
     const authBytes = step.isFrameDamaged ? bytes : damaged(bytes, step.damage)
     const rest = step.isFrameDamaged ? step : { ...step, damage: [] }
     const frame = await this.#kafka.exchange(
-      rest, isBare ? authBytes : validRequest(saslAuthenticate, 2, { authBytes }))
+      rest,
+      isBare ? authBytes : validRequest(saslAuthenticate, 2, { authBytes })
+    )
     if (frame === undefined) return 'closed'
     if (frame.payload === undefined || rest.damage.length > 0) return 'rejected'
     if (isBare) return frame.payload
@@ -90,7 +108,9 @@ class SaslSession implements Session {
     return response.errorCode === 0 ? Buffer.from(response.authBytes) : 'rejected'
   }
 
-  disconnect(): void { this.#kafka.disconnect() }
+  disconnect(): void {
+    this.#kafka.disconnect()
+  }
 }
 
 /** The client's second message (RFC 5802), with a proof that is correct for the edited fields. */
@@ -98,11 +118,18 @@ function scramFinal(mechanism: string, fields: Struct, header: Buffer, first: Bu
   const [, nonce = '', salt = '', iterations = '1'] = /^r=(.*),s=([^,]*),i=(\d+)$/s.exec(challenge.toString()) ?? []
   const [hash, bytes] = mechanism === 'SCRAM-SHA-256' ? ['sha256', 32] : ['sha512', 64]
   const final = join(
-    `c=${header.toString('base64')}`, fields.bindingSuffix, ',r=', fields.noncePrefix, nonce, fields.finalExtensions)
+    `c=${header.toString('base64')}`,
+    fields.bindingSuffix,
+    ',r=',
+    fields.noncePrefix,
+    nonce,
+    fields.finalExtensions
+  )
   const salted = pbkdf2Sync(bytesOf(fields.password), Buffer.from(salt, 'base64'), Number(iterations), bytes, hash)
   const clientKey = createHmac(hash, salted).update('Client Key').digest()
   const signature = createHmac(hash, createHash(hash).update(clientKey).digest())
-    .update(join(first, ',', challenge, ',', final)).digest()
+    .update(join(first, ',', challenge, ',', final))
+    .digest()
   const proof = Buffer.from(clientKey.map((byte, index) => byte ^ signature[index]!))
   return join(final, `,p=${proof.toString('base64')}`, fields.proofSuffix)
 }

@@ -9,7 +9,10 @@ const fuzzer = new Fuzzer({ sizes: 'small', shrinkMs: 0 })
 
 serve(async ({ seed }: MutantTask): Promise<MutantOutcome> => {
   const [finding] = await runSlice(fuzzer, seed)
-  return { failure: finding && {
-    checker: finding.property,
-    message: `${finding.listener} seed ${finding.seed}: ${finding.cause}\n${finding.detail}` } }
+  return {
+    failure: finding && {
+      checker: finding.property,
+      message: `${finding.listener} seed ${finding.seed}: ${finding.cause}\n${finding.detail}`
+    }
+  }
 })

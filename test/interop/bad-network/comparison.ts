@@ -45,12 +45,22 @@ export class Comparison implements AsyncDisposable {
   async #start(kafkaClasspath: string): Promise<void> {
     const settings = { ...LOCAL_GROUPS, 'group.consumer.session.timeout.ms': String(SESSION_MS) }
     const dir = makeTempDir('bad-network')
-    this.#closers.push(() => { dir.remove() })
+    this.#closers.push(() => {
+      dir.remove()
+    })
     const kafka = await startRealKafka(kafkaClasspath, join(dir.path, 'kafka'), {
-      ...settings, 'group.consumer.min.session.timeout.ms': String(SESSION_MS) })
+      ...settings,
+      'group.consumer.min.session.timeout.ms': String(SESSION_MS)
+    })
     this.#closers.push(() => kafka.close())
     const weir = await LocalCluster.start({
-      controllers: 1, brokers: 1, port: 'free', logLevel: 'error', brokerConfig: settings, onNote: console.error })
+      controllers: 1,
+      brokers: 1,
+      port: 'free',
+      logLevel: 'error',
+      brokerConfig: settings,
+      onNote: console.error
+    })
     this.#closers.push(() => weir.close())
     this.#weir = await ClusterUnderTest.open(weir.kafkaBootstrap[0])
     this.#closers.push(() => this.#weir[Symbol.asyncDispose]())
@@ -68,19 +78,28 @@ export class Comparison implements AsyncDisposable {
     if (!lacks.includes('new group protocol')) {
       workloads.push({ protocol: 'consumer', isTransactional: !lacks.includes('transactions in the new protocol') })
     }
-    return Promise.all(workloads.map(async (workload) => {
-      const row = { client: name, ...workload, weir: [] as Outcome[], kafka: [] as Outcome[], worse: [] as Count[] }
-      do {
-        const label = `${name}, ${workload.protocol}, ${loopOf(workload)}, run ${row.weir.length + 1}`
-        const run = (broker: string, cluster: ClusterUnderTest) => runScript(script, {
-          cluster, start, workload, onNote: (note) => { log(`${label}, ${broker}: ${note}`) } })
-        const [weir, kafka] = await Promise.all([run('Weir', this.#weir), run('Kafka', this.#kafka)])
-        row.weir.push(weir)
-        row.kafka.push(kafka)
-        row.worse = worseCounts(row.weir, row.kafka, workload.isTransactional)
-      } while (row.worse.length > 0 && !row.worse.includes('lost') && row.weir.length < MAX_RUNS)
-      return row
-    }))
+    return Promise.all(
+      workloads.map(async (workload) => {
+        const row = { client: name, ...workload, weir: [] as Outcome[], kafka: [] as Outcome[], worse: [] as Count[] }
+        do {
+          const label = `${name}, ${workload.protocol}, ${loopOf(workload)}, run ${row.weir.length + 1}`
+          const run = (broker: string, cluster: ClusterUnderTest) =>
+            runScript(script, {
+              cluster,
+              start,
+              workload,
+              onNote: (note) => {
+                log(`${label}, ${broker}: ${note}`)
+              }
+            })
+          const [weir, kafka] = await Promise.all([run('Weir', this.#weir), run('Kafka', this.#kafka)])
+          row.weir.push(weir)
+          row.kafka.push(kafka)
+          row.worse = worseCounts(row.weir, row.kafka, workload.isTransactional)
+        } while (row.worse.length > 0 && !row.worse.includes('lost') && row.weir.length < MAX_RUNS)
+        return row
+      })
+    )
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -91,11 +110,17 @@ export class Comparison implements AsyncDisposable {
 const loopOf = ({ isTransactional }: Workload) => (isTransactional ? 'transactional' : 'at least once')
 
 export function tableOf(rows: readonly Row[]): string {
-  const range = (runs: readonly Outcome[], count: Count) => (
-    [...new Set([Math.min, Math.max].map((extreme) => extreme(...runs.map((run) => run[count]))))].join('-'))
+  const range = (runs: readonly Outcome[], count: Count) =>
+    [...new Set([Math.min, Math.max].map((extreme) => extreme(...runs.map((run) => run[count]))))].join('-')
   return `Each count is Weir / Kafka; a range covers several runs.\n${table(
-    ['client', 'protocol', 'loop', ...COUNTS, 'runs', 'Weir is'], rows.map((row) => [
-      row.client, row.protocol, loopOf(row),
-      ...COUNTS.map((count) => `${range(row.weir, count)} / ${range(row.kafka, count)}`), row.weir.length,
-      row.worse.length === 0 ? 'no worse' : `WORSE: ${row.worse.join(', ')}`]))}`
+    ['client', 'protocol', 'loop', ...COUNTS, 'runs', 'Weir is'],
+    rows.map((row) => [
+      row.client,
+      row.protocol,
+      loopOf(row),
+      ...COUNTS.map((count) => `${range(row.weir, count)} / ${range(row.kafka, count)}`),
+      row.weir.length,
+      row.worse.length === 0 ? 'no worse' : `WORSE: ${row.worse.join(', ')}`
+    ])
+  )}`
 }

@@ -20,17 +20,19 @@ export class FaultyNetwork {
     this.#proxy = proxy
     proxy.target = broker
     proxy.latencyMs = ROUND_TRIP_MS / 2
-    proxy.newFilter = () => kafkaFilter({
-      onRequest: (header, frame) => {
-        this.group.observe(header, frame)
-        this.#injectAt('request', header, frame)
-        return true
-      },
-      onResponse: (header, frame) => {
-        replaceAddress(frame, broker, address)
-        this.#injectAt('response', header, frame)
-        return true
-      } })
+    proxy.newFilter = () =>
+      kafkaFilter({
+        onRequest: (header, frame) => {
+          this.group.observe(header, frame)
+          this.#injectAt('request', header, frame)
+          return true
+        },
+        onResponse: (header, frame) => {
+          replaceAddress(frame, broker, address)
+          this.#injectAt('response', header, frame)
+          return true
+        }
+      })
   }
 
   #injectAt(direction: Fault['before'], header: RequestHeader, frame: Buffer): void {

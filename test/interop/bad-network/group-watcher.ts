@@ -12,7 +12,9 @@ export class GroupWatcher {
   readonly #generations = new Set<number>()
 
   /** The number of generations, or epochs in the new protocol, that a member has reached. */
-  get generations(): number { return this.#generations.size }
+  get generations(): number {
+    return this.#generations.size
+  }
 
   /** Whether this many members are in the latest generation. */
   isStable(members: number): boolean {
@@ -21,7 +23,9 @@ export class GroupWatcher {
   }
 
   /** After a fault, the group is not stable until each member has sent another heartbeat. */
-  forgetMembers(): void { this.#members.clear() }
+  forgetMembers(): void {
+    this.#members.clear()
+  }
 
   observe({ apiKey }: RequestHeader, frame: Buffer): void {
     if (apiKey === joinGroup.key) this.#note(decodeRequest(joinGroup, frame).memberId, JOINING)

@@ -35,7 +35,11 @@ try {
 
 const failed = rows.filter(({ worse }) => worse.length > 0).length
 const closingLine = `${rows.length - failed} passed, ${failed} failed${
-  skipped.length === 0 ? '' : `, ${skipped.length} skipped`}`
-console.log(process.env['FORMAT'] === 'json'
-  ? JSON.stringify({ seed: SEED, script, rows, skipped }) : `${tableOf(rows)}${closingLine}`)
+  skipped.length === 0 ? '' : `, ${skipped.length} skipped`
+}`
+console.log(
+  process.env['FORMAT'] === 'json'
+    ? JSON.stringify({ seed: SEED, script, rows, skipped })
+    : `${tableOf(rows)}${closingLine}`
+)
 process.exitCode = failed === 0 ? 0 : 1

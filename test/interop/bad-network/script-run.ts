@@ -72,7 +72,9 @@ class ScriptRun {
   #members = 0
   #restarts = 0
 
-  constructor(parts: Parts) { this.#parts = parts }
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
 
   async play(script: readonly Step[]): Promise<Outcome> {
     const { cluster, copiers, network } = this.#parts
@@ -80,13 +82,14 @@ class ScriptRun {
     await cluster.createTopic(this.#output)
     await Promise.all(copiers.map((copier) => copier.ready()))
     this.#addMember()
-    const inputs = script.map((_, step) => (
-      Array.from({ length: 2 * RECORDS_PER_BATCH }, (__, index) => `step ${step} record ${index}`)))
-    if (!await this.#step(script[0]!, inputs[0]!)) {
+    const inputs = script.map((_, step) =>
+      Array.from({ length: 2 * RECORDS_PER_BATCH }, (__, index) => `step ${step} record ${index}`)
+    )
+    if (!(await this.#step(script[0]!, inputs[0]!))) {
       throw new Error('the client copies nothing even without a fault')
     }
     const [initialGenerations, initialRestarts] = [network.group.generations, this.#restarts]
-    for (let step = 1; step < script.length; step++) if (!await this.#step(script[step]!, inputs[step]!)) break
+    for (let step = 1; step < script.length; step++) if (!(await this.#step(script[step]!, inputs[step]!))) break
     const copies = (await cluster.committedRecords(this.#output)).map(({ value }) => atob(value))
     const distinct = new Set(copies)
     for (const [step, values] of inputs.entries()) {
@@ -94,15 +97,27 @@ class ScriptRun {
       if (count !== values.length) this.#note(script[step]!, `${count} copies of ${values.length} records`)
     }
     return {
-      lost: inputs.flat().filter((value) => !distinct.has(value)).length, duplicates: copies.length - distinct.size,
-      rebalances: network.group.generations - initialGenerations, restarts: this.#restarts - initialRestarts }
+      lost: inputs.flat().filter((value) => !distinct.has(value)).length,
+      duplicates: copies.length - distinct.size,
+      rebalances: network.group.generations - initialGenerations,
+      restarts: this.#restarts - initialRestarts
+    }
   }
 
   #addMember(): void {
-    const { copiers, workload: { protocol, isTransactional } } = this.#parts
+    const {
+      copiers,
+      workload: { protocol, isTransactional }
+    } = this.#parts
     const member = this.#members++
-    copiers[member]!.start({ group: this.#name, topic: this.#name, to: this.#output, protocol, sessionMs: SESSION_MS,
-      transactionalId: isTransactional ? `${this.#name}-${member}` : null })
+    copiers[member]!.start({
+      group: this.#name,
+      topic: this.#name,
+      to: this.#output,
+      protocol,
+      sessionMs: SESSION_MS,
+      transactionalId: isTransactional ? `${this.#name}-${member}` : null
+    })
   }
 
   /** Returns false if the group is stuck even after a restart. The records of later steps then count as lost. */
@@ -115,7 +130,7 @@ class ScriptRun {
     if (step.event === 'join') this.#addMember()
     // Records that meet a rebalance or the fault at a heartbeat by chance would make the counts vary from run to run.
     const isBeforeRecords = step.event === 'join' || step.fault?.trigger === 'heartbeat'
-    let isAlive = !isBeforeRecords || await this.#finishes(step)
+    let isAlive = !isBeforeRecords || (await this.#finishes(step))
     for (let at = 0; isAlive && at < values.length; at += RECORDS_PER_BATCH) {
       await cluster.writeTo(this.#name, step.partition, values.slice(at, at + RECORDS_PER_BATCH))
       this.#ends[step.partition]! += RECORDS_PER_BATCH
@@ -143,8 +158,12 @@ class ScriptRun {
     const { copiers, network } = this.#parts
     const timeoutMs = step.fault === undefined && step.event === undefined ? FIRST_STEP_MS : STEP_MS
     if (await this.#isDoneWithin(timeoutMs)) return true
-    const awaited = network.pending !== undefined ? 'the fault'
-      : network.group.isStable(this.#members) ? 'a commit' : 'a stable group'
+    const awaited =
+      network.pending !== undefined
+        ? 'the fault'
+        : network.group.isStable(this.#members)
+          ? 'a commit'
+          : 'a stable group'
     this.#note(step, `waited ${timeoutMs} ms for ${awaited}`)
     for (const copier of copiers.slice(0, this.#members)) copier.restart()
     return this.#isDoneWithin(STEP_MS)

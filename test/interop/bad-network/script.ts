@@ -3,7 +3,10 @@
 
 import { seededRandom } from '../../../src/base/seeded-random.ts'
 import {
-  consumerGroupHeartbeat, heartbeat, offsetCommit, syncGroup
+  consumerGroupHeartbeat,
+  heartbeat,
+  offsetCommit,
+  syncGroup
 } from '../../../src/kafka/messages/group-messages.ts'
 import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
 import { endTxn, txnOffsetCommit } from '../../../src/kafka/messages/transaction-messages.ts'
@@ -52,13 +55,16 @@ export function scriptOf(seed: number): readonly Step[] {
   const perRecord = ['produce', 'offsets', 'commit'] as const
   const steps: Omit<Step, 'partition'>[] = [
     // A lost response is the harder case for the broker, so every script has each.
-    ...(['fetch', ...perRecord, 'heartbeat'] as const).map((trigger) => (
-      { fault: { kind: 'reset', trigger, before: 'response' } as const })),
+    ...(['fetch', ...perRecord, 'heartbeat'] as const).map((trigger) => ({
+      fault: { kind: 'reset', trigger, before: 'response' } as const
+    })),
     { fault: { kind: 'reset', trigger: pick(perRecord), before: 'request' } },
-    ...Array.from({ length: STALLS }, () => (
-      { fault: { kind: 'stall', trigger: pick(perRecord), before: pick(['request', 'response']) } as const })),
+    ...Array.from({ length: STALLS }, () => ({
+      fault: { kind: 'stall', trigger: pick(perRecord), before: pick(['request', 'response']) } as const
+    })),
     { event: 'idle' },
-    { event: 'join', fault: { kind: pick(['reset', 'stall']), trigger: 'assignment', before: 'response' } }]
+    { event: 'join', fault: { kind: pick(['reset', 'stall']), trigger: 'assignment', before: 'response' } }
+  ]
   const shuffled = steps.map((step) => ({ step, rank: random.uint32() })).sort((a, b) => a.rank - b.rank)
   return [{}, ...shuffled.map(({ step }) => step)].map((step) => ({ ...step, partition: random.below(PARTITIONS) }))
 }

@@ -3,7 +3,7 @@
 import type { Outcome } from './script-run.ts'
 
 export const COUNTS = ['lost', 'duplicates', 'rebalances', 'restarts'] as const
-export type Count = typeof COUNTS[number]
+export type Count = (typeof COUNTS)[number]
 
 /**
  * The script is repeated while Weir looks worse, up to this many runs with each broker. If both brokers behave alike,

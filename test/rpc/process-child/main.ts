@@ -11,13 +11,20 @@ const METHOD = methods.data.listOffsets
 async function closesAll(): Promise<void> {
   const listener = await network.listen('127.0.0.1:0', [
     unary(METHOD, () => Promise.resolve({ partitions: [] })),
-    stream(methods.data.produceStream, (end) => { end.handle({ message: () => {}, close: () => {} }) })
+    stream(methods.data.produceStream, (end) => {
+      end.handle({ message: () => {}, close: () => {} })
+    })
   ])
   const peer = network.dial(listener.address)
   await peer.call(METHOD, { partitions: [] }, 60_000)
   const open = peer.open(methods.data.produceStream)
   const closed = new Promise<void>((resolve) => {
-    open.handle({ message: () => {}, close: () => { resolve() } })
+    open.handle({
+      message: () => {},
+      close: () => {
+        resolve()
+      }
+    })
   })
   const nobody = network.dial('127.0.0.1:1')
   await nobody.call(METHOD, { partitions: [] }, 60_000).catch((error: unknown) => {

@@ -11,13 +11,22 @@ import { bytes } from '../../support/bytes.ts'
 import { History, type Sent } from '../history.ts'
 import { Coverage } from '../coverage.ts'
 
-const at = (offset: number, value: string, partition = 0): ConsumedRecord => (
-  { topic: 't', partition, offset, timestamp: 0, key: null, value: bytes(value), headers: [] })
+const at = (offset: number, value: string, partition = 0): ConsumedRecord => ({
+  topic: 't',
+  partition,
+  offset,
+  timestamp: 0,
+  key: null,
+  value: bytes(value),
+  headers: []
+})
 
 /** Names of the broken promises that are reported for a history. */
 function violations(tell: (history: History) => void): string[] {
   const names = new Set<string>()
-  const fail = (_checker: string, what: string) => { names.add(what.slice(0, what.indexOf(':'))) }
+  const fail = (_checker: string, what: string) => {
+    names.add(what.slice(0, what.indexOf(':')))
+  }
   tell(new History({ coverage: new Coverage(), fail }))
   return [...names]
 }
@@ -29,7 +38,11 @@ function story(checkSent: readonly (number | undefined)[], log: readonly string[
       const sent = history.send({ topic: 't', partition: 0, producer: 'p', number, acks: 'all' })
       if (offset !== undefined) history.delivered(sent, { topic: 't', partition: 0, offset, timestamp: 0 })
     }
-    history.checkFinal('t', 0, log.map((value, offset) => at(offset, value)))
+    history.checkFinal(
+      't',
+      0,
+      log.map((value, offset) => at(offset, value))
+    )
   }
 }
 
@@ -46,18 +59,27 @@ function reading(...readers: readonly (readonly (readonly [number, string])[])[]
 
 const GOLDEN: Readonly<Record<string, (history: History) => void>> = {
   'lost-write': story([0, 1, undefined], ['p#0', 'p#2']),
-  'unseen': story([0, 1, 2], ['p#0', 'p#1']),
-  'duplicate': story([0, 1], ['p#0', 'p#1', 'p#0']),
-  'reordered': story([0, undefined, 1], ['p#0', 'p#2', 'p#1']),
+  unseen: story([0, 1, 2], ['p#0', 'p#1']),
+  duplicate: story([0, 1], ['p#0', 'p#1', 'p#0']),
+  reordered: story([0, undefined, 1], ['p#0', 'p#2', 'p#1']),
   'inconsistent-offsets': story([0, 2], ['p#0', 'p#1']),
   'nonmonotonic-send': story([-1, 2, 1], ['p#0', 'p#1', 'p#2']),
-  'phantom': story([0], ['p#0', 'q#0']),
-  'vanished': (history) => {
-    reading([[0, 'p#0'], [1, 'p#1']])(history)
+  phantom: story([0], ['p#0', 'q#0']),
+  vanished: (history) => {
+    reading([
+      [0, 'p#0'],
+      [1, 'p#1']
+    ])(history)
     history.checkFinal('t', 0, [at(0, 'p#0')])
   },
-  'poll-skip': reading([[0, 'p#0'], [2, 'p#2']]),
-  'nonmonotonic-poll': reading([[1, 'p#1'], [0, 'p#0']]),
+  'poll-skip': reading([
+    [0, 'p#0'],
+    [2, 'p#2']
+  ]),
+  'nonmonotonic-poll': reading([
+    [1, 'p#1'],
+    [0, 'p#0']
+  ]),
   'changed-value': reading([[0, 'p#0 ...']], [[0, 'p#0 ..,']])
 }
 
@@ -65,14 +87,19 @@ describe('checker of client histories', () => {
   for (const [name, tell] of Object.entries(GOLDEN)) {
     // Decreasing offsets of a producer also contradict the log.
     const also = name === 'nonmonotonic-send' ? ['inconsistent-offsets'] : []
-    it(`reports ${name}`, () => { expect(violations(tell)).to.have.members([name, ...also]) })
+    it(`reports ${name}`, () => {
+      expect(violations(tell)).to.have.members([name, ...also])
+    })
   }
 
   it('reports a record that was read before it was replicated, unless the log may lose records', () => {
     const lossy = new Set<string>()
     const read = (history: History) => {
       history.groundTruth = { lossy, highWatermarkOf: () => 1 }
-      reading([[0, 'p#0'], [1, 'p#1']])(history)
+      reading([
+        [0, 'p#0'],
+        [1, 'p#1']
+      ])(history)
     }
     expect(violations(read)).to.deep.equal(['unreplicated'])
     lossy.add('t-0')
@@ -80,36 +107,51 @@ describe('checker of client histories', () => {
   })
 
   it('reports a search by time that ends behind the record', () => {
-    const found = (offset: number) => violations((history) => {
-      const sent = history.send({ topic: 't', partition: 0, producer: 'p', number: 0, acks: 'all' })
-      history.delivered(sent, { topic: 't', partition: 0, offset: 5, timestamp: 50 })
-      history.foundByTime(sent, at(offset, 'p#0'))
-    })
+    const found = (offset: number) =>
+      violations((history) => {
+        const sent = history.send({ topic: 't', partition: 0, producer: 'p', number: 0, acks: 'all' })
+        history.delivered(sent, { topic: 't', partition: 0, offset: 5, timestamp: 50 })
+        history.foundByTime(sent, at(offset, 'p#0'))
+      })
     expect([found(4), found(5)]).to.deep.equal([[], []])
     expect(found(6)).to.deep.equal(['wrong-time'])
   })
 
   it('reports a record that no client sent to the partition', () => {
     expect(violations(reading([[0, 'x#0']]))).to.deep.equal(['phantom'])
-    expect(violations((history) => {
-      history.send({ topic: 't', partition: 1, producer: 'p', number: 0, acks: 'all' })
-      history.reader('r')(at(0, 'p#0', 0))
-    })).to.deep.equal(['phantom'])
-    expect(violations((history) => {
-      reading()(history)
-      history.reader('r', 0)(at(1, 'p#1'))
-    })).to.deep.equal(['poll-skip'])
+    expect(
+      violations((history) => {
+        history.send({ topic: 't', partition: 1, producer: 'p', number: 0, acks: 'all' })
+        history.reader('r')(at(0, 'p#0', 0))
+      })
+    ).to.deep.equal(['phantom'])
+    expect(
+      violations((history) => {
+        reading()(history)
+        history.reader('r', 0)(at(1, 'p#1'))
+      })
+    ).to.deep.equal(['poll-skip'])
   })
 
   it('reports nothing in 1,000 random histories that keep every promise', () => {
     const kinds = new Map<string, number>()
     for (let seed = 0; seed < 1_000; seed++) {
-      expect(violations((history) => { new KeptPromises(history, seededRandom(seed), kinds).tell() }), `seed ${seed}`)
-        .to.deep.equal([])
+      expect(
+        violations((history) => {
+          new KeptPromises(history, seededRandom(seed), kinds).tell()
+        }),
+        `seed ${seed}`
+      ).to.deep.equal([])
     }
     // Every kind of event has occurred often.
-    expect([...kinds.keys()].sort()).to.deep.equal(
-      ['acknowledged', 'cut off', 'failed, not written', 'failed, written', 'read', 'without an offset'])
+    expect([...kinds.keys()].sort()).to.deep.equal([
+      'acknowledged',
+      'cut off',
+      'failed, not written',
+      'failed, written',
+      'read',
+      'without an offset'
+    ])
     for (const [kind, times] of kinds) expect(times, kind).to.be.above(500)
   })
 
@@ -120,12 +162,15 @@ describe('checker of client histories', () => {
       ledger.acknowledged(number, { topic: 't', partition: 0, offset: number, timestamp: 0 }, number)
     }
     ledger.rejected()
-    const judged = (...order: readonly number[]) => ledger.judge((async function* () {
-      for (const [offset, number] of order.entries()) {
-        const { key, value } = sent[number] ?? { key: 'key-0', value: 'anything' }
-        yield await Promise.resolve({ ...at(offset, value), key: bytes(key) })
-      }
-    })())
+    const judged = (...order: readonly number[]) =>
+      ledger.judge(
+        (async function* () {
+          for (const [offset, number] of order.entries()) {
+            const { key, value } = sent[number] ?? { key: 'key-0', value: 'anything' }
+            yield await Promise.resolve({ ...at(offset, value), key: bytes(key) })
+          }
+        })()
+      )
     const kept = { acked: 5, failed: 1, ackedLost: 0, duplicated: 0, reordered: 0, corrupt: 0 }
     expect(await judged(0, 1, 2, 3, 4, 5)).to.deep.equal(kept)
     expect(await judged(0, 1, 2, 3, 4)).to.deep.equal(kept)
@@ -154,18 +199,52 @@ class KeptPromises {
   }
 
   tell(): void {
-    const turns = [() => { this.#send() }, () => { this.#send() }, () => { this.#send() }, () => { this.#replicate() },
-      () => { this.#replicate() }, () => { this.#failOver() }, () => { this.#read() }, () => { this.#read() }]
+    const turns = [
+      () => {
+        this.#send()
+      },
+      () => {
+        this.#send()
+      },
+      () => {
+        this.#send()
+      },
+      () => {
+        this.#replicate()
+      },
+      () => {
+        this.#replicate()
+      },
+      () => {
+        this.#failOver()
+      },
+      () => {
+        this.#read()
+      },
+      () => {
+        this.#read()
+      }
+    ]
     for (let turn = 0; turn < 60; turn++) turns[this.#random.below(turns.length)]!()
-    this.#history.checkFinal('t', 0, this.#log.map((_sent, offset) => this.#record(offset)))
+    this.#history.checkFinal(
+      't',
+      0,
+      this.#log.map((_sent, offset) => this.#record(offset))
+    )
   }
 
-  #note(kind: string): void { this.#kinds.set(kind, (this.#kinds.get(kind) ?? 0) + 1) }
+  #note(kind: string): void {
+    this.#kinds.set(kind, (this.#kinds.get(kind) ?? 0) + 1)
+  }
 
-  #record(offset: number): ConsumedRecord { return at(offset, `${this.#log[offset]!.value} ${'.'.repeat(offset % 7)}`) }
+  #record(offset: number): ConsumedRecord {
+    return at(offset, `${this.#log[offset]!.value} ${'.'.repeat(offset % 7)}`)
+  }
 
   #send(): void {
-    const { sent: { size: number } } = this.#history
+    const {
+      sent: { size: number }
+    } = this.#history
     const acks = ([1, 0, 'all', 'all', 'all'] as const)[this.#random.below(5)]!
     const sent = this.#history.send({ topic: 't', partition: 0, producer: `p${number % 3}`, number, acks })
     if (this.#random.below(8) === 0) {

@@ -62,7 +62,9 @@ export class ClusterCheckers {
   }
 
   /** From now on an election of controllers is a violation. */
-  forbidElections(): void { this.#stableTerm = this.#term }
+  forbidElections(): void {
+    this.#stableTerm = this.#term
+  }
 
   get #term(): number {
     return Math.max(...this.#cluster.controllers.map(({ controller }) => controller?.driver.raft.term ?? 0))

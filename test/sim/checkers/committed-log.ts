@@ -1,7 +1,9 @@
 // The complete history of a partition: every record that was ever below its high watermark, including those that
 // compaction, retention or the deletion of the topic have removed since. Readers and writers are checked against it.
 
-export interface LoggedTransaction { outcome: 'open' | 'COMMIT' | 'ABORT' }
+export interface LoggedTransaction {
+  outcome: 'open' | 'COMMIT' | 'ABORT'
+}
 
 export interface LoggedRecord {
   readonly offset: number
@@ -42,7 +44,9 @@ export class CommittedLog {
     this.name = `${identity.topic}-${identity.partition}`
   }
 
-  get hasOpenTransaction(): boolean { return this.#open.size > 0 }
+  get hasOpenTransaction(): boolean {
+    return this.#open.size > 0
+  }
 
   /** `producerId` is given for a record of a transaction. */
   append(content: Pick<LoggedRecord, 'id' | 'key' | 'value'>, producerId?: number): void {
@@ -62,7 +66,9 @@ export class CommittedLog {
     this.endOffset++
   }
 
-  latestCommitted(key: string): LoggedRecord | undefined { return this.#byKey.get(key)?.findLast(isCommitted) }
+  latestCommitted(key: string): LoggedRecord | undefined {
+    return this.#byKey.get(key)?.findLast(isCommitted)
+  }
 
   /** Whether every reader must get the record: it is committed, and nothing was allowed to remove it. */
   isRequired(record: LoggedRecord): boolean {

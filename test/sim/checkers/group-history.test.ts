@@ -6,7 +6,11 @@ import { GroupHistory, type CommittedOffsets } from './group-history.ts'
 
 function violations(tell: (history: GroupHistory) => void): string[] {
   const found: string[] = []
-  tell(new GroupHistory((promise) => { found.push(promise) }))
+  tell(
+    new GroupHistory((promise) => {
+      found.push(promise)
+    })
+  )
   return found
 }
 
@@ -42,33 +46,39 @@ const GOLDEN: Readonly<Record<string, (history: GroupHistory) => void>> = {
 
 describe('consumer group checker', () => {
   for (const [promise, tell] of Object.entries(GOLDEN)) {
-    it(`reports ${promise}`, () => { expect(violations(tell)).to.deep.equal([promise]) })
+    it(`reports ${promise}`, () => {
+      expect(violations(tell)).to.deep.equal([promise])
+    })
   }
 
   it('takes what may happen: a commit without an answer, and requests that a new generation overtakes', () => {
-    expect(violations((history) => {
-      const joined = history.joining('a')
-      joined(1)
-      history.assigned('a', 1, ['t-0'])
-      const acknowledge = history.committing('a', 1, offsets(1))
-      const fetched = history.fetching('b')
-      history.committing('a', 1, offsets(2))
-      history.assigned('b', 2, ['t-0'])
-      acknowledge()
-      fetched(offsets(-1))
-      history.fetching('b')(offsets(2))
-    })).to.deep.equal([])
+    expect(
+      violations((history) => {
+        const joined = history.joining('a')
+        joined(1)
+        history.assigned('a', 1, ['t-0'])
+        const acknowledge = history.committing('a', 1, offsets(1))
+        const fetched = history.fetching('b')
+        history.committing('a', 1, offsets(2))
+        history.assigned('b', 2, ['t-0'])
+        acknowledge()
+        fetched(offsets(-1))
+        history.fetching('b')(offsets(2))
+      })
+    ).to.deep.equal([])
   })
 
   it('takes a handover of the new protocol, whose answers may cross', () => {
-    expect(violations((history) => {
-      history.heartbeating('a', [])(['t-0'])
-      const toldA = history.heartbeating('a', ['t-0'])
-      toldA([])
-      const givenUp = history.heartbeating('a', [])
-      history.heartbeating('b', [])(['t-0'])
-      givenUp([])
-      history.committing('b', undefined, offsets(1))()
-    })).to.deep.equal([])
+    expect(
+      violations((history) => {
+        history.heartbeating('a', [])(['t-0'])
+        const toldA = history.heartbeating('a', ['t-0'])
+        toldA([])
+        const givenUp = history.heartbeating('a', [])
+        history.heartbeating('b', [])(['t-0'])
+        givenUp([])
+        history.committing('b', undefined, offsets(1))()
+      })
+    ).to.deep.equal([])
   })
 })

@@ -19,7 +19,10 @@ export type BrokenGroupPromise =
 export type CommittedOffsets = ReadonlyMap<string, number>
 
 /** When a member asked, and when it got the partition, in the order of events. */
-interface Handover { readonly sentAt: number; readonly gotAt: number }
+interface Handover {
+  readonly sentAt: number
+  readonly gotAt: number
+}
 
 export class GroupHistory {
   readonly #blame: (promise: BrokenGroupPromise, what: string) => void
@@ -36,8 +39,12 @@ export class GroupHistory {
   }
 
   /** The newest generation of which a member has got its partitions; 0 = none. */
-  get generation(): number { return this.#generation }
-  get acknowledged(): CommittedOffsets { return this.#acknowledged }
+  get generation(): number {
+    return this.#generation
+  }
+  get acknowledged(): CommittedOffsets {
+    return this.#acknowledged
+  }
 
   /** A member asks to join. Call the result with the generation that it joined. */
   joining(member: string): (generation: number) => void {
@@ -75,7 +82,9 @@ export class GroupHistory {
   }
 
   /** The member has left, or knows that it is no longer in the group. */
-  left(member: string): void { this.#holdings.delete(member) }
+  left(member: string): void {
+    this.#holdings.delete(member)
+  }
 
   /** A request that `member` sent at `sentAt` as the owner of `partition` was accepted. */
   #checkOwner(promise: BrokenGroupPromise, member: string, partition: string, sentAt: number): void {

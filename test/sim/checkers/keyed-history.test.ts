@@ -7,7 +7,9 @@ import { KeyedHistory } from './keyed-history.ts'
 /** Writes `a1 a- b1`, one record each from offset 0 on, and reads what is given: offsets by slot. */
 function complaints(writes: string, found: Readonly<Record<string, number>>, end: number, seesDeletions = true) {
   const said: string[] = []
-  const history = new KeyedHistory((what) => { said.push(what) })
+  const history = new KeyedHistory((what) => {
+    said.push(what)
+  })
   for (const [offset, text] of writes.split(' ').entries()) {
     const written = history.write(text.charCodeAt(0) - 97, text[1] === '-')
     if (text[1] === '?') history.retire(written)
@@ -24,17 +26,20 @@ describe('keyed history', () => {
   })
 
   it('reports a value that is missing, or an older one in its place', () => {
-    expect(complaints('a1 b1', { 'k0.0': 0 }, 2))
-      .to.deep.equal(['a reader up to 2 found nothing of key k1.0, and not the value at 1'])
-    expect(complaints('a1 a2', { 'k0.0': 0 }, 2))
-      .to.deep.equal(['a reader up to 2 found the record at 0 as the last one of key k0.0, and not the value at 1'])
+    expect(complaints('a1 b1', { 'k0.0': 0 }, 2)).to.deep.equal([
+      'a reader up to 2 found nothing of key k1.0, and not the value at 1'
+    ])
+    expect(complaints('a1 a2', { 'k0.0': 0 }, 2)).to.deep.equal([
+      'a reader up to 2 found the record at 0 as the last one of key k0.0, and not the value at 1'
+    ])
   })
 
   it('lets deletions go, but not before a reader of the old value has seen them', () => {
     expect(complaints('a1 a- b1', { 'k1.0': 2 }, 3)).to.deep.equal([])
     expect(complaints('a1 a- b1', { 'k0.0': 0, 'k1.0': 2 }, 3, false), 'a slow reader').to.deep.equal([])
     expect(complaints('a1 a- b1', { 'k0.0': 0, 'k1.0': 2 }, 3)).to.deep.equal([
-      'a reader up to 3 found the record at 0 as the last one of key k0.0, and not the deletion at 1'])
+      'a reader up to 3 found the record at 0 as the last one of key k0.0, and not the deletion at 1'
+    ])
   })
 
   it('does not judge a key with a later write that may be in the log', () => {

@@ -3,7 +3,9 @@
 export const COMPACTED_TOPIC = 'kept'
 
 /** The name of every topic of the simulator that is ever compacted begins with `COMPACTED_TOPIC`. */
-export function mayBeCompacted(topic: string): boolean { return topic.startsWith(COMPACTED_TOPIC) }
+export function mayBeCompacted(topic: string): boolean {
+  return topic.startsWith(COMPACTED_TOPIC)
+}
 
 /** One write of a key. Each key has one write at a time, with a number that grows. */
 export interface Write {
@@ -41,7 +43,9 @@ export class KeyedHistory {
     return written
   }
 
-  acknowledged(written: Write, offset: number): void { written.offset = offset }
+  acknowledged(written: Write, offset: number): void {
+    written.offset = offset
+  }
 
   /** The key is never written again: its slot gets another one. */
   retire({ key }: Write): void {

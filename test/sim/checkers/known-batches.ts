@@ -34,8 +34,9 @@ export class KnownBatches {
     const known = this.#written.get(key)
     if (known === undefined) this.#written.set(key, batch)
     else if (known.sum !== batch.sum) {
-      this.#fail(`${who}: the batch at ${batch.base} of epoch ${batch.epoch} differs from the one that ${known.from} `
-        + 'has')
+      this.#fail(
+        `${who}: the batch at ${batch.base} of epoch ${batch.epoch} differs from the one that ${known.from} ` + 'has'
+      )
     }
   }
 
@@ -44,8 +45,10 @@ export class KnownBatches {
     const known = this.#committed.get(batch.base)
     if (known === undefined) this.#committed.set(batch.base, batch)
     else if (known.sum !== batch.sum || known.next !== batch.next) {
-      this.#fail(`${who}: the batch at ${batch.base} (up to ${batch.next}) differs from the one that ${known.from} `
-        + `had below its high watermark (up to ${known.next})`)
+      this.#fail(
+        `${who}: the batch at ${batch.base} (up to ${batch.next}) differs from the one that ${known.from} ` +
+          `had below its high watermark (up to ${known.next})`
+      )
     }
   }
 }
@@ -73,13 +76,25 @@ export class ReplicaLogReader {
    * Reads new batches up to the log end. Batches below `highWatermark` must be equal on all replicas, unless the
    * partition is lossy. Batches before `start` are deleted, though still on disk, and are not compared.
    */
-  advance({ start, end, highWatermark }: {
-    readonly start: number; readonly end: number; readonly highWatermark: number }, isLossy: boolean): void {
+  advance(
+    {
+      start,
+      end,
+      highWatermark
+    }: {
+      readonly start: number
+      readonly end: number
+      readonly highWatermark: number
+    },
+    isLossy: boolean
+  ): void {
     if (this.#walk.isStale) {
       this.#uncommitted = []
       this.#epoch = -1
     }
-    this.#walk.advance(end, (batch) => { this.#take(batch) })
+    this.#walk.advance(end, (batch) => {
+      this.#take(batch)
+    })
     if (this.#isFirst) this.#recovered(end)
     let count = 0
     for (; count < this.#uncommitted.length && this.#uncommitted[count]!.next <= highWatermark; count++) {
@@ -106,7 +121,8 @@ export class ReplicaLogReader {
     this.#isFirst = false
     const { next, rest } = this.#walk
     if (next === end && rest === 0) return
-    this.#fail(`${this.#who}: restarted with a log up to ${end}, its files have batches up to ${next} and ${rest} `
-      + 'bytes')
+    this.#fail(
+      `${this.#who}: restarted with a log up to ${end}, its files have batches up to ${next} and ${rest} ` + 'bytes'
+    )
   }
 }

@@ -10,7 +10,11 @@ const HEADER_BYTES = 61
 /** Shared by all scanners: none uses it after it has called a visitor. */
 const header = allocate(HEADER_BYTES)
 
-export interface BatchView { readonly bytes: Uint8Array; readonly base: number; readonly next: number }
+export interface BatchView {
+  readonly bytes: Uint8Array
+  readonly base: number
+  readonly next: number
+}
 
 export class LogScanner {
   readonly #disk: DiskView
@@ -48,8 +52,9 @@ export class LogScanner {
 
   /** Bytes that were read may have changed, so the next call starts again. */
   get isStale(): boolean {
-    return this.#file === undefined || this.#file.changes !== this.#changes
-      || this.#disk.peek(this.#path) !== this.#file
+    return (
+      this.#file === undefined || this.#file.changes !== this.#changes || this.#disk.peek(this.#path) !== this.#file
+    )
   }
 
   #restart(): void {

@@ -7,7 +7,10 @@ import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 /** Hashing an image is slow, so only one offset in this many is hashed, and every one at the end. */
 const HASH_ONE_IN = 10
 
-interface Seen { readonly startCount: number; readonly image: MetadataImage }
+interface Seen {
+  readonly startCount: number
+  readonly image: MetadataImage
+}
 
 export class MetadataImages {
   readonly #cluster: ObservedCluster
@@ -35,5 +38,7 @@ export class MetadataImages {
     if (known !== hash) this.#fail(`${name} has another image at offset ${image.offset} than others had`)
   }
 
-  #fail(what: string): void { this.#cluster.world.fail('images', what) }
+  #fail(what: string): void {
+    this.#cluster.world.fail('images', what)
+  }
 }

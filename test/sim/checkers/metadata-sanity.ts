@@ -58,11 +58,15 @@ export class MetadataSanity {
     for (const [id, { fenced }] of brokers) {
       if (!fenced) continue
       for (const [topicId, { name, partitions }] of topics) {
-        const held = partitions.findIndex(({ isr, leader }, index) => (
-          leader === id || (isr.includes(id) && before.get(topicId)?.partitions[index]?.isr.includes(id) !== true)))
+        const held = partitions.findIndex(
+          ({ isr, leader }, index) =>
+            leader === id || (isr.includes(id) && before.get(topicId)?.partitions[index]?.isr.includes(id) !== true)
+        )
         if (held < 0) continue
-        this.#fail(`broker ${id} is fenced; ${name}-${held} has leader ${partitions[held]!.leader} and ISR `
-          + partitions[held]!.isr.join())
+        this.#fail(
+          `broker ${id} is fenced; ${name}-${held} has leader ${partitions[held]!.leader} and ISR ` +
+            partitions[held]!.isr.join()
+        )
       }
     }
   }
@@ -111,6 +115,10 @@ export class MetadataSanity {
     }
   }
 
-  #reached(state: RareState): void { this.#cluster.world.coverage.reached(state) }
-  #fail(what: string): void { this.#cluster.world.fail('metadata', what) }
+  #reached(state: RareState): void {
+    this.#cluster.world.coverage.reached(state)
+  }
+  #fail(what: string): void {
+    this.#cluster.world.fail('metadata', what)
+  }
 }

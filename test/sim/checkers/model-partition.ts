@@ -41,13 +41,19 @@ export class ModelBroker implements BrokerNode {
     this.name = `b${id}`
     this.dir = `/${this.name}`
     this.disk = {
-      isFaulty: false, hasLostWrites: false, names: () => [SEGMENT], isNameDurable: () => true,
-      peek: (path) => path === `${this.dir}/${TOPIC.name}-0/${SEGMENT}` ? this.file : undefined }
+      isFaulty: false,
+      hasLostWrites: false,
+      names: () => [SEGMENT],
+      isNameDurable: () => true,
+      peek: (path) => (path === `${this.dir}/${TOPIC.name}-0/${SEGMENT}` ? this.file : undefined)
+    }
     this.replica = replicaOf(this, image, 0)
     this.broker = { replicas: { partitions: () => [this.replica] }, metadata: { image: EMPTY_IMAGE } }
   }
 
-  get end(): number { return this.file.size / BATCH_BYTES }
+  get end(): number {
+    return this.file.size / BATCH_BYTES
+  }
   bytesOf(offset: number): Uint8Array {
     const bytes = new Uint8Array(BATCH_BYTES)
     this.file.read(bytes, offset * BATCH_BYTES)
@@ -77,7 +83,10 @@ export class ModelBroker implements BrokerNode {
     this.file.losePower(random)
     const torn = before.findIndex((bytes, offset) => Buffer.compare(bytes, this.bytesOf(offset)) !== 0)
     this.startCount++
-    const { image, log: { highWatermark } } = this.replica
+    const {
+      image,
+      log: { highWatermark }
+    } = this.replica
     this.file.truncate((torn < 0 ? before.length : torn) * BATCH_BYTES)
     this.flush()
     this.replica = { ...replicaOf(this, image, Math.min(highWatermark, this.end)), role: 'offline' }
@@ -88,7 +97,11 @@ export class ModelPartition implements ObservedCluster {
   /** `checker: message`, oldest first. */
   readonly violations: string[] = []
   readonly world: ObservedCluster['world'] = {
-    coverage: new Coverage(), fail: (checker, what) => { this.violations.push(`${checker}: ${what}`) } }
+    coverage: new Coverage(),
+    fail: (checker, what) => {
+      this.violations.push(`${checker}: ${what}`)
+    }
+  }
   readonly controllers: ObservedCluster['controllers'] = []
   readonly brokers: readonly [ModelBroker, ModelBroker, ModelBroker]
   image: MetadataImage
@@ -96,13 +109,22 @@ export class ModelPartition implements ObservedCluster {
 
   constructor() {
     const first: PartitionImage = {
-      replicas: [1, 2, 3], isr: [1, 2, 3], leader: 1, leaderEpoch: 0, partitionEpoch: 0, adding: [], removing: [],
-      leaderRecovering: false }
+      replicas: [1, 2, 3],
+      isr: [1, 2, 3],
+      leader: 1,
+      leaderEpoch: 0,
+      partitionEpoch: 0,
+      adding: [],
+      removing: [],
+      leaderRecovering: false
+    }
     this.image = imageOf(0, first)
     this.brokers = [new ModelBroker(1, first), new ModelBroker(2, first), new ModelBroker(3, first)]
   }
 
-  get state(): PartitionImage { return this.image.topics.get(TOPIC.id)!.partitions[0]! }
+  get state(): PartitionImage {
+    return this.image.topics.get(TOPIC.id)!.partitions[0]!
+  }
 
   /** The controller commits a change of the partition. */
   commit(change: Partial<PartitionImage>): void {
@@ -125,8 +147,11 @@ export class ModelPartition implements ObservedCluster {
       this.commit({ isr: replica.leader.proposedIsr })
       return true
     }
-    const ready = state.replicas.find((member) => !state.isr.includes(member)
-      && (acked.get(member)?.ackOffset ?? -1) >= Math.max(replica.log.highWatermark, replica.epochStart))
+    const ready = state.replicas.find(
+      (member) =>
+        !state.isr.includes(member) &&
+        (acked.get(member)?.ackOffset ?? -1) >= Math.max(replica.log.highWatermark, replica.epochStart)
+    )
     if (ready !== undefined) replica.leader.proposedIsr = [...state.isr, ready]
     return false
   }
@@ -160,19 +185,22 @@ export class ModelPartition implements ObservedCluster {
     if (role === 'leader' || state.leader === -1) return false
     const leader = this.brokers[state.leader - 1]!
     let same = 0
-    while (same < Math.min(leader.end, broker.end)
-      && Buffer.compare(leader.bytesOf(same), broker.bytesOf(same)) === 0) same++
+    while (same < Math.min(leader.end, broker.end) && Buffer.compare(leader.bytesOf(same), broker.bytesOf(same)) === 0)
+      same++
     if (same === broker.end) return false
     broker.cutTo(same)
     return true
   }
 
-  append(leader: ModelBroker): void { leader.write(batch(leader.end, leader.replica.leaderEpoch, ++this.#written)) }
+  append(leader: ModelBroker): void {
+    leader.write(batch(leader.end, leader.replica.leaderEpoch, ++this.#written))
+  }
 
   /** A follower of the leader's epoch acknowledges what it has flushed, and appends the leader's next batch. */
   fetch(follower: ModelBroker): void {
-    const leader = this.brokers.find(({ replica }) => (
-      replica.role === 'leader' && replica.leaderEpoch === follower.replica.leaderEpoch))
+    const leader = this.brokers.find(
+      ({ replica }) => replica.role === 'leader' && replica.leaderEpoch === follower.replica.leaderEpoch
+    )
     if (leader === undefined || follower.replica.role !== 'follower') return
     leader.acked.set(follower.id, { id: follower.id, ackOffset: follower.replica.log.flushedOffset })
     if (follower.end < leader.end) follower.write(leader.bytesOf(follower.end))
@@ -182,7 +210,11 @@ export class ModelPartition implements ObservedCluster {
 
   /** A leader advances its high watermark to what the whole maximal ISR has acknowledged. Returns whether it moved. */
   advanceHighWatermark({ id, acked, replica }: ModelBroker): boolean {
-    const { log, image, leader: { proposedIsr = [] } } = replica
+    const {
+      log,
+      image,
+      leader: { proposedIsr = [] }
+    } = replica
     if (replica.role !== 'leader' || image.isr.length < MIN_ISR) return false
     const members = [...image.isr, ...proposedIsr].filter((member) => member !== id)
     const highWatermark = Math.min(log.flushedOffset, ...members.map((member) => acked.get(member)?.ackOffset ?? 0))
@@ -194,10 +226,18 @@ export class ModelPartition implements ObservedCluster {
 
 function replicaOf({ id, end, acked }: ModelBroker, image: PartitionImage, highWatermark: number): ModelReplica {
   return {
-    topicId: TOPIC.id, topic: TOPIC.name, index: 0, role: image.leader === id ? 'leader' : 'follower',
-    leaderEpoch: image.leaderEpoch, image, minIsr: MIN_ISR, config: { 'flush.mode': 'sync' } as TopicConfig,
-    leader: { proposedIsr: undefined, followers: acked }, epochStart: end,
-    log: { offline: false, logStartOffset: 0, highWatermark, flushedOffset: end, logEndOffset: end } }
+    topicId: TOPIC.id,
+    topic: TOPIC.name,
+    index: 0,
+    role: image.leader === id ? 'leader' : 'follower',
+    leaderEpoch: image.leaderEpoch,
+    image,
+    minIsr: MIN_ISR,
+    config: { 'flush.mode': 'sync' } as TopicConfig,
+    leader: { proposedIsr: undefined, followers: acked },
+    epochStart: end,
+    log: { offline: false, logStartOffset: 0, highWatermark, flushedOffset: end, logEndOffset: end }
+  }
 }
 
 function imageOf(offset: number, partition: PartitionImage): MetadataImage {

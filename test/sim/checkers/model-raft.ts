@@ -2,7 +2,11 @@
 // histories for testing the two checkers of Raft. Its methods never break a rule; tests do so by changing its fields.
 
 import {
-  plainMessage, type Entry, type HardState, type Message, type Snapshot
+  plainMessage,
+  type Entry,
+  type HardState,
+  type Message,
+  type Snapshot
 } from '../../../controller/raft/types.ts'
 import { encodeEntry, encodeState, entryKey, STATE_KEY } from '../../../controller/store/log-codec.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../../src/metadata/image.ts'
@@ -13,7 +17,11 @@ import { MetadataImages } from './metadata-images.ts'
 import { RaftSafety } from './raft-safety.ts'
 import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 
-interface Save { readonly hardState?: HardState; readonly entries?: readonly Entry[]; readonly snapshot?: Snapshot }
+interface Save {
+  readonly hardState?: HardState
+  readonly entries?: readonly Entry[]
+  readonly snapshot?: Snapshot
+}
 
 const MAJORITY = 2
 
@@ -35,7 +43,9 @@ export class ModelVoter implements ControllerNode, Watched {
   #durable: ReadonlyMap<string, Uint8Array> = new Map()
   readonly emptied = false
   readonly stores: ControllerNode['stores'] = {
-    peek: (_path, key) => this.#live.get(String(key)), peekDurable: (_path, key) => this.#durable.get(String(key)) }
+    peek: (_path, key) => this.#live.get(String(key)),
+    peekDurable: (_path, key) => this.#durable.get(String(key))
+  }
 
   constructor(id: number) {
     this.id = id
@@ -51,8 +61,12 @@ export class ModelVoter implements ControllerNode, Watched {
     return { controller: { image: this.image }, driver: { raft: this.status } }
   }
 
-  get last(): { readonly index: number; readonly term: number } { return this.log.at(-1) ?? { index: 0, term: 0 } }
-  durableState(): Uint8Array | undefined { return this.#durable.get(String(STATE_KEY)) }
+  get last(): { readonly index: number; readonly term: number } {
+    return this.log.at(-1) ?? { index: 0, term: 0 }
+  }
+  durableState(): Uint8Array | undefined {
+    return this.#durable.get(String(STATE_KEY))
+  }
 
   /** Writes to the store, not yet durably. */
   store(entries: readonly Entry[]): void {
@@ -61,19 +75,34 @@ export class ModelVoter implements ControllerNode, Watched {
       const previousTerm = this.log[entry.index - 2]?.term ?? 0
       this.#live.set(String(entryKey(entry.index)), encodeEntry({ entry, previousTerm }))
     }
-    this.#live.set(String(STATE_KEY), encodeState({
-      sequence: 1, hardState: this.hardState, voterState: { canVote: true, initialVoters: [] }, firstIndex: 1,
-      lastIndex: this.last.index, lastTerm: this.last.term, snapshot: { index: 0, term: 0 } }))
+    this.#live.set(
+      String(STATE_KEY),
+      encodeState({
+        sequence: 1,
+        hardState: this.hardState,
+        voterState: { canVote: true, initialVoters: [] },
+        firstIndex: 1,
+        lastIndex: this.last.index,
+        lastTerm: this.last.term,
+        snapshot: { index: 0, term: 0 }
+      })
+    )
   }
 
-  sync(): void { this.#durable = new Map(this.#live) }
+  sync(): void {
+    this.#durable = new Map(this.#live)
+  }
 }
 
 export class ModelRaft implements ObservedCluster {
   /** Violations that the checker of the cluster reports. The oracle of the Raft simulator throws instead. */
   readonly violations: string[] = []
   readonly world: ObservedCluster['world'] = {
-    coverage: new Coverage(), fail: (checker, what) => { this.violations.push(`${checker}: ${what}`) } }
+    coverage: new Coverage(),
+    fail: (checker, what) => {
+      this.violations.push(`${checker}: ${what}`)
+    }
+  }
   readonly controllers: readonly ModelVoter[]
   readonly brokers: ObservedCluster['brokers'] = []
   readonly image = undefined
@@ -126,8 +155,8 @@ export class ModelRaft implements ObservedCluster {
     for (const voter of others) {
       this.send(candidate, plainMessage('vote', candidate.id, voter.id, term))
       const { hardState, last } = voter
-      const isBehind = last.term > candidate.last.term
-        || (last.term === candidate.last.term && last.index > candidate.last.index)
+      const isBehind =
+        last.term > candidate.last.term || (last.term === candidate.last.term && last.index > candidate.last.index)
       if (hardState.term >= term) continue
       this.follow(voter, term, isBehind ? 0 : candidate.id)
       if (isBehind) continue

@@ -28,10 +28,12 @@ export interface ControllerNode extends Node {
   /** It has lost its disks once. What it acknowledged before may still count. */
   readonly emptied: boolean
   /** Undefined while no process runs. */
-  readonly controller: {
-    readonly controller: { readonly image: MetadataImage }
-    readonly driver: { readonly raft: { readonly role: string; readonly term: number; readonly commit: number } }
-  } | undefined
+  readonly controller:
+    | {
+        readonly controller: { readonly image: MetadataImage }
+        readonly driver: { readonly raft: { readonly role: string; readonly term: number; readonly commit: number } }
+      }
+    | undefined
   readonly stores: {
     peek(path: string, key: Uint8Array): Uint8Array | undefined
     peekDurable(path: string, key: Uint8Array): Uint8Array | undefined
@@ -39,27 +41,33 @@ export interface ControllerNode extends Node {
 }
 
 export interface BrokerNode extends Node {
-  readonly broker: {
-    readonly replicas: { partitions(): Iterable<Replica> }
-    readonly metadata: { readonly image: MetadataImage }
-  } | undefined
+  readonly broker:
+    | {
+        readonly replicas: { partitions(): Iterable<Replica> }
+        readonly metadata: { readonly image: MetadataImage }
+      }
+    | undefined
   /** Texts of all warnings and errors that it has logged, without their fields. */
   readonly loggedProblems: ReadonlySet<string>
   readonly disk: DiskView & { readonly isFaulty: boolean; readonly hasLostWrites: boolean }
 }
 
-export type Replica = Pick<Partition,
-  'topicId' | 'topic' | 'index' | 'role' | 'leaderEpoch' | 'image' | 'minIsr' | 'config'>
-  & {
-    readonly log: Pick<Partition['log'],
-      'offline' | 'logStartOffset' | 'highWatermark' | 'flushedOffset' | 'logEndOffset'>
-      & { readonly compaction?: { readonly cleanedOffset: number } }
-    readonly leader: {
-      readonly proposedIsr: readonly number[] | undefined
-      /** By broker id: what the leader knows of its followers in its epoch. */
-      readonly followers: ReadonlyMap<number, { readonly id: number; readonly ackOffset: number }>
-    } | undefined
-  }
+export type Replica = Pick<
+  Partition,
+  'topicId' | 'topic' | 'index' | 'role' | 'leaderEpoch' | 'image' | 'minIsr' | 'config'
+> & {
+  readonly log: Pick<
+    Partition['log'],
+    'offline' | 'logStartOffset' | 'highWatermark' | 'flushedOffset' | 'logEndOffset'
+  > & { readonly compaction?: { readonly cleanedOffset: number } }
+  readonly leader:
+    | {
+        readonly proposedIsr: readonly number[] | undefined
+        /** By broker id: what the leader knows of its followers in its epoch. */
+        readonly followers: ReadonlyMap<number, { readonly id: number; readonly ackOffset: number }>
+      }
+    | undefined
+}
 
 export interface DiskView {
   peek(path: string): FileView | undefined

@@ -34,17 +34,29 @@ export class PartitionHistories {
     this.#cluster = cluster
   }
 
-  fail(what: string): void { this.#cluster.world.fail('replication', what) }
+  fail(what: string): void {
+    this.#cluster.world.fail('replication', what)
+  }
 
   of({ topicId, index }: Pick<Replica, 'topicId' | 'index'>): PartitionHistory {
     let ofTopic = this.#histories.get(topicId)
-    if (ofTopic === undefined) this.#histories.set(topicId, ofTopic = [])
+    if (ofTopic === undefined) this.#histories.set(topicId, (ofTopic = []))
     let history = ofTopic[index]
     if (history === undefined) {
-      const knownBatches = new KnownBatches((what) => { this.fail(what) })
+      const knownBatches = new KnownBatches((what) => {
+        this.fail(what)
+      })
       history = {
-        leaders: new Map(), followed: new Map(), kept: new Map(), gone: new Set(), knownBatches, durable: new Map(),
-        committedHighWatermark: 0, visibleHighWatermark: 0, isLossy: false }
+        leaders: new Map(),
+        followed: new Map(),
+        kept: new Map(),
+        gone: new Set(),
+        knownBatches,
+        durable: new Map(),
+        committedHighWatermark: 0,
+        visibleHighWatermark: 0,
+        isLossy: false
+      }
       ofTopic[index] = history
     }
     return history
@@ -52,7 +64,11 @@ export class PartitionHistories {
 
   /** Checks that the disk has the log up to `offset` durably. Records that were deleted at its start do not matter. */
   checkDurable(
-    node: BrokerNode, partition: Pick<Replica, 'topicId' | 'topic' | 'index'>, offset: number, says: string): void {
+    node: BrokerNode,
+    partition: Pick<Replica, 'topicId' | 'topic' | 'index'>,
+    offset: number,
+    says: string
+  ): void {
     const { topic, index } = partition
     // Its files are replaced, and its batches change. `KeyedHistory` says whether records are missing.
     if (node.disk.isFaulty || node.disk.hasLostWrites || mayBeCompacted(topic)) return

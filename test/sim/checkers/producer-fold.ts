@@ -15,12 +15,24 @@ export interface ProducerBatch {
 
 export type ProducerKnowledge = Pick<PartitionLog, 'highWatermark' | 'lastStableOffset'> & {
   readonly aborted: Pick<PartitionLog['aborted'], 'within'>
-  readonly activeProducers: readonly Pick<PartitionLog['activeProducers'][number],
-    'producerId' | 'producerEpoch' | 'lastSequence' | 'currentTxnStartOffset'>[] }
+  readonly activeProducers: readonly Pick<
+    PartitionLog['activeProducers'][number],
+    'producerId' | 'producerEpoch' | 'lastSequence' | 'currentTxnStartOffset'
+  >[]
+}
 
 /** `marker` is Infinity while it is open. */
-interface Span { readonly producerId: number; readonly first: number; marker: number; isAborted: boolean }
-interface Producer { epoch: number; lastSequence: number; open: Span | undefined }
+interface Span {
+  readonly producerId: number
+  readonly first: number
+  marker: number
+  isAborted: boolean
+}
+interface Producer {
+  epoch: number
+  lastSequence: number
+  open: Span | undefined
+}
 
 export class ProducerFold {
   readonly #fail: (what: string) => void
@@ -33,10 +45,15 @@ export class ProducerFold {
   }
 
   take({ base, epoch, kind, next, producerId, sequence }: ProducerBatch): void {
-    const fail = (rule: string, what: string) => { this.#fail(`${rule}: producer ${producerId} at ${base} ${what}`) }
+    const fail = (rule: string, what: string) => {
+      this.#fail(`${rule}: producer ${producerId} at ${base} ${what}`)
+    }
     // The first batch of a producer may have any sequence.
-    const known = this.#producers.get(producerId)
-      ?? { epoch, lastSequence: Math.max(sequence - 1, -1), open: undefined }
+    const known = this.#producers.get(producerId) ?? {
+      epoch,
+      lastSequence: Math.max(sequence - 1, -1),
+      open: undefined
+    }
     this.#producers.set(producerId, known)
     if (epoch < known.epoch) fail('I5', `has epoch ${epoch} after ${known.epoch}`)
     if (kind === 'COMMIT' || kind === 'ABORT') {
@@ -62,10 +79,15 @@ export class ProducerFold {
     if (active.size > this.#producers.size) this.#fail('I4: the broker knows producers that are not in the log')
     for (const [id, { epoch, lastSequence, open }] of this.#producers) {
       const [known, first] = [active.get(id), open?.first ?? -1]
-      if (known?.producerEpoch !== epoch || known.lastSequence !== lastSequence
-        || known.currentTxnStartOffset !== first) {
-        this.#fail(`I4: producer ${id} has epoch ${epoch}, sequence ${lastSequence} and a transaction from ${first}; `
-          + `the broker knows ${JSON.stringify(known)}`)
+      if (
+        known?.producerEpoch !== epoch ||
+        known.lastSequence !== lastSequence ||
+        known.currentTxnStartOffset !== first
+      ) {
+        this.#fail(
+          `I4: producer ${id} has epoch ${epoch}, sequence ${lastSequence} and a transaction from ${first}; ` +
+            `the broker knows ${JSON.stringify(known)}`
+        )
       }
     }
     const { aborted, highWatermark, lastStableOffset } = log

@@ -24,7 +24,9 @@ export class ProducerLogs {
   readonly #world: ObservedCluster['world']
   readonly #lossy: ReadonlySet<string>
   readonly #readings = new WeakMap<Partition, Reading>()
-  readonly #decisions = new TransactionDecisions((what) => { this.#fail('', what) })
+  readonly #decisions = new TransactionDecisions((what) => {
+    this.#fail('', what)
+  })
 
   /** `lossy`: the logs that may have lost acknowledged records. */
   constructor(world: ObservedCluster['world'], lossy: ReadonlySet<string>) {
@@ -42,7 +44,9 @@ export class ProducerLogs {
     }
   }
 
-  checkAtEnd(): void { this.#decisions.checkAtEnd() }
+  checkAtEnd(): void {
+    this.#decisions.checkAtEnd()
+  }
 
   #read(node: BrokerNode, partition: Partition): void {
     const { index, leaderEpoch, log, topic } = partition
@@ -53,8 +57,13 @@ export class ProducerLogs {
     const name = `${topic}-${index}`
     if (reading === undefined || !isKnown || reading.scanner.isStale) {
       reading = {
-        leaderEpoch, highWatermark: -1, scanner: new LogScanner(node.disk, logDir(node, partition), false),
-        fold: new ProducerFold((what) => { this.#fail(name, `${what} (${name} on ${node.name})`) }) }
+        leaderEpoch,
+        highWatermark: -1,
+        scanner: new LogScanner(node.disk, logDir(node, partition), false),
+        fold: new ProducerFold((what) => {
+          this.#fail(name, `${what} (${name} on ${node.name})`)
+        })
+      }
       this.#readings.set(partition, reading)
     }
     const { fold, scanner } = reading
@@ -87,6 +96,11 @@ export class ProducerLogs {
 function producerBatch({ base, bytes, next }: BatchView): ProducerBatch {
   const kind = isTransactional(bytes) ? 'transactional' : 'idempotent'
   return {
-    producerId: producerId(bytes), epoch: producerEpoch(bytes), base, next, sequence: baseSequence(bytes),
-    kind: isControl(bytes) ? markerAt(bytes, 0)!.type : kind }
+    producerId: producerId(bytes),
+    epoch: producerEpoch(bytes),
+    base,
+    next,
+    sequence: baseSequence(bytes),
+    kind: isControl(bytes) ? markerAt(bytes, 0)!.type : kind
+  }
 }

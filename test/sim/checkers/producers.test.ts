@@ -9,45 +9,68 @@ const KINDS = { i: 'idempotent', t: 'transactional', c: 'COMMIT', a: 'ABORT' } a
 const STATUSES = { o: 'Ongoing', c: 'PrepareCommit', a: 'PrepareAbort' } as const
 
 /** `t00 t01 c1`: kind, epoch and sequence of batches of producer 7, one record each. */
-const batchesOf = (text: string) => text.split(' ').map(([kind, epoch, sequence], base): ProducerBatch => ({
-  producerId: 7, epoch: Number(epoch), base, next: base + 1, sequence: Number(sequence ?? -1),
-  kind: KINDS[kind as keyof typeof KINDS] }))
+const batchesOf = (text: string) =>
+  text.split(' ').map(
+    ([kind, epoch, sequence], base): ProducerBatch => ({
+      producerId: 7,
+      epoch: Number(epoch),
+      base,
+      next: base + 1,
+      sequence: Number(sequence ?? -1),
+      kind: KINDS[kind as keyof typeof KINDS]
+    })
+  )
 
 /** The numbers of the rules that `run` reports. */
 function broken(run: (fail: (what: string) => void) => void): string {
   const rules: string[] = []
-  run((what) => { rules.push(what.split(':')[0]!) })
+  run((what) => {
+    rules.push(what.split(':')[0]!)
+  })
   return rules.join()
 }
 
-const inLog = (text: string, known?: ProducerKnowledge) => broken((fail) => {
-  const fold = new ProducerFold(fail)
-  for (const batch of batchesOf(text)) fold.take(batch)
-  if (known !== undefined) fold.compare(known)
-})
+const inLog = (text: string, known?: ProducerKnowledge) =>
+  broken((fail) => {
+    const fold = new ProducerFold(fail)
+    for (const batch of batchesOf(text)) fold.take(batch)
+    if (known !== undefined) fold.compare(known)
+  })
 
 /** `states`: status and epoch of the records of the coordinator, which all name t-0. */
-const beside = (states: string, text: string, log = 't-0') => broken((fail) => {
-  const decisions = new TransactionDecisions(fail)
-  for (const batch of batchesOf(text)) decisions.appended(log, batch)
-  for (const [status, epoch] of states.split(' ')) {
-    decisions.replicated({ producerId: 7, producerEpoch: Number(epoch),
-      status: STATUSES[status as keyof typeof STATUSES], partitions: new Map([['t', new Set([0])]]) })
-  }
-  decisions.checkAtEnd()
-})
-
-describe('transactions of the old protocol', () => {
-  /** `states`: status and start time of the decisions of the coordinator, all in epoch 0. */
-  const sharing = (states: string, text: string) => broken((fail) => {
+const beside = (states: string, text: string, log = 't-0') =>
+  broken((fail) => {
     const decisions = new TransactionDecisions(fail)
-    for (const batch of batchesOf(text)) decisions.appended('t-0', batch)
-    for (const [status, startMs] of states.split(' ')) {
-      decisions.replicated({ producerId: 7, producerEpoch: 0, raisesEpoch: false, startMs: Number(startMs),
-        status: STATUSES[status as keyof typeof STATUSES], partitions: new Map() })
+    for (const batch of batchesOf(text)) decisions.appended(log, batch)
+    for (const [status, epoch] of states.split(' ')) {
+      decisions.replicated({
+        producerId: 7,
+        producerEpoch: Number(epoch),
+        status: STATUSES[status as keyof typeof STATUSES],
+        partitions: new Map([['t', new Set([0])]])
+      })
     }
     decisions.checkAtEnd()
   })
+
+describe('transactions of the old protocol', () => {
+  /** `states`: status and start time of the decisions of the coordinator, all in epoch 0. */
+  const sharing = (states: string, text: string) =>
+    broken((fail) => {
+      const decisions = new TransactionDecisions(fail)
+      for (const batch of batchesOf(text)) decisions.appended('t-0', batch)
+      for (const [status, startMs] of states.split(' ')) {
+        decisions.replicated({
+          producerId: 7,
+          producerEpoch: 0,
+          raisesEpoch: false,
+          startMs: Number(startMs),
+          status: STATUSES[status as keyof typeof STATUSES],
+          partitions: new Map()
+        })
+      }
+      decisions.checkAtEnd()
+    })
 
   it('may share an epoch, but each has one decision, and each marker needs one', () => {
     expect([sharing('c1 a2', 'c0 a0'), sharing('c1 a1', 'c0'), sharing('c1', 'a0')]).to.deep.equal(['', 'T4', 'T4'])
@@ -58,13 +81,22 @@ describe('the checkers of producers', () => {
   const LOG = 't00 a1 t10 c2 t20'
   const producer = { producerId: 7, producerEpoch: 2, lastSequence: 0, currentTxnStartOffset: 4 }
   const first = [{ producerId: 7, firstOffset: 0, lastOffset: 1, lastStableOffset: 2 }]
-  const knowing = (other: Partial<ProducerKnowledge>) => inLog(LOG, {
-    highWatermark: 5, lastStableOffset: 4, activeProducers: [producer],
-    aborted: { within: (from) => (from <= 1 ? first : []) }, ...other })
+  const knowing = (other: Partial<ProducerKnowledge>) =>
+    inLog(LOG, {
+      highWatermark: 5,
+      lastStableOffset: 4,
+      activeProducers: [producer],
+      aborted: { within: (from) => (from <= 1 ? first : []) },
+      ...other
+    })
 
   it('accept logs that keep the rules', () => {
-    expect([inLog('i03 i04 i10'), knowing({}), knowing({ highWatermark: 3, lastStableOffset: 2 }),
-      beside('o0 a1 o1 c2 o2', LOG)]).to.deep.equal(['', '', '', ''])
+    expect([
+      inLog('i03 i04 i10'),
+      knowing({}),
+      knowing({ highWatermark: 3, lastStableOffset: 2 }),
+      beside('o0 a1 o1 c2 o2', LOG)
+    ]).to.deep.equal(['', '', '', ''])
   })
 
   for (const [rule, title, run] of [
@@ -72,8 +104,11 @@ describe('the checkers of producers', () => {
     ['I2', 'a gap', () => inLog('i00 i02')],
     ['I2', 'an epoch without its first batch', () => inLog('i00 i11')],
     ['I4', 'a forgotten producer', () => knowing({ activeProducers: [] })],
-    ['I4', 'a producer that is not in the log', () => (
-      knowing({ activeProducers: [producer, { ...producer, producerId: 8 }] }))],
+    [
+      'I4',
+      'a producer that is not in the log',
+      () => knowing({ activeProducers: [producer, { ...producer, producerId: 8 }] })
+    ],
     ['I4', 'a sequence that is not in the log', () => knowing({ activeProducers: [{ ...producer, lastSequence: 1 }] })],
     ['I5', 'a batch of a former epoch', () => inLog('t00 a1 t00')],
     ['T3', 'a stable offset behind an open transaction', () => knowing({ lastStableOffset: 5 })],
@@ -84,5 +119,8 @@ describe('the checkers of producers', () => {
     ['T6', 'two transactions without a marker between them', () => inLog('t00 t10')],
     ['T9', 'an aborted transaction that readers are not told', () => knowing({ aborted: { within: () => [] } })],
     ['T10', 'a batch in a partition that was never added', () => beside('o0', 't00', 't-1')]
-  ] as const) it(`report ${title} (${rule})`, () => { expect(run()).to.equal(rule) })
+  ] as const)
+    it(`report ${title} (${rule})`, () => {
+      expect(run()).to.equal(rule)
+    })
 })

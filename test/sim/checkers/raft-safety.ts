@@ -5,9 +5,17 @@ import { decodeEntry, decodeState, entryKey, STATE_KEY } from '../../../controll
 import type { RaftEnvelope } from '../../../src/rpc/messages.ts'
 import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 
-interface Seen { startCount: number; term: number; commit: number; checkedTo: number }
+interface Seen {
+  startCount: number
+  term: number
+  commit: number
+  checkedTo: number
+}
 
-interface Durable { readonly hardState: HardState; readonly lastIndex: number }
+interface Durable {
+  readonly hardState: HardState
+  readonly lastIndex: number
+}
 
 const NOTHING: Durable = { hardState: { term: 0, vote: 0, commit: 0 }, lastIndex: 0 }
 
@@ -78,14 +86,15 @@ export class RaftSafety {
   #checkVote(node: ControllerNode, to: number, term: number): void {
     const { hardState } = this.#durable(node)
     if (hardState.term > term || (hardState.term === term && hardState.vote === to)) return
-    this.#fail(`${node.name} grants ${to} its vote in term ${term}, its disk has vote ${hardState.vote} in term `
-      + `${hardState.term} for certain`)
+    this.#fail(
+      `${node.name} grants ${to} its vote in term ${term}, its disk has vote ${hardState.vote} in term ` +
+        `${hardState.term} for certain`
+    )
   }
 
   /** What a leader commits must be durable on a majority. */
   #checkCommit(node: ControllerNode, commit: number): void {
-    const having = this.#cluster.controllers.filter((one) => (
-      one.emptied || this.#durable(one).lastIndex >= commit))
+    const having = this.#cluster.controllers.filter((one) => one.emptied || this.#durable(one).lastIndex >= commit)
     if (having.length * 2 > this.#cluster.controllers.length) return
     const names = having.map(({ name }) => name).join(', ')
     this.#fail(`${node.name} commits ${commit}, which is durable on ${names} only`)
@@ -116,8 +125,10 @@ export class RaftSafety {
       const known = this.#committed.get(index) ?? { value, by: node.name }
       this.#committed.set(index, known)
       if (Buffer.compare(known.value, value) === 0) continue
-      this.#fail(`${node.name} has ${show(index, value)}, ${known.by} had ${show(index, known.value)} committed `
-        + `(applied ${applied}, ${state.ok ? JSON.stringify(state.value) : state.fault.message})`)
+      this.#fail(
+        `${node.name} has ${show(index, value)}, ${known.by} had ${show(index, known.value)} committed ` +
+          `(applied ${applied}, ${state.ok ? JSON.stringify(state.value) : state.fault.message})`
+      )
     }
     seen.checkedTo = applied
   }
@@ -131,12 +142,19 @@ export class RaftSafety {
     return seen
   }
 
-  #fail(what: string): void { this.#cluster.world.fail('raft-safety', what) }
+  #fail(what: string): void {
+    this.#cluster.world.fail('raft-safety', what)
+  }
 }
 
 function show(index: number, value: Uint8Array): string {
   const entry = decodeEntry(index, value)
   if (!entry.ok) return `entry ${index}, damaged`
-  const { value: { entry: { term, data }, previousTerm } } = entry
+  const {
+    value: {
+      entry: { term, data },
+      previousTerm
+    }
+  } = entry
   return `entry ${index} of term ${term} after ${previousTerm} with ${data.length} bytes`
 }

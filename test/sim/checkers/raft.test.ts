@@ -9,7 +9,10 @@ import type { Random } from '../../../src/ports.ts'
 import { dataOf } from '../../raft-sim/raft-oracle.ts'
 import { ModelRaft, type ModelVoter } from './model-raft.ts'
 
-interface Scene { readonly raft: ModelRaft; readonly voters: readonly [ModelVoter, ModelVoter, ModelVoter] }
+interface Scene {
+  readonly raft: ModelRaft
+  readonly voters: readonly [ModelVoter, ModelVoter, ModelVoter]
+}
 
 /** Voter 1 leads term 1. Two entries are committed everywhere; only the leader has the third. */
 function settled(): Scene {
@@ -24,8 +27,11 @@ function settled(): Scene {
   for (const follower of [two, three]) raft.replicate(one, follower, 0)
   for (const voter of raft.controllers) raft.apply(voter)
   raft.append(one)
-  expect(raft.controllers.map(({ status, last }) => `${status.applied} of ${last.index}`))
-    .to.deep.equal(['2 of 3', '2 of 2', '2 of 2'])
+  expect(raft.controllers.map(({ status, last }) => `${status.applied} of ${last.index}`)).to.deep.equal([
+    '2 of 3',
+    '2 of 2',
+    '2 of 2'
+  ])
   expect(raft.violations).to.deep.equal([])
   return { raft, voters: [one, two, three] }
 }
@@ -36,79 +42,177 @@ const entry = (index: number, term: number): Entry => ({ index, term, data: data
  * How a rule is broken, and what the cluster's checker and the oracle report. Undefined: it does not check this rule.
  */
 const GOLDEN: Readonly<Record<string, readonly [(scene: Scene) => void, RegExp | undefined, RegExp | undefined]>> = {
-  'two leaders in a term': [({ voters: [, two] }) => { two.status = { ...two.status, role: 'leader' } },
-    /c1 and c2 both lead term 1/, /R1: nodes 1 and 2 lead in term 1/],
-  'a leader without a majority': [({ raft, voters: [, two] }) => {
-    raft.follow(two, 2, 2)
-    two.status = { ...two.status, role: 'leader' }
-  }, undefined, /R1: node 2 leads in term 2 with the votes of 2/],
-  'a vote for two': [({ raft, voters: [, , three] }) => {
-    raft.follow(three, 2, 2)
-    raft.send(three, plainMessage('vote-reply', 3, 2, 2))
-    raft.save(three, { hardState: { term: 2, vote: 1, commit: 0 } })
-    raft.send(three, plainMessage('vote-reply', 3, 1, 2))
-  }, undefined, /R9: node 3 voted for 2 and 1 in term 2/],
-  'a vote that is not on disk': [({ raft, voters: [, , three] }) => {
-    raft.send(three, plainMessage('vote-reply', 3, 2, 2))
-  }, /c3 grants 2 its vote in term 2, its disk has vote 1 in term 1/, /R2: 3→2 vote-reply .* with term 1 on disk/],
-  'an acknowledgement of what is not on disk': [({ raft, voters: [one, two] }) => {
-    two.store([one.log[2]!])
-    raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 3 }))
-  }, /c2 acknowledges entry 3, its disk has 2 for certain/, /R2: 2→1 append-reply .* entries up to 2/],
-  'a commit without a majority': [({ voters: [one] }) => { one.status = { ...one.status, commit: 3 } },
-    /c1 commits 3, which is durable on c1 only/, /R2, R8: node 1 of term 1 committed 3, which 1 voters have/],
-  'a commit index that decreases': [({ voters: [one] }) => { one.status = { ...one.status, commit: 1 } },
-    /the commit of c1 fell from 2 to 1/, /R7: node 1 went from commit 2/],
-  'a term that decreases': [({ voters: [one] }) => { one.status = { ...one.status, term: 0 } },
-    /the term of c1 fell from 1 to 0/, /R9: node 1 is in term 0, its disk in 1/],
-  'different committed entries': [({ voters: [, , three] }) => {
-    three.startCount++
-    three.store([entry(1, 1), entry(2, 1)])
-  }, /c3 has entry 2 of term 1 .*, c1 had|c3 has entry 1 of term 1 .*, c1 had/, undefined],
-  'an overwritten committed entry': [({ raft, voters: [, two] }) => { raft.save(two, { entries: [entry(2, 2)] }) },
-    undefined, /R5: node 2 overwrites 2\/1, which is committed/],
-  'two entries of one index and term': [({ raft, voters: [, two] }) => { raft.save(two, { entries: [entry(3, 1)] }) },
-    undefined, /R3: entry 3\/1 of node 2/],
-  'a leader that overwrites its own log': [({ raft, voters: [one] }) => { raft.save(one, { entries: [entry(3, 1)] }) },
-    undefined, /R6: leader 1 overwrites 3 of 3/],
-  'a leader that lacks a committed entry': [({ raft, voters: [one, two, three] }) => {
-    raft.follow(two, 2, 2)
-    for (const voter of [one, three]) {
-      raft.follow(voter, 2, 2)
-      raft.send(voter, plainMessage('vote-reply', voter.id, 2, 2))
-    }
-    two.promised.terms.pop()
-    two.status = { ...two.status, role: 'leader' }
-  }, undefined, /R4: leader 2 of term 2 lacks the committed entry 2\/1/],
-  'an entry applied twice': [({ raft, voters: [one] }) => { raft.oracle.applied(1, one.machine, one.log[1]!) },
-    undefined, /R7: node 1 applies 2 after 2/],
-  'a store that forgot its vote': [({ raft, voters: [, two] }) => {
-    two.hardState = { ...two.hardState, vote: 0 }
-    raft.restart(two)
-  }, undefined, /R2: node 2 came back with term 1, vote 0, last 2\/1, it had promised term 1, vote 1/],
-  'a store that lost an entry': [({ raft, voters: [, two] }) => {
-    two.log.pop()
-    raft.restart(two)
-  }, undefined, /R2: node 2 came back with term 1, vote 1, last 1\/1/],
-  'a message after a failed write': [({ raft, voters: [, two] }) => {
-    two.failed = true
-    raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 2 }))
-  }, undefined, /R13/],
-  'an acknowledgement of a non-voting store': [({ raft, voters: [, two] }) => {
-    two.promised.voterState = { ...two.promised.voterState, canVote: false }
-    raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 2 }))
-  }, undefined, /R14/],
-  'a snapshot of what was never committed': [({ raft, voters: [, two] }) => {
-    raft.save(two, { snapshot: { index: 3, term: 1, data: new Uint8Array(0) } })
-  }, undefined, /R10: node 2 has a snapshot 3\/1/],
-  'a stale read': [({ raft }) => { raft.oracle.read(1, 3, { index: 2, hash: 0 }) }, undefined, /R12/],
-  'different images at one offset': [({ raft, voters: [one, two] }) => {
-    raft.images.check(one, one.image, true)
-    raft.images.check(two, { ...two.image, nextProducerId: 7 }, true)
-  }, /c2 has another image at offset 2 than others had/, undefined],
+  'two leaders in a term': [
+    ({ voters: [, two] }) => {
+      two.status = { ...two.status, role: 'leader' }
+    },
+    /c1 and c2 both lead term 1/,
+    /R1: nodes 1 and 2 lead in term 1/
+  ],
+  'a leader without a majority': [
+    ({ raft, voters: [, two] }) => {
+      raft.follow(two, 2, 2)
+      two.status = { ...two.status, role: 'leader' }
+    },
+    undefined,
+    /R1: node 2 leads in term 2 with the votes of 2/
+  ],
+  'a vote for two': [
+    ({ raft, voters: [, , three] }) => {
+      raft.follow(three, 2, 2)
+      raft.send(three, plainMessage('vote-reply', 3, 2, 2))
+      raft.save(three, { hardState: { term: 2, vote: 1, commit: 0 } })
+      raft.send(three, plainMessage('vote-reply', 3, 1, 2))
+    },
+    undefined,
+    /R9: node 3 voted for 2 and 1 in term 2/
+  ],
+  'a vote that is not on disk': [
+    ({ raft, voters: [, , three] }) => {
+      raft.send(three, plainMessage('vote-reply', 3, 2, 2))
+    },
+    /c3 grants 2 its vote in term 2, its disk has vote 1 in term 1/,
+    /R2: 3→2 vote-reply .* with term 1 on disk/
+  ],
+  'an acknowledgement of what is not on disk': [
+    ({ raft, voters: [one, two] }) => {
+      two.store([one.log[2]!])
+      raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 3 }))
+    },
+    /c2 acknowledges entry 3, its disk has 2 for certain/,
+    /R2: 2→1 append-reply .* entries up to 2/
+  ],
+  'a commit without a majority': [
+    ({ voters: [one] }) => {
+      one.status = { ...one.status, commit: 3 }
+    },
+    /c1 commits 3, which is durable on c1 only/,
+    /R2, R8: node 1 of term 1 committed 3, which 1 voters have/
+  ],
+  'a commit index that decreases': [
+    ({ voters: [one] }) => {
+      one.status = { ...one.status, commit: 1 }
+    },
+    /the commit of c1 fell from 2 to 1/,
+    /R7: node 1 went from commit 2/
+  ],
+  'a term that decreases': [
+    ({ voters: [one] }) => {
+      one.status = { ...one.status, term: 0 }
+    },
+    /the term of c1 fell from 1 to 0/,
+    /R9: node 1 is in term 0, its disk in 1/
+  ],
+  'different committed entries': [
+    ({ voters: [, , three] }) => {
+      three.startCount++
+      three.store([entry(1, 1), entry(2, 1)])
+    },
+    /c3 has entry 2 of term 1 .*, c1 had|c3 has entry 1 of term 1 .*, c1 had/,
+    undefined
+  ],
+  'an overwritten committed entry': [
+    ({ raft, voters: [, two] }) => {
+      raft.save(two, { entries: [entry(2, 2)] })
+    },
+    undefined,
+    /R5: node 2 overwrites 2\/1, which is committed/
+  ],
+  'two entries of one index and term': [
+    ({ raft, voters: [, two] }) => {
+      raft.save(two, { entries: [entry(3, 1)] })
+    },
+    undefined,
+    /R3: entry 3\/1 of node 2/
+  ],
+  'a leader that overwrites its own log': [
+    ({ raft, voters: [one] }) => {
+      raft.save(one, { entries: [entry(3, 1)] })
+    },
+    undefined,
+    /R6: leader 1 overwrites 3 of 3/
+  ],
+  'a leader that lacks a committed entry': [
+    ({ raft, voters: [one, two, three] }) => {
+      raft.follow(two, 2, 2)
+      for (const voter of [one, three]) {
+        raft.follow(voter, 2, 2)
+        raft.send(voter, plainMessage('vote-reply', voter.id, 2, 2))
+      }
+      two.promised.terms.pop()
+      two.status = { ...two.status, role: 'leader' }
+    },
+    undefined,
+    /R4: leader 2 of term 2 lacks the committed entry 2\/1/
+  ],
+  'an entry applied twice': [
+    ({ raft, voters: [one] }) => {
+      raft.oracle.applied(1, one.machine, one.log[1]!)
+    },
+    undefined,
+    /R7: node 1 applies 2 after 2/
+  ],
+  'a store that forgot its vote': [
+    ({ raft, voters: [, two] }) => {
+      two.hardState = { ...two.hardState, vote: 0 }
+      raft.restart(two)
+    },
+    undefined,
+    /R2: node 2 came back with term 1, vote 0, last 2\/1, it had promised term 1, vote 1/
+  ],
+  'a store that lost an entry': [
+    ({ raft, voters: [, two] }) => {
+      two.log.pop()
+      raft.restart(two)
+    },
+    undefined,
+    /R2: node 2 came back with term 1, vote 1, last 1\/1/
+  ],
+  'a message after a failed write': [
+    ({ raft, voters: [, two] }) => {
+      two.failed = true
+      raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 2 }))
+    },
+    undefined,
+    /R13/
+  ],
+  'an acknowledgement of a non-voting store': [
+    ({ raft, voters: [, two] }) => {
+      two.promised.voterState = { ...two.promised.voterState, canVote: false }
+      raft.send(two, plainMessage('append-reply', 2, 1, 1, { index: 2 }))
+    },
+    undefined,
+    /R14/
+  ],
+  'a snapshot of what was never committed': [
+    ({ raft, voters: [, two] }) => {
+      raft.save(two, { snapshot: { index: 3, term: 1, data: new Uint8Array(0) } })
+    },
+    undefined,
+    /R10: node 2 has a snapshot 3\/1/
+  ],
+  'a stale read': [
+    ({ raft }) => {
+      raft.oracle.read(1, 3, { index: 2, hash: 0 })
+    },
+    undefined,
+    /R12/
+  ],
+  'different images at one offset': [
+    ({ raft, voters: [one, two] }) => {
+      raft.images.check(one, one.image, true)
+      raft.images.check(two, { ...two.image, nextProducerId: 7 }, true)
+    },
+    /c2 has another image at offset 2 than others had/,
+    undefined
+  ],
   'a metadata offset that decreases': [
-    ({ raft, voters: [one] }) => { raft.images.check(one, { ...one.image, offset: 1 }) },
-    /the metadata of c1 fell from offset 2 to 1/, undefined]
+    ({ raft, voters: [one] }) => {
+      raft.images.check(one, { ...one.image, offset: 1 })
+    },
+    /the metadata of c1 fell from offset 2 to 1/,
+    undefined
+  ]
 }
 
 describe('checkers of Raft', () => {
@@ -124,7 +228,9 @@ describe('checkers of Raft', () => {
         thrown = (error as Error).message
       }
       if (ofCluster !== undefined) {
-        expect(scene.raft.violations[0]).to.match(/^(raft-safety|images): /).and.to.match(ofCluster)
+        expect(scene.raft.violations[0])
+          .to.match(/^(raft-safety|images): /)
+          .and.to.match(ofCluster)
       }
       if (ofCore !== undefined) expect(thrown).to.match(ofCore)
     })
@@ -143,10 +249,14 @@ describe('checkers of Raft', () => {
 
 /** Makes 300 random moves. Deposed leaders go on until they hear of a new term. */
 function makeRandomMoves(raft: ModelRaft, random: Random, reached: Record<string, number>): void {
-  const note = (what: string) => { reached[what]!++ }
+  const note = (what: string) => {
+    reached[what]!++
+  }
   const { controllers } = raft
   const work: readonly ((voter: ModelVoter) => void)[] = [
-    (voter) => { if (voter.status.role === 'leader') raft.append(voter) },
+    (voter) => {
+      if (voter.status.role === 'leader') raft.append(voter)
+    },
     (voter) => {
       const follower = controllers[random.below(3)]!
       if (voter.status.role !== 'leader' || follower === voter) return
@@ -154,8 +264,12 @@ function makeRandomMoves(raft: ModelRaft, random: Random, reached: Record<string
       raft.replicate(voter, follower, random.below(4))
       if ([...before].some((old) => !follower.log.includes(old))) note('overwritten')
     },
-    (voter) => { if (voter.status.role === 'leader' && raft.commit(voter)) note('commits') },
-    (voter) => { raft.apply(voter) }
+    (voter) => {
+      if (voter.status.role === 'leader' && raft.commit(voter)) note('commits')
+    },
+    (voter) => {
+      raft.apply(voter)
+    }
   ]
   const faults: readonly ((voter: ModelVoter) => void)[] = [
     (voter) => {

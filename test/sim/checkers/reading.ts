@@ -37,8 +37,9 @@ export class Reading {
       return record?.id === id && record.key === key && record.value === value
     })
     if (candidates.length === 0) {
-      return this.#fail(`W3: ${this.#name} got a record that was never replicated: ${id} at ${topic}-${partition}@`
-        + String(offset))
+      return this.#fail(
+        `W3: ${this.#name} got a record that was never replicated: ${id} at ${topic}-${partition}@` + String(offset)
+      )
     }
     const problems = candidates.map((log) => this.#take(log, log.records.get(offset)!, candidates.length > 1))
     if (!problems.includes(undefined)) this.#fail(problems.at(-1)!)
@@ -50,8 +51,10 @@ export class Reading {
     if (isolation === 'read_committed' && !isCommitted(record)) {
       return `W3: ${this.#name} got a record whose transaction is ${record.transaction!.outcome}: ${what}`
     }
-    const isRepeated = delivery === 'at-most-once' ? this.#delivered.has(record)
-      : delivery === 'exactly-once' && record.offset < this.#position(log)
+    const isRepeated =
+      delivery === 'at-most-once'
+        ? this.#delivered.has(record)
+        : delivery === 'exactly-once' && record.offset < this.#position(log)
     if (isRepeated && !mayRepeat) return `W5: ${this.#name} got a record twice or out of order: ${what}`
     if (delivery === 'at-most-once') this.#delivered.add(record)
     return this.#moveTo(log, record.offset, record.offset + 1)
@@ -72,7 +75,9 @@ export class Reading {
     return undefined
   }
 
-  #position(log: CommittedLog): number { return this.#positions.get(log) ?? 0 }
+  #position(log: CommittedLog): number {
+    return this.#positions.get(log) ?? 0
+  }
 
   #firstUnread(log: CommittedLog, end?: number): LoggedRecord | undefined {
     return this.#rules.delivery === 'at-most-once' ? undefined : log.firstRequired(this.#position(log), end)

@@ -51,131 +51,217 @@ function settled(): Scene {
 type BreakRule = (scene: Scene) => void
 
 const REPLICATION: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
-  'a high watermark beyond the log end': [({ brokers: [leader] }) => { leader.replica.log.highWatermark = 4 },
-    /b1 t-0: high watermark 4 is beyond the log end 3/],
-  'a compaction beyond the high watermark': [({ brokers: [leader] }) => {
-    leader.replica.log.compaction = { cleanedOffset: 4 }
-  }, /b1 t-0: the log is compacted up to 4, its high watermark is 3/],
-  'a high watermark that decreases': [({ brokers: [leader] }) => { leader.replica.log.highWatermark = 2 },
-    /the high watermark fell from 3 to 2/],
-  'a high watermark that not every member of the ISR has on disk': [({ partition, brokers: [leader, , last] }) => {
-    partition.append(leader)
-    partition.fetch(last)
-    leader.flush()
-    last.flush()
-    leader.replica.log.highWatermark = 4
-  }, /b2 is in the maximal ISR .* up to 4, its disk has 3 for certain/],
-  'a high watermark that a proposed member does not have on disk': [({ partition, brokers, check }) => {
-    const [leader, second, last] = brokers
-    partition.commit({ isr: [1, 2] })
-    partition.learn(leader)
-    partition.append(leader)
-    for (const broker of [second, last]) partition.fetch(broker)
-    for (const broker of [leader, second]) broker.flush()
-    check(...brokers)
-    leader.replica.leader.proposedIsr = [1, 2, 3]
-    leader.replica.log.highWatermark = 4
-  }, /b3 is in the maximal ISR .* up to 4, its disk has 3 for certain/],
-  'a high watermark that moves without enough replicas': [({ partition, brokers: [leader], check }) => {
-    partition.commit({ isr: [1] })
-    partition.learn(leader)
-    partition.append(leader)
-    leader.flush()
-    check(leader)
-    leader.replica.log.highWatermark = 4
-  }, /the high watermark moved to 4 with ISR 1 and min.insync.replicas 2/],
-  'a flushed offset whose records are not durable': [({ partition, brokers: [leader] }) => {
-    partition.append(leader)
-    leader.replica.log.flushedOffset = 4
-  }, /b1 says that it flushed t-0 up to 4, its disk has 3 for certain/],
-  'two leaders in an epoch': [({ brokers: [, second] }) => { second.replica.role = 'leader' },
-    /b1 and b2 both lead t-0 in epoch 0/],
-  'a member of the ISR that lacks what is replicated': [({ brokers: [, second] }) => {
-    second.replica.leaderEpoch++
-    second.cutTo(2)
-  }, /b2 is in ISR 1,2,3 of t-0 with a log up to 2; a leader's high watermark was 3/],
-  'different batches below the high watermark': [({ partition, brokers: [, second], check }) => {
-    partition.elect(2)
-    partition.learn(second)
-    second.cutTo(2)
-    partition.append(second)
-    second.flush()
-    second.replica.log.highWatermark = 3
-    check(second)
-  }, /b2 t-0: the batch at 2 \(up to 3\) differs from the one that b\d t-0 had/],
-  'a log that begins beyond the high watermark': [({ partition, brokers: [leader] }) => {
-    partition.append(leader)
-    leader.replica.log.logStartOffset = 4
-  }, /b1 t-0: the log begins at 4, its high watermark is 3/],
-  'a truncation below the high watermark': [({ brokers: [, second] }) => { second.cutTo(2) },
-    /b2 t-0: the log was truncated to 2, its high watermark was 3/],
-  'a leader that truncates its own log': [({ partition, brokers: [leader], check }) => {
-    partition.append(leader)
-    check(leader)
-    leader.cutTo(3)
-  }, /b1 t-0: a leader truncated its log from 4 to 3/],
-  'a leader that acts on uncommitted metadata': [({ partition, brokers: [leader] }) => {
-    leader.replica.image = { ...partition.state, partitionEpoch: 1 }
-  }, /b1 leads t-0 by partition epoch 1, committed is 0/],
-  'a leader that was not elected': [({ partition, brokers: [, second] }) => {
-    partition.elect(3)
-    partition.learn(second)
-    second.replica.role = 'leader'
-  }, /b2 leads t-0 in epoch 1, which is that of 3/],
-  'an acknowledgement of an older epoch': [({ partition, brokers: [leader] }) => {
-    partition.elect(1)
-    partition.learn(leader)
-    leader.acked.set(2, { id: 2, ackOffset: 3 })
-  }, /b1 t-0: counts an acknowledgement of 2 in epoch 1, in which it has not followed yet/],
-  'a new ISR member that lacks older records': [({ partition, brokers: [leader, second], check }) => {
-    partition.commit({ isr: [1, 2] })
-    partition.append(leader)
-    leader.flush()
-    partition.elect(1)
-    for (const broker of [leader, second]) partition.learn(broker)
-    check(leader, second)
-    partition.commit({ isr: [1, 2, 3] })
-  }, /b3 joins the ISR of leader 1, whose epoch 1 began at 4, with t-0 up to 4, its disk has 3 for certain/],
-  'a restart that lost flushed records': [({ partition, brokers: [, second] }) => {
-    second.cutTo(2)
-    partition.restart(second, seededRandom(1))
-  }, /b2 t-0: restarted with a log up to 2, 3 was on its disk/],
-  'bit rot whose loss is not logged': [({ partition, brokers: [, second] }) => {
-    second.disk.hasLostWrites = true
-    second.cutTo(2)
-    partition.restart(second, seededRandom(1))
-  }, /b2 t-0: restarted with a log up to 2, 3 was on its disk, and logged no loss/],
-  'a truncation after an unclean election that is not logged': [({ partition, brokers: [, second], check }) => {
-    partition.elect(3, [3])
-    partition.commit({ leaderRecovering: true })
-    check()
-    second.cutTo(2)
-  }, /b2 t-0: the log was truncated to 2, its high watermark was 3, and logged no loss/],
-  'a restart that keeps a damaged batch': [({ partition, brokers: [, second] }) => {
-    partition.restart(second, seededRandom(1))
-    second.file.write(Uint8Array.of(255), second.file.size - 1)
-  }, /b2 t-0: restarted with a batch at 2 that is damaged: CRC-32C/],
-  'a restart that leaves half a batch': [({ partition, brokers: [, second] }) => {
-    partition.restart(second, seededRandom(1))
-    second.file.write(second.bytesOf(0).subarray(0, 30), second.file.size)
-  }, /b2 t-0: restarted with a log up to 3, its files have batches up to 3 and 30 bytes/],
-  'two batches for one offset and epoch': [({ partition, brokers: [leader, second] }) => {
-    partition.append(leader)
-    partition.append(second)
-  }, /b2 t-0: the batch at 3 of epoch 0 differs from the one that b1 t-0 has/],
-  'epochs that decrease within a log': [({ partition, brokers: [leader], check }) => {
-    partition.elect(1)
-    partition.learn(leader)
-    partition.append(leader)
-    check(leader)
-    leader.replica.leaderEpoch = 0
-    partition.append(leader)
-  }, /b1 t-0: the batch at 4 is of epoch 0, the one before it of 1/]
+  'a high watermark beyond the log end': [
+    ({ brokers: [leader] }) => {
+      leader.replica.log.highWatermark = 4
+    },
+    /b1 t-0: high watermark 4 is beyond the log end 3/
+  ],
+  'a compaction beyond the high watermark': [
+    ({ brokers: [leader] }) => {
+      leader.replica.log.compaction = { cleanedOffset: 4 }
+    },
+    /b1 t-0: the log is compacted up to 4, its high watermark is 3/
+  ],
+  'a high watermark that decreases': [
+    ({ brokers: [leader] }) => {
+      leader.replica.log.highWatermark = 2
+    },
+    /the high watermark fell from 3 to 2/
+  ],
+  'a high watermark that not every member of the ISR has on disk': [
+    ({ partition, brokers: [leader, , last] }) => {
+      partition.append(leader)
+      partition.fetch(last)
+      leader.flush()
+      last.flush()
+      leader.replica.log.highWatermark = 4
+    },
+    /b2 is in the maximal ISR .* up to 4, its disk has 3 for certain/
+  ],
+  'a high watermark that a proposed member does not have on disk': [
+    ({ partition, brokers, check }) => {
+      const [leader, second, last] = brokers
+      partition.commit({ isr: [1, 2] })
+      partition.learn(leader)
+      partition.append(leader)
+      for (const broker of [second, last]) partition.fetch(broker)
+      for (const broker of [leader, second]) broker.flush()
+      check(...brokers)
+      leader.replica.leader.proposedIsr = [1, 2, 3]
+      leader.replica.log.highWatermark = 4
+    },
+    /b3 is in the maximal ISR .* up to 4, its disk has 3 for certain/
+  ],
+  'a high watermark that moves without enough replicas': [
+    ({ partition, brokers: [leader], check }) => {
+      partition.commit({ isr: [1] })
+      partition.learn(leader)
+      partition.append(leader)
+      leader.flush()
+      check(leader)
+      leader.replica.log.highWatermark = 4
+    },
+    /the high watermark moved to 4 with ISR 1 and min.insync.replicas 2/
+  ],
+  'a flushed offset whose records are not durable': [
+    ({ partition, brokers: [leader] }) => {
+      partition.append(leader)
+      leader.replica.log.flushedOffset = 4
+    },
+    /b1 says that it flushed t-0 up to 4, its disk has 3 for certain/
+  ],
+  'two leaders in an epoch': [
+    ({ brokers: [, second] }) => {
+      second.replica.role = 'leader'
+    },
+    /b1 and b2 both lead t-0 in epoch 0/
+  ],
+  'a member of the ISR that lacks what is replicated': [
+    ({ brokers: [, second] }) => {
+      second.replica.leaderEpoch++
+      second.cutTo(2)
+    },
+    /b2 is in ISR 1,2,3 of t-0 with a log up to 2; a leader's high watermark was 3/
+  ],
+  'different batches below the high watermark': [
+    ({ partition, brokers: [, second], check }) => {
+      partition.elect(2)
+      partition.learn(second)
+      second.cutTo(2)
+      partition.append(second)
+      second.flush()
+      second.replica.log.highWatermark = 3
+      check(second)
+    },
+    /b2 t-0: the batch at 2 \(up to 3\) differs from the one that b\d t-0 had/
+  ],
+  'a log that begins beyond the high watermark': [
+    ({ partition, brokers: [leader] }) => {
+      partition.append(leader)
+      leader.replica.log.logStartOffset = 4
+    },
+    /b1 t-0: the log begins at 4, its high watermark is 3/
+  ],
+  'a truncation below the high watermark': [
+    ({ brokers: [, second] }) => {
+      second.cutTo(2)
+    },
+    /b2 t-0: the log was truncated to 2, its high watermark was 3/
+  ],
+  'a leader that truncates its own log': [
+    ({ partition, brokers: [leader], check }) => {
+      partition.append(leader)
+      check(leader)
+      leader.cutTo(3)
+    },
+    /b1 t-0: a leader truncated its log from 4 to 3/
+  ],
+  'a leader that acts on uncommitted metadata': [
+    ({ partition, brokers: [leader] }) => {
+      leader.replica.image = { ...partition.state, partitionEpoch: 1 }
+    },
+    /b1 leads t-0 by partition epoch 1, committed is 0/
+  ],
+  'a leader that was not elected': [
+    ({ partition, brokers: [, second] }) => {
+      partition.elect(3)
+      partition.learn(second)
+      second.replica.role = 'leader'
+    },
+    /b2 leads t-0 in epoch 1, which is that of 3/
+  ],
+  'an acknowledgement of an older epoch': [
+    ({ partition, brokers: [leader] }) => {
+      partition.elect(1)
+      partition.learn(leader)
+      leader.acked.set(2, { id: 2, ackOffset: 3 })
+    },
+    /b1 t-0: counts an acknowledgement of 2 in epoch 1, in which it has not followed yet/
+  ],
+  'a new ISR member that lacks older records': [
+    ({ partition, brokers: [leader, second], check }) => {
+      partition.commit({ isr: [1, 2] })
+      partition.append(leader)
+      leader.flush()
+      partition.elect(1)
+      for (const broker of [leader, second]) partition.learn(broker)
+      check(leader, second)
+      partition.commit({ isr: [1, 2, 3] })
+    },
+    /b3 joins the ISR of leader 1, whose epoch 1 began at 4, with t-0 up to 4, its disk has 3 for certain/
+  ],
+  'a restart that lost flushed records': [
+    ({ partition, brokers: [, second] }) => {
+      second.cutTo(2)
+      partition.restart(second, seededRandom(1))
+    },
+    /b2 t-0: restarted with a log up to 2, 3 was on its disk/
+  ],
+  'bit rot whose loss is not logged': [
+    ({ partition, brokers: [, second] }) => {
+      second.disk.hasLostWrites = true
+      second.cutTo(2)
+      partition.restart(second, seededRandom(1))
+    },
+    /b2 t-0: restarted with a log up to 2, 3 was on its disk, and logged no loss/
+  ],
+  'a truncation after an unclean election that is not logged': [
+    ({ partition, brokers: [, second], check }) => {
+      partition.elect(3, [3])
+      partition.commit({ leaderRecovering: true })
+      check()
+      second.cutTo(2)
+    },
+    /b2 t-0: the log was truncated to 2, its high watermark was 3, and logged no loss/
+  ],
+  'a restart that keeps a damaged batch': [
+    ({ partition, brokers: [, second] }) => {
+      partition.restart(second, seededRandom(1))
+      second.file.write(Uint8Array.of(255), second.file.size - 1)
+    },
+    /b2 t-0: restarted with a batch at 2 that is damaged: CRC-32C/
+  ],
+  'a restart that leaves half a batch': [
+    ({ partition, brokers: [, second] }) => {
+      partition.restart(second, seededRandom(1))
+      second.file.write(second.bytesOf(0).subarray(0, 30), second.file.size)
+    },
+    /b2 t-0: restarted with a log up to 3, its files have batches up to 3 and 30 bytes/
+  ],
+  'two batches for one offset and epoch': [
+    ({ partition, brokers: [leader, second] }) => {
+      partition.append(leader)
+      partition.append(second)
+    },
+    /b2 t-0: the batch at 3 of epoch 0 differs from the one that b1 t-0 has/
+  ],
+  'epochs that decrease within a log': [
+    ({ partition, brokers: [leader], check }) => {
+      partition.elect(1)
+      partition.learn(leader)
+      partition.append(leader)
+      check(leader)
+      leader.replica.leaderEpoch = 0
+      partition.append(leader)
+    },
+    /b1 t-0: the batch at 4 is of epoch 0, the one before it of 1/
+  ]
 }
 
 const brokerOf = (epoch: number, more: Partial<BrokerImage> = {}): BrokerImage => ({
-  id: 1, epoch, incarnationId: '', address: '', httpAddress: '', kafkaAddress: '', rack: '', fenced: false,
-  draining: false, directoryId: '', ...more })
+  id: 1,
+  epoch,
+  incarnationId: '',
+  address: '',
+  httpAddress: '',
+  kafkaAddress: '',
+  rack: '',
+  fenced: false,
+  draining: false,
+  directoryId: '',
+  ...more
+})
 
 /** Commits an image with this broker. */
 function register({ partition, check }: Scene, broker: BrokerImage): void {
@@ -185,49 +271,101 @@ function register({ partition, check }: Scene, broker: BrokerImage): void {
 }
 
 const METADATA: Readonly<Record<string, readonly [BreakRule, RegExp]>> = {
-  'a leader epoch that decreases': [({ partition }) => { partition.commit({ leaderEpoch: -1 }) },
-    /the leader epoch fell/],
-  'a broker epoch that decreases': [(scene) => { for (const epoch of [5, 4]) register(scene, brokerOf(epoch)) },
-    /the epoch of broker 1 fell/],
-  'two incarnations with one broker epoch': [(scene) => {
-    for (const incarnationId of ['x', 'y']) register(scene, brokerOf(5, { incarnationId }))
-  }, /two incarnations of broker 1 have epoch 5/],
-  'a new incarnation in an old ISR': [(scene) => { for (const epoch of [4, 5]) register(scene, brokerOf(epoch)) },
-    /broker 1 started again and is in an ISR of t, in which there are others/],
-  'a fenced broker that leads': [(scene) => { register(scene, brokerOf(1, { fenced: true })) },
-    /broker 1 is fenced; t-0 has leader 1 and ISR 1,2,3/],
-  'a fenced broker that joins an ISR': [(scene) => {
-    scene.partition.elect(2, [2, 3])
-    scene.check()
-    scene.partition.commit({ isr: [1, 2, 3] })
-    scene.partition.image = { ...scene.partition.image, brokers: new Map([[1, brokerOf(1, { fenced: true })]]) }
-  }, /broker 1 is fenced; t-0 has leader 2 and ISR 1,2,3/],
-  'producer ids that are assigned twice': [({ partition, check }) => {
-    for (const nextProducerId of [1000, 0]) {
-      partition.image = { ...partition.image, offset: partition.image.offset + 1, nextProducerId }
+  'a leader epoch that decreases': [
+    ({ partition }) => {
+      partition.commit({ leaderEpoch: -1 })
+    },
+    /the leader epoch fell/
+  ],
+  'a broker epoch that decreases': [
+    (scene) => {
+      for (const epoch of [5, 4]) register(scene, brokerOf(epoch))
+    },
+    /the epoch of broker 1 fell/
+  ],
+  'two incarnations with one broker epoch': [
+    (scene) => {
+      for (const incarnationId of ['x', 'y']) register(scene, brokerOf(5, { incarnationId }))
+    },
+    /two incarnations of broker 1 have epoch 5/
+  ],
+  'a new incarnation in an old ISR': [
+    (scene) => {
+      for (const epoch of [4, 5]) register(scene, brokerOf(epoch))
+    },
+    /broker 1 started again and is in an ISR of t, in which there are others/
+  ],
+  'a fenced broker that leads': [
+    (scene) => {
+      register(scene, brokerOf(1, { fenced: true }))
+    },
+    /broker 1 is fenced; t-0 has leader 1 and ISR 1,2,3/
+  ],
+  'a fenced broker that joins an ISR': [
+    (scene) => {
+      scene.partition.elect(2, [2, 3])
+      scene.check()
+      scene.partition.commit({ isr: [1, 2, 3] })
+      scene.partition.image = { ...scene.partition.image, brokers: new Map([[1, brokerOf(1, { fenced: true })]]) }
+    },
+    /broker 1 is fenced; t-0 has leader 2 and ISR 1,2,3/
+  ],
+  'producer ids that are assigned twice': [
+    ({ partition, check }) => {
+      for (const nextProducerId of [1000, 0]) {
+        partition.image = { ...partition.image, offset: partition.image.offset + 1, nextProducerId }
+        check()
+      }
+    },
+    /producer ids are assigned again/
+  ],
+  'a topic id that is used again': [
+    ({ partition, check }) => {
+      const { image } = partition
+      partition.image = { ...image, offset: image.offset + 1, topics: new Map() }
       check()
-    }
-  }, /producer ids are assigned again/],
-  'a topic id that is used again': [({ partition, check }) => {
-    const { image } = partition
-    partition.image = { ...image, offset: image.offset + 1, topics: new Map() }
-    check()
-    partition.image = { ...image, offset: image.offset + 2 }
-  }, /topic id T is used again, for t/],
-  'a change without a new partition epoch': [({ partition }) => {
-    partition.commit({ isr: [1, 2], partitionEpoch: partition.state.partitionEpoch })
-  }, /changed without a new partition epoch/],
-  'another leader in the same epoch': [({ partition }) => { partition.commit({ leader: 2 }) },
-    /leader 1 became 2 within leader epoch 0/],
-  'an empty ISR': [({ partition }) => { partition.commit({ isr: [], leader: -1 }) }, /has an empty ISR/],
-  'an ISR member that is no replica': [({ partition }) => { partition.commit({ isr: [1, 4] }) },
-    /ISR 1,4 is no part of replicas 1,2,3/],
-  'a leader outside the ISR': [({ partition }) => { partition.elect(3, [1, 2]) }, /leader 3 is not in ISR 1,2/],
-  'an election from outside the ISR': [({ partition, check }) => {
-    partition.commit({ isr: [1, 2] })
-    check()
-    partition.elect(3, [3])
-  }, /3 leads and was not in ISR 1,2/]
+      partition.image = { ...image, offset: image.offset + 2 }
+    },
+    /topic id T is used again, for t/
+  ],
+  'a change without a new partition epoch': [
+    ({ partition }) => {
+      partition.commit({ isr: [1, 2], partitionEpoch: partition.state.partitionEpoch })
+    },
+    /changed without a new partition epoch/
+  ],
+  'another leader in the same epoch': [
+    ({ partition }) => {
+      partition.commit({ leader: 2 })
+    },
+    /leader 1 became 2 within leader epoch 0/
+  ],
+  'an empty ISR': [
+    ({ partition }) => {
+      partition.commit({ isr: [], leader: -1 })
+    },
+    /has an empty ISR/
+  ],
+  'an ISR member that is no replica': [
+    ({ partition }) => {
+      partition.commit({ isr: [1, 4] })
+    },
+    /ISR 1,4 is no part of replicas 1,2,3/
+  ],
+  'a leader outside the ISR': [
+    ({ partition }) => {
+      partition.elect(3, [1, 2])
+    },
+    /leader 3 is not in ISR 1,2/
+  ],
+  'an election from outside the ISR': [
+    ({ partition, check }) => {
+      partition.commit({ isr: [1, 2] })
+      check()
+      partition.elect(3, [3])
+    },
+    /3 leads and was not in ISR 1,2/
+  ]
 }
 
 describe('checkers of replication and metadata', () => {
@@ -244,7 +382,11 @@ describe('checkers of replication and metadata', () => {
 
   it('allows the loss of records after bit rot and an unclean election, when it is logged', () => {
     const scene = settled()
-    const { partition, check, brokers: [, second, last] } = scene
+    const {
+      partition,
+      check,
+      brokers: [, second, last]
+    } = scene
     last.disk.hasLostWrites = true
     last.cutTo(1)
     last.loggedProblems.add('durable records are lost on this disk')
@@ -272,15 +414,31 @@ describe('checkers of replication and metadata', () => {
 
 /** Makes 400 random moves. Brokers learn of changes late, and deposed leaders go on. */
 function makeRandomMoves({ partition, brokers, check }: Scene, random: Random, reached: Record<string, number>): void {
-  const note = (what: string) => { reached[what]!++ }
+  const note = (what: string) => {
+    reached[what]!++
+  }
   const work: readonly ((broker: ModelBroker) => void)[] = [
-    (broker) => { if (broker.replica.role === 'leader') partition.append(broker) },
-    (broker) => { broker.flush() },
-    (broker) => { partition.fetch(broker) },
-    (broker) => { partition.fetch(broker) },
-    (broker) => { if (partition.advanceHighWatermark(broker)) note('highWatermarks') },
-    (broker) => { if (partition.grow(broker)) note('growths') },
-    (broker) => { if (partition.learn(broker)) note('cuts') }
+    (broker) => {
+      if (broker.replica.role === 'leader') partition.append(broker)
+    },
+    (broker) => {
+      broker.flush()
+    },
+    (broker) => {
+      partition.fetch(broker)
+    },
+    (broker) => {
+      partition.fetch(broker)
+    },
+    (broker) => {
+      if (partition.advanceHighWatermark(broker)) note('highWatermarks')
+    },
+    (broker) => {
+      if (partition.grow(broker)) note('growths')
+    },
+    (broker) => {
+      if (partition.learn(broker)) note('cuts')
+    }
   ]
   const faults: readonly ((broker: ModelBroker) => void)[] = [
     ({ id }) => {

@@ -43,7 +43,9 @@ export class Replication implements GroundTruth {
     this.#histories = new PartitionHistories(cluster)
   }
 
-  highWatermarkOf(log: string): number { return this.#byName.get(log)?.visibleHighWatermark ?? 0 }
+  highWatermarkOf(log: string): number {
+    return this.#byName.get(log)?.visibleHighWatermark ?? 0
+  }
 
   check(node: BrokerNode): void {
     const inside = node.broker
@@ -62,12 +64,19 @@ export class Replication implements GroundTruth {
     const { highWatermark, flushedOffset, logEndOffset } = log
     const cleanedOffset = log.compaction?.cleanedOffset ?? 0
     if (cleanedOffset > highWatermark) {
-      this.#fail(`${nameOf(node, partition)}: the log is compacted up to ${cleanedOffset}, its high watermark is `
-        + String(highWatermark))
+      this.#fail(
+        `${nameOf(node, partition)}: the log is compacted up to ${cleanedOffset}, its high watermark is ` +
+          String(highWatermark)
+      )
     }
-    const unchanged = seen.highWatermark === highWatermark && seen.flushedOffset === flushedOffset
-      && seen.logEndOffset === logEndOffset && seen.image === image && seen.config === config
-      && seen.role === role && seen.leaderEpoch === leaderEpoch
+    const unchanged =
+      seen.highWatermark === highWatermark &&
+      seen.flushedOffset === flushedOffset &&
+      seen.logEndOffset === logEndOffset &&
+      seen.image === image &&
+      seen.config === config &&
+      seen.role === role &&
+      seen.leaderEpoch === leaderEpoch
     if (unchanged) return
     const frozen = image.isr.length < partition.minIsr
     const history = this.#histories.of(partition)
@@ -83,8 +92,7 @@ export class Replication implements GroundTruth {
     }
     if (isMoved && role === 'leader') this.#checkHighWatermark(node, partition, highWatermark, history)
     if ((isMoved || logEndOffset > seen.logEndOffset) && !mayBeCompacted(partition.topic)) {
-      seen.reader.advance(
-        { start: partition.log.logStartOffset, end: logEndOffset, highWatermark }, history.isLossy)
+      seen.reader.advance({ start: partition.log.logStartOffset, end: logEndOffset, highWatermark }, history.isLossy)
     }
     this.#note(partition, seen, frozen)
     history.kept.set(node.id, flushedOffset)
@@ -102,24 +110,42 @@ export class Replication implements GroundTruth {
   #begin(node: BrokerNode, partition: Replica): Seen {
     const { knownBatches, kept, gone } = this.#histories.of(partition)
     const name = nameOf(node, partition)
-    const fail = (what: string) => { this.#fail(what) }
+    const fail = (what: string) => {
+      this.#fail(what)
+    }
     const seen: Seen = {
-      image: undefined, config: undefined, leaderEpoch: -1, highWatermark: -1, flushedOffset: -1, role: '',
-      logEndOffset: -1, frozen: false, cutInEpoch: -1,
-      reader: new ReplicaLogReader(name, node.disk, logDir(node, partition), knownBatches, fail) }
+      image: undefined,
+      config: undefined,
+      leaderEpoch: -1,
+      highWatermark: -1,
+      flushedOffset: -1,
+      role: '',
+      logEndOffset: -1,
+      frozen: false,
+      cutInEpoch: -1,
+      reader: new ReplicaLogReader(name, node.disk, logDir(node, partition), knownBatches, fail)
+    }
     this.#seen.set(partition, seen)
     const promised = kept.get(node.id) ?? 0
     const { offline, logEndOffset } = partition.log
     const isReported = node.disk.hasLostWrites && node.loggedProblems.has(LOST)
     if (!offline && logEndOffset < promised && !gone.has(node.id) && !isReported) {
-      this.#fail(`${name}: restarted with a log up to ${logEndOffset}, ${promised} was on its disk`
-        + (node.disk.hasLostWrites ? ', and logged no loss' : ''))
+      this.#fail(
+        `${name}: restarted with a log up to ${logEndOffset}, ${promised} was on its disk` +
+          (node.disk.hasLostWrites ? ', and logged no loss' : '')
+      )
     }
     return seen
   }
 
   #checkOffsets(node: BrokerNode, partition: Replica, seen: Seen, { isLossy }: PartitionHistory): void {
-    const { log: { highWatermark, logEndOffset, logStartOffset }, leaderEpoch, role, image, minIsr } = partition
+    const {
+      log: { highWatermark, logEndOffset, logStartOffset },
+      leaderEpoch,
+      role,
+      image,
+      minIsr
+    } = partition
     const name = nameOf(node, partition)
     if (highWatermark > logEndOffset) {
       this.#fail(`${name}: high watermark ${highWatermark} is beyond the log end ${logEndOffset}`)
@@ -131,8 +157,10 @@ export class Replication implements GroundTruth {
     const isCleared = role === 'follower' && mayBeCompacted(partition.topic) && logEndOffset === logStartOffset
     if (isCleared && node.loggedProblems.has(REBUILT)) return
     if (logEndOffset < seen.highWatermark && !(isLossy && node.loggedProblems.has(CUT))) {
-      this.#fail(`${name}: the log was truncated to ${logEndOffset}, its high watermark was ${seen.highWatermark}`
-        + (isLossy ? ', and logged no loss' : ''))
+      this.#fail(
+        `${name}: the log was truncated to ${logEndOffset}, its high watermark was ${seen.highWatermark}` +
+          (isLossy ? ', and logged no loss' : '')
+      )
     }
     if (seen.leaderEpoch !== leaderEpoch) return
     if (highWatermark < seen.highWatermark && !isLossy) {
@@ -143,8 +171,10 @@ export class Replication implements GroundTruth {
       this.#fail(`${name}: a leader truncated its log from ${seen.logEndOffset} to ${logEndOffset}`)
     }
     if (image.isr.length < minIsr && seen.frozen && highWatermark > seen.highWatermark) {
-      this.#fail(`${name}: the high watermark moved to ${highWatermark} with ISR ${image.isr.join()} and `
-        + `min.insync.replicas ${minIsr}`)
+      this.#fail(
+        `${name}: the high watermark moved to ${highWatermark} with ISR ${image.isr.join()} and ` +
+          `min.insync.replicas ${minIsr}`
+      )
     }
   }
 
@@ -153,8 +183,10 @@ export class Replication implements GroundTruth {
     const committed = this.#committed(partition)
     if (committed?.isr.includes(node.id) !== true || node.disk.isFaulty || node.disk.hasLostWrites || isLossy) return
     const { topic, index, log } = partition
-    this.#fail(`${node.name} is in ISR ${committed.isr.join()} of ${topic}-${index} with a log up to `
-      + `${log.logEndOffset}; a leader's high watermark was ${committedHighWatermark}`)
+    this.#fail(
+      `${node.name} is in ISR ${committed.isr.join()} of ${topic}-${index} with a log up to ` +
+        `${log.logEndOffset}; a leader's high watermark was ${committedHighWatermark}`
+    )
   }
 
   // ---- leaders --------------------------------------------------------------------------------------------
@@ -169,8 +201,10 @@ export class Replication implements GroundTruth {
     if (seen.image !== image && committed !== undefined) {
       // M6, M7: brokers act on committed metadata only.
       if (committed.partitionEpoch < image.partitionEpoch) {
-        this.#fail(`${node.name} leads ${name} by partition epoch ${image.partitionEpoch}, committed is `
-          + `${committed.partitionEpoch}`)
+        this.#fail(
+          `${node.name} leads ${name} by partition epoch ${image.partitionEpoch}, committed is ` +
+            `${committed.partitionEpoch}`
+        )
       }
       if (committed.leaderEpoch === leaderEpoch && committed.leader !== node.id) {
         this.#fail(`${node.name} leads ${name} in epoch ${leaderEpoch}, which is that of ${committed.leader}`)
@@ -182,8 +216,10 @@ export class Replication implements GroundTruth {
     }
     for (const { id, ackOffset } of partition.leader?.followers.values() ?? []) {
       if (ackOffset < 0 || (history.followed.get(id) ?? -1) >= leaderEpoch) continue
-      this.#fail(`${node.name} ${name}: counts an acknowledgement of ${id} in epoch ${leaderEpoch}, in which it has `
-        + 'not followed yet')
+      this.#fail(
+        `${node.name} ${name}: counts an acknowledgement of ${id} in epoch ${leaderEpoch}, in which it has ` +
+          'not followed yet'
+      )
     }
   }
 
@@ -195,8 +231,11 @@ export class Replication implements GroundTruth {
     if (log.highWatermark < log.logEndOffset) {
       coverage.reached('a leader begins with records that are not replicated yet')
     }
-    const believes = (other: BrokerNode) => other !== node && [...other.broker?.replicas.partitions() ?? []].some(
-      (replica) => replica.topicId === topicId && replica.index === index && replica.role === 'leader')
+    const believes = (other: BrokerNode) =>
+      other !== node &&
+      [...(other.broker?.replicas.partitions() ?? [])].some(
+        (replica) => replica.topicId === topicId && replica.index === index && replica.role === 'leader'
+      )
     if (this.#cluster.brokers.some(believes)) coverage.reached('two brokers believe that they lead a partition')
   }
 
@@ -217,11 +256,15 @@ export class Replication implements GroundTruth {
     if (committed === undefined || committed.leaderEpoch !== partition.leaderEpoch) return
     history.committedHighWatermark = Math.max(history.committedHighWatermark, highWatermark)
     if (partition.config['flush.mode'] !== 'sync') return
-    const members = new Set([...committed.isr, ...partition.image.isr, ...partition.leader?.proposedIsr ?? []])
+    const members = new Set([...committed.isr, ...partition.image.isr, ...(partition.leader?.proposedIsr ?? [])])
     for (const id of members) {
-      this.#histories.checkDurable(this.#broker(id), partition, highWatermark,
-        `is in the maximal ISR of leader ${node.name} (epoch ${partition.leaderEpoch}, high watermark `
-        + `${highWatermark}) of`)
+      this.#histories.checkDurable(
+        this.#broker(id),
+        partition,
+        highWatermark,
+        `is in the maximal ISR of leader ${node.name} (epoch ${partition.leaderEpoch}, high watermark ` +
+          `${highWatermark}) of`
+      )
     }
   }
 
@@ -248,14 +291,20 @@ export class Replication implements GroundTruth {
         if (old[index] === undefined || isr === old[index].isr || startOffset === undefined) continue
         for (const id of isr) {
           if (old[index].isr.includes(id) || !replicas.includes(id)) continue
-          this.#histories.checkDurable(this.#broker(id), { topicId, topic, index }, startOffset,
-            `joins the ISR of leader ${leader}, whose epoch ${leaderEpoch} began at ${startOffset}, with`)
+          this.#histories.checkDurable(
+            this.#broker(id),
+            { topicId, topic, index },
+            startOffset,
+            `joins the ISR of leader ${leader}, whose epoch ${leaderEpoch} began at ${startOffset}, with`
+          )
         }
       }
     }
   }
 
-  #broker(id: number): BrokerNode { return this.#cluster.brokers.find((broker) => broker.id === id)! }
+  #broker(id: number): BrokerNode {
+    return this.#cluster.brokers.find((broker) => broker.id === id)!
+  }
 
   #committed({ topicId, index }: Replica): Replica['image'] | undefined {
     return this.#cluster.image?.topics.get(topicId)?.partitions[index]
@@ -275,7 +324,11 @@ export class Replication implements GroundTruth {
     }
   }
 
-  #fail(what: string): void { this.#histories.fail(what) }
+  #fail(what: string): void {
+    this.#histories.fail(what)
+  }
 }
 
-function nameOf(node: BrokerNode, { topic, index }: Replica): string { return `${node.name} ${topic}-${index}` }
+function nameOf(node: BrokerNode, { topic, index }: Replica): string {
+  return `${node.name} ${topic}-${index}`
+}

@@ -11,15 +11,24 @@ const PRODUCER = 7
 describe('the checkers of swarm seeds', () => {
   let logs: CommittedLog[]
   let failures: string[]
-  const fail = (what: string) => { failures.push(what) }
+  const fail = (what: string) => {
+    failures.push(what)
+  }
 
   function newLog(topic = 't', mayBeCompacted = false): CommittedLog {
     logs.push(new CommittedLog({ topic, topicId: `id${logs.length}`, partition: 0, mayBeCompacted }))
     return logs.at(-1)!
   }
 
-  function append(log: CommittedLog, id: string, options: {
-    readonly key?: string; readonly value?: null; readonly producerId?: number } = {}): ReadRecord {
+  function append(
+    log: CommittedLog,
+    id: string,
+    options: {
+      readonly key?: string
+      readonly value?: null
+      readonly producerId?: number
+    } = {}
+  ): ReadRecord {
     const { key = id, producerId, value = id } = options
     log.append({ id, key, value }, producerId)
     return { id, key, value, offset: log.endOffset - 1, topic: log.identity.topic, partition: 0 }
@@ -40,7 +49,9 @@ describe('the checkers of swarm seeds', () => {
     logs = []
     failures = []
   })
-  afterEach(() => { expect(failures).to.deep.equal([]) })
+  afterEach(() => {
+    expect(failures).to.deep.equal([])
+  })
 
   describe('readers', () => {
     it('reports a record that is not in the log, or differs from it', () => {
@@ -121,7 +132,9 @@ describe('the checkers of swarm seeds', () => {
 
   describe('writers', () => {
     let writes: WriteHistory
-    beforeEach(() => { writes = new WriteHistory(logs, fail) })
+    beforeEach(() => {
+      writes = new WriteHistory(logs, fail)
+    })
 
     function transact(log: CommittedLog, attempt: Attempt, marker: 'COMMIT' | 'ABORT', source?: string): void {
       append(log, writes.add('w', attempt, source), { producerId: PRODUCER })
@@ -139,7 +152,10 @@ describe('the checkers of swarm seeds', () => {
       expectFailure(/^W1: .* twice/)
     })
 
-    for (const [state, marker] of [['uncommitted', 'COMMIT'], ['committed', 'ABORT']] as const) {
+    for (const [state, marker] of [
+      ['uncommitted', 'COMMIT'],
+      ['committed', 'ABORT']
+    ] as const) {
       it(`reports ${marker} for a transaction that its producer knows as ${state}`, () => {
         transact(newLog(), { state }, marker)
         writes.check()

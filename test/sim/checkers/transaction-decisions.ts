@@ -19,8 +19,10 @@ export class TransactionDecisions {
   }
 
   /** A record below the high watermark of a coordinator's log. */
-  replicated(state: Pick<TransactionState, 'producerId' | 'producerEpoch' | 'status' | 'partitions'>
-    & Partial<Pick<TransactionState, 'raisesEpoch' | 'startMs'>>): void {
+  replicated(
+    state: Pick<TransactionState, 'producerId' | 'producerEpoch' | 'status' | 'partitions'> &
+      Partial<Pick<TransactionState, 'raisesEpoch' | 'startMs'>>
+  ): void {
     const name = nameOf(state.producerId, state.producerEpoch)
     if (state.status === 'Ongoing') {
       for (const [topic, ids] of state.partitions) for (const id of ids) this.#registered.add(`${name} ${topic}-${id}`)
@@ -40,7 +42,10 @@ export class TransactionDecisions {
   }
 
   checkAtEnd(): void {
-    for (const { batch: { base, epoch, kind, producerId }, log } of this.#batches) {
+    for (const {
+      batch: { base, epoch, kind, producerId },
+      log
+    } of this.#batches) {
       const name = nameOf(producerId, epoch)
       if (kind === 'transactional') {
         if (this.#registered.has(`${name} ${log}`)) continue

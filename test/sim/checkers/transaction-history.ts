@@ -21,7 +21,12 @@ export class TransactionHistory {
 
   begin(client: string): ObservedTransaction {
     const transaction: ObservedTransaction = {
-      name: `${client}${this.#all.length}`, client, reads: [], writes: [], outcome: 'aborted' }
+      name: `${client}${this.#all.length}`,
+      client,
+      reads: [],
+      writes: [],
+      outcome: 'aborted'
+    }
     this.#all.push(transaction)
     return transaction
   }
@@ -50,11 +55,13 @@ export class TransactionHistory {
   /** For each transaction, those that were over before it: whose writes it has read, and the last of its client. */
   #dependencies(writers: ReadonlyMap<string, ObservedTransaction>): Graph {
     const latest = new Map<string, ObservedTransaction>()
-    return new Map(this.#all.map((one) => {
-      const before = [latest.get(one.client), ...one.reads.map((value) => writers.get(value))]
-      latest.set(one.client, one)
-      return [one, before.filter((other) => other !== undefined)]
-    }))
+    return new Map(
+      this.#all.map((one) => {
+        const before = [latest.get(one.client), ...one.reads.map((value) => writers.get(value))]
+        latest.set(one.client, one)
+        return [one, before.filter((other) => other !== undefined)]
+      })
+    )
   }
 }
 

@@ -4,7 +4,9 @@
 import { isCommitted, type CommittedLog, type LoggedRecord } from './committed-log.ts'
 
 /** A transaction as its producer sees it. It is `committing` from the request to commit until that has succeeded. */
-export interface Attempt { state: 'uncommitted' | 'committing' | 'committed' }
+export interface Attempt {
+  state: 'uncommitted' | 'committing' | 'committed'
+}
 
 interface Write {
   readonly attempt: Attempt | undefined
@@ -23,7 +25,9 @@ export class WriteHistory {
     this.#fail = fail
   }
 
-  get size(): number { return this.#writes.size }
+  get size(): number {
+    return this.#writes.size
+  }
 
   /** Returns the id for a new record. */
   add(writer: string, attempt?: Attempt, source?: string): string {
@@ -36,8 +40,11 @@ export class WriteHistory {
   acknowledged(id: string, to: { readonly topic: string; readonly partition: number; readonly offset: number }): void {
     const { offset, partition, topic } = to
     this.acknowledgements++
-    const isThere = this.#logs.some(({ name, records }) => name === `${topic}-${partition}`
-      && (offset < 0 ? [...records.values()].some((record) => record.id === id) : records.get(offset)?.id === id))
+    const isThere = this.#logs.some(
+      ({ name, records }) =>
+        name === `${topic}-${partition}` &&
+        (offset < 0 ? [...records.values()].some((record) => record.id === id) : records.get(offset)?.id === id)
+    )
     if (!isThere) this.#fail(`W1: an acknowledged record is not replicated: ${id} at ${topic}-${partition}@${offset}`)
   }
 
@@ -75,11 +82,18 @@ export class WriteHistory {
   /** Describes a record of `topic` that has yet to be copied; undefined when there is none. */
   uncopied(topic: string): string | undefined {
     // A deleted topic gets no marker, so the producer's view is all that is known.
-    const copies = this.#records((record, { isDeleted }) => isCommitted(record) || (isDeleted
-      && record.transaction?.outcome === 'open' && this.#writes.get(record.id)?.attempt?.state !== 'uncommitted'))
+    const copies = this.#records(
+      (record, { isDeleted }) =>
+        isCommitted(record) ||
+        (isDeleted &&
+          record.transaction?.outcome === 'open' &&
+          this.#writes.get(record.id)?.attempt?.state !== 'uncommitted')
+    )
     const copied = new Set(copies.map(({ id }) => this.#writes.get(id)?.source))
-    const [missing] = this.#records((record, log) => (
-      log.identity.topic === topic && !log.isDeleted && !copied.has(record.id) && log.isRequired(record)))
+    const [missing] = this.#records(
+      (record, log) =>
+        log.identity.topic === topic && !log.isDeleted && !copied.has(record.id) && log.isRequired(record)
+    )
     return missing && `W6: an input record has no committed copy: ${missing.id} at offset ${missing.offset}`
   }
 

@@ -11,7 +11,8 @@ const IN_SYNC: PartitionState = { replicas: ['b1', 'b2', 'b3'], isr: ['b1', 'b2'
 function topologyWith(...faults: readonly string[]): Topology {
   return {
     controllers: ['c1', 'c2', 'c3'],
-    canTalk: (one, other) => ![one, other, `${one}|${other}`, `${other}|${one}`].some((name) => faults.includes(name)) }
+    canTalk: (one, other) => ![one, other, `${one}|${other}`, `${other}|${one}`].some((name) => faults.includes(name))
+  }
 }
 
 describe('the checker of progress during a fault', () => {
@@ -30,7 +31,9 @@ describe('the checker of progress during a fault', () => {
 
   beforeEach(() => {
     failures = []
-    progress = new WriteProgress('t-0', (what) => { failures.push(what) })
+    progress = new WriteProgress('t-0', (what) => {
+      failures.push(what)
+    })
     progress.succeeded(IN_SYNC)
   })
 
@@ -43,7 +46,11 @@ describe('the checker of progress during a fault', () => {
   })
 
   it('expects no write without a majority of controllers or enough connected brokers', () => {
-    for (const faults of [['c1', 'c2'], ['b1', 'b2|b3'], ['b1', 'b2|c1', 'b2|c2']]) {
+    for (const faults of [
+      ['c1', 'c2'],
+      ['b1', 'b2|b3'],
+      ['b1', 'b2|c1', 'b2|c2']
+    ]) {
       failWrites(0, 3 * WITHIN_MS, topologyWith(...faults))
     }
     expect(failures).to.deep.equal([])
@@ -74,7 +81,12 @@ describe('the checker of progress during a fault', () => {
   })
 
   it('accepts a healthy report early in an outage, at its end, or next to an unhealthy one', () => {
-    for (const [atMs, isHealthy] of [[4_000, true], [4_500, true], [5_000, false], [5_500, true]] as const) {
+    for (const [atMs, isHealthy] of [
+      [4_000, true],
+      [4_500, true],
+      [5_000, false],
+      [5_500, true]
+    ] as const) {
       failWrites(atMs === 4_000 ? 0 : atMs - 500, atMs)
       report(atMs, isHealthy)
     }

@@ -42,9 +42,13 @@ export class WriteProgress {
   }
 
   /** True while writes fail although they are possible. */
-  get isOverdue(): boolean { return this.#overdueSinceMs !== undefined }
+  get isOverdue(): boolean {
+    return this.#overdueSinceMs !== undefined
+  }
 
-  needsHealthReport(nowMs: number): boolean { return nowMs - (this.#failingSinceMs ?? nowMs) >= HEALTH_WITHIN_MS }
+  needsHealthReport(nowMs: number): boolean {
+    return nowMs - (this.#failingSinceMs ?? nowMs) >= HEALTH_WITHIN_MS
+  }
 
   /** Call it for every change of the replicas, since a later move may bring a broker back with an empty log. */
   replicasChanged({ replicas }: PartitionState): void {
@@ -60,8 +64,11 @@ export class WriteProgress {
   }
 
   /** `promise` is undefined while faults keep changing, so that no bound applies. */
-  failed(write: { readonly beganMs: number; readonly endedMs: number }, state: PartitionState,
-    promise: { readonly topology: Topology; readonly withinMs: number } | undefined): void {
+  failed(
+    write: { readonly beganMs: number; readonly endedMs: number },
+    state: PartitionState,
+    promise: { readonly topology: Topology; readonly withinMs: number } | undefined
+  ): void {
     this.#failingSinceMs ??= write.beganMs
     this.#hasFailedSinceHealthy = write.beganMs >= (this.#healthyAtMs ?? Infinity)
     this.#eligible ??= state.isr
@@ -69,8 +76,10 @@ export class WriteProgress {
     const able = promise && findWritableSet({ ...state, isr }, promise.topology)
     this.#overdueSinceMs = able && (this.#overdueSinceMs ?? write.beganMs)
     if (promise === undefined || able === undefined || write.endedMs - this.#overdueSinceMs! <= promise.withinMs) return
-    this.#fail(`L6: writes do not resume during a fault: ${this.#name} took none for ${promise.withinMs} ms, although `
-      + `${able.join(', ')} reach each other (ISR ${state.isr.join()}, min.insync.replicas ${state.minIsr})`)
+    this.#fail(
+      `L6: writes do not resume during a fault: ${this.#name} took none for ${promise.withinMs} ms, although ` +
+        `${able.join(', ')} reach each other (ISR ${state.isr.join()}, min.insync.replicas ${state.minIsr})`
+    )
   }
 
   /** One healthy report may mean that the outage has just ended, so it takes two with a failed write between them. */
@@ -81,8 +90,10 @@ export class WriteProgress {
       this.#healthyAtMs = report.endedMs
       this.#hasFailedSinceHealthy = false
     } else if (this.#hasFailedSinceHealthy) {
-      this.#fail(`L8: the cluster reports no problem during an outage: ${this.#name} has taken no write for `
-        + `${Math.round(report.beganMs - this.#failingSinceMs!)} ms`)
+      this.#fail(
+        `L8: the cluster reports no problem during an outage: ${this.#name} has taken no write for ` +
+          `${Math.round(report.beganMs - this.#failingSinceMs!)} ms`
+      )
     }
   }
 }
@@ -90,7 +101,8 @@ export class WriteProgress {
 /** A majority of the controllers and `minIsr` replicas, one of them in the ISR, that all reach each other. */
 function findWritableSet({ isr, minIsr, replicas }: PartitionState, topology: Topology): readonly string[] | undefined {
   const majorities = subsets(topology.controllers, Math.floor(topology.controllers.length / 2) + 1)
-  return subsets(replicas, minIsr).filter((brokers) => brokers.some((broker) => isr.includes(broker)))
+  return subsets(replicas, minIsr)
+    .filter((brokers) => brokers.some((broker) => isr.includes(broker)))
     .flatMap((brokers) => majorities.map((controllers) => [...controllers, ...brokers]))
     .find((nodes) => nodes.every((one) => nodes.every((other) => topology.canTalk(one, other))))
 }

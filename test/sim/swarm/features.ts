@@ -1,12 +1,29 @@
 // The features that a swarm seed mixes, and the table of how often each two of them met on one topic.
 
 export const FEATURES = [
-  'compaction', 'retention', 'trim', 'recompression', 'old transactions', 'new transactions', 'classic group',
-  'consumer group', 'SDK group', 'SDK exactly-once', 'follower fetch', 'quotas', 'ACLs', 'extreme settings',
-  'changed settings', 're-created topic', 'added partitions', 'added broker', 'moved replicas',
-  'moved internal replicas', 'absent replica'
+  'compaction',
+  'retention',
+  'trim',
+  'recompression',
+  'old transactions',
+  'new transactions',
+  'classic group',
+  'consumer group',
+  'SDK group',
+  'SDK exactly-once',
+  'follower fetch',
+  'quotas',
+  'ACLs',
+  'extreme settings',
+  'changed settings',
+  're-created topic',
+  'added partitions',
+  'added broker',
+  'moved replicas',
+  'moved internal replicas',
+  'absent replica'
 ] as const
-export type Feature = typeof FEATURES[number]
+export type Feature = (typeof FEATURES)[number]
 
 /** For each topic of a seed, the features that had an effect on it. Being drawn is not enough. */
 export type FeatureUse = readonly (readonly string[])[]
@@ -15,7 +32,9 @@ export class FeatureTable {
   readonly #counts = FEATURES.map(() => FEATURES.map(() => 0))
   #seeds = 0
 
-  get isEmpty(): boolean { return this.#seeds === 0 }
+  get isEmpty(): boolean {
+    return this.#seeds === 0
+  }
 
   add(use: FeatureUse): void {
     this.#seeds++
@@ -28,13 +47,20 @@ export class FeatureTable {
 
   /** The pairs that met in no seed. */
   get emptyCells(): readonly string[] {
-    return FEATURES.flatMap((one, row) => FEATURES.slice(0, row + 1)
-      .filter((_, column) => this.#counts[row]![column] === 0).map((other) => `${one} × ${other}`))
+    return FEATURES.flatMap((one, row) =>
+      FEATURES.slice(0, row + 1)
+        .filter((_, column) => this.#counts[row]![column] === 0)
+        .map((other) => `${one} × ${other}`)
+    )
   }
 
   toJSON(): Readonly<Record<string, Readonly<Record<string, number>>>> {
-    return Object.fromEntries(FEATURES.map((one, row) => (
-      [one, Object.fromEntries(FEATURES.map((other, column) => [other, this.#counts[row]![column]!]))])))
+    return Object.fromEntries(
+      FEATURES.map((one, row) => [
+        one,
+        Object.fromEntries(FEATURES.map((other, column) => [other, this.#counts[row]![column]!]))
+      ])
+    )
   }
 
   toString(): string {
@@ -42,9 +68,15 @@ export class FeatureTable {
     const cell = (value: number | string) => String(value).padStart(Math.max(3, String(this.#seeds).length + 1))
     return [
       'Seeds in which two features had an effect on the same topic:',
-      ...FEATURES.map((feature, row) => `${String(row + 1).padStart(2)} ${feature}`.padEnd(nameWidth)
-        + this.#counts[row]!.slice(0, row + 1).map((count) => cell(count === 0 ? '-' : count)).join('')),
+      ...FEATURES.map(
+        (feature, row) =>
+          `${String(row + 1).padStart(2)} ${feature}`.padEnd(nameWidth) +
+          this.#counts[row]!.slice(0, row + 1)
+            .map((count) => cell(count === 0 ? '-' : count))
+            .join('')
+      ),
       ' '.repeat(nameWidth) + FEATURES.map((_, column) => cell(column + 1)).join(''),
-      `${this.emptyCells.length} empty cells`].join('\n')
+      `${this.emptyCells.length} empty cells`
+    ].join('\n')
   }
 }

@@ -2,15 +2,28 @@
 // only what the response says: the list of aborted transactions, and the markers among the batches.
 
 import {
-  BATCH_HEADER_BYTES, batchBytes, checkBatch, isControl, isTransactional, lastOffset, producerId, recordCount
+  BATCH_HEADER_BYTES,
+  batchBytes,
+  checkBatch,
+  isControl,
+  isTransactional,
+  lastOffset,
+  producerId,
+  recordCount
 } from '../../../src/records/batch.ts'
 import { markerAt, recordsOf, type StoredRecord } from '../../../src/records/record.ts'
 
-export interface AbortedEntry { readonly producerId: number; readonly firstOffset: number }
+export interface AbortedEntry {
+  readonly producerId: number
+  readonly firstOffset: number
+}
 
 /** `aborted` is undefined for a `read_uncommitted` consumer. Throws where the Java consumer does. */
-export function applyFetchRules(bytes: Uint8Array, fetchOffset: number, aborted: readonly AbortedEntry[] | undefined):
-  { readonly records: readonly StoredRecord[]; readonly nextOffset: number } {
+export function applyFetchRules(
+  bytes: Uint8Array,
+  fetchOffset: number,
+  aborted: readonly AbortedEntry[] | undefined
+): { readonly records: readonly StoredRecord[]; readonly nextOffset: number } {
   const upcoming = (aborted ?? []).toSorted((one, other) => one.firstOffset - other.firstOffset)
   const abortedProducers = new Set<number>()
   const records: StoredRecord[] = []

@@ -26,9 +26,14 @@ interface Stage {
 async function violationOf(act: (stage: Stage) => Promise<unknown>): Promise<string> {
   const run = scenario(1, 2, async ({ cluster, weir, world }) => {
     const plan = drawSwarmPlan(1, new Script(1), 10_000)
-    const swarm = new Swarm(
-      cluster, { ...plan, features: new Set(), topics: [{ name: 't', partitions: 1, configs: {} }] })
-    const observe = () => { for (const node of cluster.nodes) swarm.recorder.observe(node) }
+    const swarm = new Swarm(cluster, {
+      ...plan,
+      features: new Set(),
+      topics: [{ name: 't', partitions: 1, configs: {} }]
+    })
+    const observe = () => {
+      for (const node of cluster.nodes) swarm.recorder.observe(node)
+    }
     observe()
     await act({ swarm, weir, observe, write: () => weir.producer().send({ topic: 't', key: 'k', value: 'v' }) })
     await world.sleep(0)
@@ -36,7 +41,9 @@ async function violationOf(act: (stage: Stage) => Promise<unknown>): Promise<str
   return String(await failureOf(run))
 }
 
-function observeEveryEvent({ observe, swarm }: Stage): void { swarm.world.onSettled = observe }
+function observeEveryEvent({ observe, swarm }: Stage): void {
+  swarm.world.onSettled = observe
+}
 
 const trim = (weir: Weir) => weir.admin.trimPartition({ topic: 't', partition: 0 }, 1)
 
@@ -44,46 +51,61 @@ describe('the checks in the clients and the recorder of swarm seeds', function (
   this.timeout(60_000)
 
   it('report a log start that moves without retention or a known trim', async () => {
-    expect(await violationOf(async ({ observe, weir, write }) => {
-      await write()
-      observe()
-      await trim(weir)
-      observe()
-    })).to.match(/W4: records are deleted without retention or a trim: t-0@1/)
+    expect(
+      await violationOf(async ({ observe, weir, write }) => {
+        await write()
+        observe()
+        await trim(weir)
+        observe()
+      })
+    ).to.match(/W4: records are deleted without retention or a trim: t-0@1/)
   })
 
   it('report a leader whose files lack a batch below its high watermark', async () => {
-    expect(await violationOf(async ({ observe, swarm, write }) => {
-      await write()
-      for (const { disk } of swarm.cluster.brokers) disk.names = () => []
-      observe()
-    })).to.match(/W1: a leader has no batch below its high watermark/)
+    expect(
+      await violationOf(async ({ observe, swarm, write }) => {
+        await write()
+        for (const { disk } of swarm.cluster.brokers) disk.names = () => []
+        observe()
+      })
+    ).to.match(/W1: a leader has no batch below its high watermark/)
   })
 
   it('report a record of the denied client in a log', async () => {
-    expect(await violationOf((stage) => {
-      const { swarm } = stage
-      observeEveryEvent(stage)
-      return produceBatch(swarm, new KafkaConnections(swarm, OUTSIDER),
-        { writer: OUTSIDER, log: swarm.recorder.logs[0]!, random: swarm.world.random })
-    })).to.match(/W7: .* has written to t-0/)
+    expect(
+      await violationOf((stage) => {
+        const { swarm } = stage
+        observeEveryEvent(stage)
+        return produceBatch(swarm, new KafkaConnections(swarm, OUTSIDER), {
+          writer: OUTSIDER,
+          log: swarm.recorder.logs[0]!,
+          random: swarm.world.random
+        })
+      })
+    ).to.match(/W7: .* has written to t-0/)
   })
 
   it('report a request of the denied client that succeeds', async () => {
-    expect(await violationOf(async ({ observe, swarm, write }) => {
-      await write()
-      observe()
-      swarm.writes.acknowledged = () => { /* the recorder does not see its records */ }
-      await Promise.race([trespass(swarm), swarm.world.sleep(10_000)])
-    })).to.match(/W7: .* has used t-0/)
+    expect(
+      await violationOf(async ({ observe, swarm, write }) => {
+        await write()
+        observe()
+        swarm.writes.acknowledged = () => {
+          /* the recorder does not see its records */
+        }
+        await Promise.race([trespass(swarm), swarm.world.sleep(10_000)])
+      })
+    ).to.match(/W7: .* has used t-0/)
   })
 
   it('report a replica that cannot be read to its end', async () => {
-    expect(await violationOf(async ({ observe, swarm, write }) => {
-      await write()
-      observe()
-      swarm.cluster.node('b1').kill()
-      swarm.fail(await readReplicas(swarm, new KafkaConnections(swarm, 'last')) ?? 'no problem')
-    })).to.match(/t-0 is readable up to \w+ of 1/)
+    expect(
+      await violationOf(async ({ observe, swarm, write }) => {
+        await write()
+        observe()
+        swarm.cluster.node('b1').kill()
+        swarm.fail((await readReplicas(swarm, new KafkaConnections(swarm, 'last'))) ?? 'no problem')
+      })
+    ).to.match(/t-0 is readable up to \w+ of 1/)
   })
 })

@@ -23,10 +23,14 @@ export class KafkaConnections {
 
   /** Rejects with NetworkError. */
   async ask<Req extends Shape, Res extends Shape>(
-    brokerId: number, api: Api<Req, Res>, request: Sent<Req>, version = api.last): Promise<Received<Res>> {
+    brokerId: number,
+    api: Api<Req, Res>,
+    request: Sent<Req>,
+    version = api.last
+  ): Promise<Received<Res>> {
     const idle = this.#idle.get(brokerId)
     this.#idle.delete(brokerId)
-    const client = idle ?? await this.#connect(brokerId)
+    const client = idle ?? (await this.#connect(brokerId))
     const response = await client.ask(api, request, this.#timeoutMs, version)
     this.#idle.get(brokerId)?.close()
     this.#idle.set(brokerId, client)
@@ -39,7 +43,10 @@ export class KafkaConnections {
   }
 
   #connect(brokerId: number): Promise<KafkaClient> {
-    const { cluster: { brokers, network }, world } = this.#swarm
+    const {
+      cluster: { brokers, network },
+      world
+    } = this.#swarm
     const address = brokers.find(({ id }) => id === brokerId)?.kafkaAddress
     return new Promise((resolve, reject) => {
       if (address === undefined) return reject(new NetworkError('UNAVAILABLE', 'there is no leader'))

@@ -44,8 +44,14 @@ export class KafkaFetcher {
     this.#options = options
     this.position = offset
     // Versions before 13 have no topic id, and those before 11 cannot read from followers.
-    this.#version = pick(random, swarm.has('re-created topic') ? [13, fetch.last]
-      : options.brokerId === undefined ? [4, 11, 12, fetch.last] : [11, fetch.last])
+    this.#version = pick(
+      random,
+      swarm.has('re-created topic')
+        ? [13, fetch.last]
+        : options.brokerId === undefined
+          ? [4, 11, 12, fetch.last]
+          : [11, fetch.last]
+    )
     this.#rackId = swarm.has('follower fetch') ? `r${pick(random, swarm.cluster.brokers).id}` : ''
   }
 
@@ -56,13 +62,26 @@ export class KafkaFetcher {
     const leader = this.#swarm.stateOf(log)?.leader ?? -1
     const from = brokerId ?? this.#preferredReplica ?? leader
     this.#preferredReplica = undefined
-    const fetchOffset = this.position ??= await this.#startOffset(leader)
-    const response = await this.#connections.ask(from, fetch, {
-      maxWaitMs: pick(random, [0, 300]), minBytes: pick(random, [1, 1, 1, 5_000]), isolationLevel: READ_COMMITTED,
-      forgottenTopicsData: [], rackId: brokerId === undefined ? this.#rackId : '',
-      topics: [{ topic, topicId, partitions: [
-        { partition, fetchOffset, partitionMaxBytes: pick(random, [1, 700, 1_000_000, 1_000_000]) }] }]
-    }, this.#version)
+    const fetchOffset = (this.position ??= await this.#startOffset(leader))
+    const response = await this.#connections.ask(
+      from,
+      fetch,
+      {
+        maxWaitMs: pick(random, [0, 300]),
+        minBytes: pick(random, [1, 1, 1, 5_000]),
+        isolationLevel: READ_COMMITTED,
+        forgottenTopicsData: [],
+        rackId: brokerId === undefined ? this.#rackId : '',
+        topics: [
+          {
+            topic,
+            topicId,
+            partitions: [{ partition, fetchOffset, partitionMaxBytes: pick(random, [1, 700, 1_000_000, 1_000_000]) }]
+          }
+        ]
+      },
+      this.#version
+    )
     if (response.throttleTimeMs > 0) this.#swarm.used('quotas', topic)
     expectOk(response)
     const result = response.responses[0]?.partitions[0]
@@ -77,7 +96,10 @@ export class KafkaFetcher {
     if (result.preferredReadReplica >= 0) this.#preferredReplica = result.preferredReadReplica
     else if (from !== leader) this.#preferredReplica = from
     const { nextOffset, records } = applyFetchRules(
-      result.records ?? new Uint8Array(0), fetchOffset, result.abortedTransactions ?? [])
+      result.records ?? new Uint8Array(0),
+      fetchOffset,
+      result.abortedTransactions ?? []
+    )
     const read = records.map((record) => readRecord({ ...record, topic, partition }))
     for (const record of read) reading.see(record)
     reading.reach(log, nextOffset)
@@ -92,8 +114,10 @@ export class KafkaFetcher {
   async #startOffset(leader: number): Promise<number> {
     const { partition: partitionIndex, topic: name } = this.#options.log.identity
     const { topics } = await this.#connections.ask(leader, listOffsets, {
-      replicaId: -1, isolationLevel: READ_COMMITTED,
-      topics: [{ name, partitions: [{ partitionIndex, timestamp: EARLIEST }] }] })
+      replicaId: -1,
+      isolationLevel: READ_COMMITTED,
+      topics: [{ name, partitions: [{ partitionIndex, timestamp: EARLIEST }] }]
+    })
     const result = topics[0]!.partitions[0]!
     expectOk(result)
     // ListOffsets has no topic id, so the response may be about another topic of this name.

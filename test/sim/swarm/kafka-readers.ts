@@ -43,8 +43,10 @@ export async function readReplicas(swarm: Swarm, connections: KafkaConnections):
       for (let fetches = 0; !fetcher.isAtEnd && fetches <= log.endOffset + FETCHES_MAX; fetches++) {
         await fetcher.fetch().then((read) => records.push(...read), swarm.note)
       }
-      const problem = (fetcher.position ?? 0) < log.endOffset
-        ? `${log.name} is readable up to ${fetcher.position} of ${log.endOffset}` : revivedKey(log, records)
+      const problem =
+        (fetcher.position ?? 0) < log.endOffset
+          ? `${log.name} is readable up to ${fetcher.position} of ${log.endOffset}`
+          : revivedKey(log, records)
       if (problem !== undefined) return `on b${brokerId} ${problem}`
     }
   }
@@ -80,7 +82,11 @@ interface Group {
 }
 
 /** How far one fetch has moved a member, and whether it has returned records. */
-interface Progress { readonly log: CommittedLog; readonly position: number; readonly hasRead: boolean }
+interface Progress {
+  readonly log: CommittedLog
+  readonly position: number
+  readonly hasRead: boolean
+}
 
 /** Two members that read all topics, and commit what they have read. */
 export async function runKafkaGroup(swarm: Swarm, groupId: Group['groupId']): Promise<void> {
@@ -117,11 +123,18 @@ class Member {
     this.#connections = new KafkaConnections(swarm, name, 1_000)
     const partitions = () => this.#logs.map(({ identity }) => identity)
     const needs = {
-      ...group, coordinator: this.#coordinator, get partitions() { return partitions() },
-      image: () => ({ ...this.#image!, topics: swarm.recorder.topics }) }
+      ...group,
+      coordinator: this.#coordinator,
+      get partitions() {
+        return partitions()
+      },
+      image: () => ({ ...this.#image!, topics: swarm.recorder.topics })
+    }
     let ids = 0
-    this.#membership = group.groupId === 'classic' ? new ClassicMembership(needs)
-      : new ConsumerMembership(needs, () => `${name}-${++ids}`)
+    this.#membership =
+      group.groupId === 'classic'
+        ? new ClassicMembership(needs)
+        : new ConsumerMembership(needs, () => `${name}-${++ids}`)
   }
 
   async run(): Promise<void> {
@@ -163,12 +176,16 @@ class Member {
 
   async #readAll(logs: readonly CommittedLog[]): Promise<void> {
     for (const log of logs) if (!this.#fetchers.has(log)) this.#fetchers.set(log, await this.#resume(log))
-    const moved = await Promise.all([...this.#fetchers].map(async ([log, fetcher]) => {
-      const before = fetcher.position
-      const read = await fetcher.fetch().catch(this.#swarm.note)
-      const { position } = fetcher
-      return position === undefined || position === before ? [] : [{ log, position, hasRead: (read?.length ?? 0) > 0 }]
-    }))
+    const moved = await Promise.all(
+      [...this.#fetchers].map(async ([log, fetcher]) => {
+        const before = fetcher.position
+        const read = await fetcher.fetch().catch(this.#swarm.note)
+        const { position } = fetcher
+        return position === undefined || position === before
+          ? []
+          : [{ log, position, hasRead: (read?.length ?? 0) > 0 }]
+      })
+    )
     await this.#commit(moved.flat())
   }
 
@@ -176,16 +193,23 @@ class Member {
     const { groupId, history, reading } = this.#group
     const { partition, topicId } = log.identity
     const fetched = history.fetching(this.#name)
-    const { groups: [group] } = await this.#coordinator.ask(offsetFetch, {
+    const {
+      groups: [group]
+    } = await this.#coordinator.ask(offsetFetch, {
       groups: [{ groupId, memberId: null, topics: [{ topicId, partitionIndexes: [partition] }] }],
-      requireStable: true })
+      requireStable: true
+    })
     expectOk(group!)
     const found = group!.topics[0]!.partitions[0]!
     expectOk(found)
     if (!log.isDeleted) fetched(new Map([[this.#offsetKey(log), found.committedOffset]]))
     this.#swarm.plan.script.tell(`${this.#name} resumes`, `${log.name}@${found.committedOffset}`)
     return new KafkaFetcher(this.#swarm, this.#connections, {
-      log, reading, random: this.#random, offset: found.committedOffset < 0 ? undefined : found.committedOffset })
+      log,
+      reading,
+      random: this.#random,
+      offset: found.committedOffset < 0 ? undefined : found.committedOffset
+    })
   }
 
   /** The name of a partition in the history of committed offsets. */
@@ -198,13 +222,27 @@ class Member {
     const { groupId, history } = this.#group
     const { epoch, memberId } = this.#membership
     const offsets = progress.map(({ log, position }) => ({ ...log.identity, position }))
-    const acknowledge = history.committing(memberId, groupId === 'classic' ? epoch : undefined,
-      new Map(progress.map(({ log, position }) => [this.#offsetKey(log), position])))
+    const acknowledge = history.committing(
+      memberId,
+      groupId === 'classic' ? epoch : undefined,
+      new Map(progress.map(({ log, position }) => [this.#offsetKey(log), position]))
+    )
     const { topics } = await this.#coordinator.ask(offsetCommit, {
-      groupId, generationIdOrMemberEpoch: epoch, memberId, groupInstanceId: null,
+      groupId,
+      generationIdOrMemberEpoch: epoch,
+      memberId,
+      groupInstanceId: null,
       topics: [...new Set(offsets.map(({ topicId }) => topicId))].map((topicId) => ({
-        topicId, partitions: offsets.filter((one) => one.topicId === topicId).map(({ partition, position }) => (
-          { partitionIndex: partition, committedOffset: position, committedMetadata: null })) })) })
+        topicId,
+        partitions: offsets
+          .filter((one) => one.topicId === topicId)
+          .map(({ partition, position }) => ({
+            partitionIndex: partition,
+            committedOffset: position,
+            committedMetadata: null
+          }))
+      }))
+    })
     for (const { partitions } of topics) for (const result of partitions) expectOk(result)
     acknowledge()
     for (const { hasRead, log } of progress) if (hasRead) this.#swarm.used(`${groupId} group`, log.identity.topic)

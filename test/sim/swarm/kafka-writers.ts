@@ -20,7 +20,10 @@ const TRANSACTION_TIMEOUT_MS = 3_000
 const TRANSACTION_KEY = 1
 const VERSIONS = { old: { produce: 9, endTxn: 3 }, new: { produce: 12, endTxn: 5 } } as const
 
-interface Producer { readonly producerId: number; readonly producerEpoch: number }
+interface Producer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
 
 interface BatchToWrite {
   /** Also the transactional id. */
@@ -40,10 +43,19 @@ export async function produceBatch(swarm: Swarm, connections: KafkaConnections, 
   const ids = Array.from({ length: count }, () => swarm.writes.add(writer, transaction?.attempt))
   const records = buildBatch(
     ids.map((id) => ({ ...drawContent(id, nowMs, random), timestamp: WALL_EPOCH_MS + Math.floor(nowMs) })),
-    transaction === undefined ? {} : { ...transaction, transactional: true })
-  const { responses, throttleTimeMs } = await connections.ask(swarm.stateOf(log)?.leader ?? -1, produce, {
-    transactionalId: transaction === undefined ? null : writer, acks: -1, timeoutMs: PRODUCE_TIMEOUT_MS,
-    topicData: [{ name: topic, partitionData: [{ index: partition, records }] }] }, version)
+    transaction === undefined ? {} : { ...transaction, transactional: true }
+  )
+  const { responses, throttleTimeMs } = await connections.ask(
+    swarm.stateOf(log)?.leader ?? -1,
+    produce,
+    {
+      transactionalId: transaction === undefined ? null : writer,
+      acks: -1,
+      timeoutMs: PRODUCE_TIMEOUT_MS,
+      topicData: [{ name: topic, partitionData: [{ index: partition, records }] }]
+    },
+    version
+  )
   if (throttleTimeMs > 0) swarm.used('quotas', topic)
   const result = responses[0]!.partitionResponses[0]!
   expectOk(result)
@@ -72,27 +84,37 @@ export class KafkaTransactions {
 
   run(): Promise<void> {
     return this.#swarm.repeat(this.#id, 400, async (random, step) => {
-      const producer = this.#producer ?? await this.#initialize(random)
+      const producer = this.#producer ?? (await this.#initialize(random))
       this.#producer = undefined
       this.#producer = await this.#transact(producer, random, step)
     })
   }
 
   async #initialize(random: Random): Promise<Producer> {
-    const { coordinators: [found] } = await this.#connections.ask(
-      pick(random, this.#swarm.cluster.brokers).id, findCoordinator,
-      { keyType: TRANSACTION_KEY, coordinatorKeys: [this.#id] })
+    const {
+      coordinators: [found]
+    } = await this.#connections.ask(pick(random, this.#swarm.cluster.brokers).id, findCoordinator, {
+      keyType: TRANSACTION_KEY,
+      coordinatorKeys: [this.#id]
+    })
     expectOk(found!)
     this.#coordinator = found!.nodeId
-    const { producerEpoch, producerId } = await this.#untilAccepted(() => this.#connections.ask(
-      this.#coordinator, initProducerId, { transactionalId: this.#id, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS }))
+    const { producerEpoch, producerId } = await this.#untilAccepted(() =>
+      this.#connections.ask(this.#coordinator, initProducerId, {
+        transactionalId: this.#id,
+        transactionTimeoutMs: TRANSACTION_TIMEOUT_MS
+      })
+    )
     this.#sequences.clear()
     return { producerId, producerEpoch }
   }
 
   /** Resolves with the producer of the next transaction. */
   async #transact(producer: Producer, random: Random, step: string): Promise<Producer> {
-    const { plan: { script }, world } = this.#swarm
+    const {
+      plan: { script },
+      world
+    } = this.#swarm
     const logs = [...new Set([this.#swarm.pickLog(random), this.#swarm.pickLog(random)])]
     const attempt: Attempt = { state: 'uncommitted' }
     const ending = pick(random, ['commit', 'commit', 'commit', 'abort', 'abort early'] as const)
@@ -106,8 +128,14 @@ export class KafkaTransactions {
     if (random.below(25) === 0) await world.sleep(random.below(1.5 * TRANSACTION_TIMEOUT_MS))
     const committed = ending === 'commit'
     if (committed) attempt.state = 'committing'
-    const next = await this.#untilAccepted(() => this.#connections.ask(this.#coordinator, endTxn,
-      { transactionalId: this.#id, ...producer, committed }, VERSIONS[this.#protocol].endTxn))
+    const next = await this.#untilAccepted(() =>
+      this.#connections.ask(
+        this.#coordinator,
+        endTxn,
+        { transactionalId: this.#id, ...producer, committed },
+        VERSIONS[this.#protocol].endTxn
+      )
+    )
     if (committed) attempt.state = 'committed'
     // Under the old protocol a batch that is still in flight could become a part of the next transaction.
     throwFirst(await writing)
@@ -119,9 +147,14 @@ export class KafkaTransactions {
 
   async #addPartition({ producerEpoch, producerId }: Producer, { identity }: CommittedLog): Promise<void> {
     await this.#untilAccepted(async () => {
-      const { resultsByTopicV3AndBelow: [topic] } = await this.#connections.ask(this.#coordinator, addPartitionsToTxn, {
-        v3AndBelowTransactionalId: this.#id, v3AndBelowProducerId: producerId, v3AndBelowProducerEpoch: producerEpoch,
-        v3AndBelowTopics: [{ name: identity.topic, partitions: [identity.partition] }] })
+      const {
+        resultsByTopicV3AndBelow: [topic]
+      } = await this.#connections.ask(this.#coordinator, addPartitionsToTxn, {
+        v3AndBelowTransactionalId: this.#id,
+        v3AndBelowProducerId: producerId,
+        v3AndBelowProducerEpoch: producerEpoch,
+        v3AndBelowTopics: [{ name: identity.topic, partitions: [identity.partition] }]
+      })
       return { errorCode: topic!.resultsByPartition[0]!.partitionErrorCode }
     })
   }
@@ -130,8 +163,13 @@ export class KafkaTransactions {
     const [baseSequence, count] = [this.#sequences.get(log.name) ?? 0, 1 + random.below(2)]
     this.#sequences.set(log.name, baseSequence + count)
     return produceBatch(this.#swarm, this.#connections, {
-      writer: this.#id, log, random, count, transaction: { ...producer, baseSequence, attempt },
-      version: VERSIONS[this.#protocol].produce })
+      writer: this.#id,
+      log,
+      random,
+      count,
+      transaction: { ...producer, baseSequence, attempt },
+      version: VERSIONS[this.#protocol].produce
+    })
   }
 
   /** Retries for a while as long as the markers of the previous transaction are being written. */

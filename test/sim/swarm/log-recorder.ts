@@ -4,7 +4,13 @@
 import type { Partition } from '../../../broker/replica/partition.ts'
 import type { MetadataImage, TopicImage } from '../../../src/metadata/image.ts'
 import {
-  BATCH_HEADER_BYTES, baseOffset, batchBytes, codecOf, isControl, isTransactional, producerId
+  BATCH_HEADER_BYTES,
+  baseOffset,
+  batchBytes,
+  codecOf,
+  isControl,
+  isTransactional,
+  producerId
 } from '../../../src/records/batch.ts'
 import { markerAt, recordsOf } from '../../../src/records/record.ts'
 import { CommittedLog } from '../checkers/committed-log.ts'
@@ -37,7 +43,9 @@ export class LogRecorder {
     this.#used = used
   }
 
-  get liveLogs(): readonly CommittedLog[] { return this.logs.filter(({ isDeleted }) => !isDeleted) }
+  get liveLogs(): readonly CommittedLog[] {
+    return this.logs.filter(({ isDeleted }) => !isDeleted)
+  }
 
   /** Call it after every event on a node. */
   observe(node: SimNode): void {
@@ -62,8 +70,14 @@ export class LogRecorder {
       this.#byTopicId.set(topic.id, logs)
       this.topics.set(topic.id, topic)
       while (logs.length < topic.partitions.length) {
-        logs.push(new CommittedLog({
-          topic: topic.name, topicId: topic.id, partition: logs.length, mayBeCompacted: mayBeCompacted(topic.name) }))
+        logs.push(
+          new CommittedLog({
+            topic: topic.name,
+            topicId: topic.id,
+            partition: logs.length,
+            mayBeCompacted: mayBeCompacted(topic.name)
+          })
+        )
         this.logs.push(logs.at(-1)!)
       }
     }
@@ -95,8 +109,10 @@ export class LogRecorder {
       }
     }
     if (log.endOffset >= highWatermark) return
-    this.#cluster.world.fail('swarm', `W1: a leader has no batch below its high watermark: ${node.name} ${log.name}@`
-      + String(log.endOffset))
+    this.#cluster.world.fail(
+      'swarm',
+      `W1: a leader has no batch below its high watermark: ${node.name} ${log.name}@` + String(log.endOffset)
+    )
   }
 
   #append(log: CommittedLog, batch: Uint8Array): void {

@@ -15,7 +15,11 @@ const ALL_CLIENTS = { clientId: null }
 const MOVED_WITHIN_MS = 15_000
 const RETRIES_WITHIN_MS = 60_000
 
-interface Step { readonly topic: TopicPlan; readonly random: Random; readonly tell: (what: string) => void }
+interface Step {
+  readonly topic: TopicPlan
+  readonly random: Random
+  readonly tell: (what: string) => void
+}
 
 export class Operations {
   readonly #swarm: Swarm
@@ -32,7 +36,8 @@ export class Operations {
     ['added partitions', 7_000, (step) => this.#addPartition(step)],
     ['added broker', 5_000, () => this.#addBroker()],
     ['moved replicas', 4_000, (step) => this.#move('moved replicas', step)],
-    ['moved internal replicas', 4_000, (step) => this.#move('moved internal replicas', step)]]
+    ['moved internal replicas', 4_000, (step) => this.#move('moved internal replicas', step)]
+  ]
   #hasAddedBroker = false
 
   constructor(swarm: Swarm, admin: Admin) {
@@ -43,8 +48,12 @@ export class Operations {
   async setUp(): Promise<void> {
     const swarm = this.#swarm
     if (swarm.has('ACLs')) {
-      await this.#admin.addAcls(swarm.topics.flatMap((topic) => [
-        aclOn(topic, { operation: 'ALL' }), aclOn(topic, { operation: 'ALL', permission: 'DENY', host: OUTSIDER })]))
+      await this.#admin.addAcls(
+        swarm.topics.flatMap((topic) => [
+          aclOn(topic, { operation: 'ALL' }),
+          aclOn(topic, { operation: 'ALL', permission: 'DENY', host: OUTSIDER })
+        ])
+      )
     }
     if (swarm.has('quotas')) {
       await this.#admin.setQuota({ clientId: UNCOMPRESSED_WRITER }, { producer_byte_rate: 2 ** 30 })
@@ -60,9 +69,21 @@ export class Operations {
   async run(): Promise<void> {
     const swarm = this.#swarm
     const { topics } = swarm.plan
-    await Promise.all(this.#operations.filter(([feature]) => swarm.has(feature)).map(([feature, meanMs, operate]) => (
-      swarm.repeat(feature.replaceAll(' ', '-'), meanMs, (random, step) => operate({
-        topic: pick(random, topics), random, tell: (what) => { swarm.world.note('admin', step, what) } })))))
+    await Promise.all(
+      this.#operations
+        .filter(([feature]) => swarm.has(feature))
+        .map(([feature, meanMs, operate]) =>
+          swarm.repeat(feature.replaceAll(' ', '-'), meanMs, (random, step) =>
+            operate({
+              topic: pick(random, topics),
+              random,
+              tell: (what) => {
+                swarm.world.note('admin', step, what)
+              }
+            })
+          )
+        )
+    )
     for (const command of this.#undoCommands) await this.#insist(command)
     if (!swarm.has('quotas')) return
     await this.#insist(() => this.#admin.setQuota(ALL_CLIENTS, { producer_byte_rate: null, consumer_byte_rate: null }))
@@ -78,17 +99,26 @@ export class Operations {
   async #insist(command: () => Promise<unknown>): Promise<void> {
     const { note, world } = this.#swarm
     let failure: unknown
-    const succeeds = () => command().then(() => true, (error: unknown) => {
-      note(failure = error)
-      return false
-    })
+    const succeeds = () =>
+      command().then(
+        () => true,
+        (error: unknown) => {
+          note((failure = error))
+          return false
+        }
+      )
     if (await world.until(succeeds, RETRIES_WITHIN_MS, 500)) return
     world.fail('liveness', `an admin command keeps failing: ${String(failure)}`)
   }
 
   async #trim({ random, tell }: Step): Promise<void> {
     const { trimmed } = this.#swarm.recorder
-    const { endOffset, identity: { partition, topic }, name, startOffset } = this.#swarm.pickLog(random)
+    const {
+      endOffset,
+      identity: { partition, topic },
+      name,
+      startOffset
+    } = this.#swarm.pickLog(random)
     const offset = startOffset + random.below(endOffset - startOffset + 1)
     trimmed.set(name, Math.max(trimmed.get(name) ?? 0, offset))
     tell(`${name}@${offset}`)
@@ -98,7 +128,9 @@ export class Operations {
 
   #setQuotas(random: Random): Promise<void> {
     return this.#admin.setQuota(ALL_CLIENTS, {
-      producer_byte_rate: pick(random, [300, 2_000]), consumer_byte_rate: pick(random, [500, 3_000]) })
+      producer_byte_rate: pick(random, [300, 2_000]),
+      consumer_byte_rate: pick(random, [500, 3_000])
+    })
   }
 
   async #denyBriefly({ random, tell, topic }: Step): Promise<void> {
@@ -114,12 +146,21 @@ export class Operations {
     const settings = Object.fromEntries([1, 2, 3].map(() => drawExtremeSetting(this.#swarm.plan.features, random)))
     const keys = Object.keys(settings)
     tell(`${name} ${JSON.stringify(settings)}`)
-    await this.#admin.alterConfigs({ scope: 'topic', name }, { set: settings })
-      .then(() => { this.#swarm.used('extreme settings', name) }, this.#swarm.note)
+    await this.#admin.alterConfigs({ scope: 'topic', name }, { set: settings }).then(() => {
+      this.#swarm.used('extreme settings', name)
+    }, this.#swarm.note)
     await this.#swarm.world.sleep(random.below(4_000))
-    await this.#undo(() => this.#admin.alterConfigs({ scope: 'topic', name }, {
-      set: Object.fromEntries(Object.entries(configs).filter(([key]) => keys.includes(key))),
-      unset: keys.filter((key) => !(key in configs)) }).catch(ignoreUnknownTopic))
+    await this.#undo(() =>
+      this.#admin
+        .alterConfigs(
+          { scope: 'topic', name },
+          {
+            set: Object.fromEntries(Object.entries(configs).filter(([key]) => keys.includes(key))),
+            unset: keys.filter((key) => !(key in configs))
+          }
+        )
+        .catch(ignoreUnknownTopic)
+    )
   }
 
   async #changeSettings({ random, tell, topic: { configs, name } }: Step): Promise<void> {
@@ -151,9 +192,12 @@ export class Operations {
     const { cluster, topics, world } = this.#swarm
     const node = cluster.brokers.at(-1)!
     if (node.startCount === 0) node.start()
-    if (!await world.until(() => node.isServing, 3_000, 200)) return
+    if (!(await world.until(() => node.isServing, 3_000, 200))) return
     const firsts = topics.map((topic) => ({ topic, partition: 0 }))
-    await this.#movePartitions('added broker', firsts.map((one) => ({ ...one, replicas: [node.id, 1, 2] })))
+    await this.#movePartitions(
+      'added broker',
+      firsts.map((one) => ({ ...one, replicas: [node.id, 1, 2] }))
+    )
     this.#hasAddedBroker = true
     await world.sleep(1_000)
     await this.#admin.electLeaders(firsts)
@@ -164,12 +208,16 @@ export class Operations {
     const isInternal = feature === 'moved internal replicas'
     const moves = [...image!.topics.values()]
       .filter(({ name }) => (isInternal ? isInternalTopic(name) : name === topic.name))
-      .flatMap(({ name, partitions }) => partitions.map((_, partition) => {
-        const left = brokers.map(({ id }) => id).filter((id) => image!.brokers.has(id))
-        const replicas = Array.from({ length: pick(random, [1, 2, 3, 3]) }, () => (
-          left.splice(random.below(left.length), 1)[0]!))
-        return { topic: name, partition, replicas }
-      }))
+      .flatMap(({ name, partitions }) =>
+        partitions.map((_, partition) => {
+          const left = brokers.map(({ id }) => id).filter((id) => image!.brokers.has(id))
+          const replicas = Array.from(
+            { length: pick(random, [1, 2, 3, 3]) },
+            () => left.splice(random.below(left.length), 1)[0]!
+          )
+          return { topic: name, partition, replicas }
+        })
+      )
     if (moves.length === 0) return
     tell(moves.map((move) => `${move.topic}-${move.partition}→${move.replicas.join()}`).join(' '))
     await this.#movePartitions(feature, moves)
@@ -183,7 +231,8 @@ export class Operations {
       const state = () => cluster.image?.topics.get(topicId)?.partitions[partition]
       const added = replicas.filter((id) => state()?.replicas.includes(id) === false)
       if (added.length === 0) continue
-      void world.until(() => added.some((id) => state()?.isr.includes(id) === true), MOVED_WITHIN_MS, 500)
+      void world
+        .until(() => added.some((id) => state()?.isr.includes(id) === true), MOVED_WITHIN_MS, 500)
         .then((hasArrived) => {
           if (hasArrived) this.#swarm.used(feature, isInternalTopic(topic) ? undefined : topic)
         })

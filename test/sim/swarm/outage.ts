@@ -7,7 +7,14 @@ import { pick } from './swarm-plan.ts'
 import type { Swarm } from './swarm.ts'
 
 const KINDS = [
-  'kill', 'powerLoss', 'isolate', 'cutFromBrokers', 'cutFromBrokers', 'cutFromControllers', 'cutPair', 'diskStall'
+  'kill',
+  'powerLoss',
+  'isolate',
+  'cutFromBrokers',
+  'cutFromBrokers',
+  'cutFromControllers',
+  'cutPair',
+  'diskStall'
 ] as const
 /** Longer than health may take to report an outage, ms. */
 const OUTAGE_MS = 8_500
@@ -15,7 +22,7 @@ const OUTAGE_MS = 8_500
 const ABSENCE_MS = 7_000
 
 interface Fault {
-  readonly kind: typeof KINDS[number]
+  readonly kind: (typeof KINDS)[number]
   readonly node: SimNode
   /** The other end of `cutPair`. */
   readonly peer: SimNode
@@ -28,8 +35,9 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
   const { links } = cluster.network
   prober.topology = {
     controllers: cluster.controllers.map(({ name }) => name),
-    canTalk: (one, other) => cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other)
-      && !links.isCut(other, one) }
+    canTalk: (one, other) =>
+      cluster.node(one).isUp && cluster.node(other).isUp && !links.isCut(one, other) && !links.isCut(other, one)
+  }
   await world.sleep(OUTAGE_MS)
   // The checker of progress ends the run when this takes too long.
   await world.until(() => !prober.isWaiting, Infinity, 250)
@@ -41,7 +49,10 @@ export async function runOutage(swarm: Swarm, prober: Prober, random: Random): P
 /** Keeps a broker down for longer than delete.retention.ms, unless the end of another fault starts it earlier. */
 export async function keepReplicaAway(swarm: Swarm, random: Random): Promise<void> {
   const { cluster, recorder, world } = swarm
-  const node = pick(random, cluster.brokers.filter(({ isUp }) => isUp))
+  const node = pick(
+    random,
+    cluster.brokers.filter(({ isUp }) => isUp)
+  )
   node.kill()
   await world.sleep(ABSENCE_MS)
   for (const log of node.isUp ? [] : recorder.liveLogs) {
@@ -69,18 +80,26 @@ function startFault({ cluster, world }: Swarm, { kind, node, peer }: Fault, rand
   }
   world.note('nemesis', 'outage', `${kind} ${node.name}`)
   switch (kind) {
-    case 'isolate': return cutFrom(cluster.nodes)
-    case 'cutFromBrokers': return cutFrom(cluster.brokers)
-    case 'cutFromControllers': return cutFrom(cluster.controllers)
-    case 'cutPair': return cutFrom([peer])
+    case 'isolate':
+      return cutFrom(cluster.nodes)
+    case 'cutFromBrokers':
+      return cutFrom(cluster.brokers)
+    case 'cutFromControllers':
+      return cutFrom(cluster.controllers)
+    case 'cutPair':
+      return cutFrom([peer])
     case 'kill':
     case 'powerLoss':
       if (kind === 'kill') node.kill()
       else node.losePower()
-      return () => { node.start() }
+      return () => {
+        node.start()
+      }
     case 'diskStall':
       node.disk.stall(OUTAGE_MS)
       node.stores.stall(OUTAGE_MS)
-      return () => { /* it has ended by itself */ }
+      return () => {
+        /* it has ended by itself */
+      }
   }
 }

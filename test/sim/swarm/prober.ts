@@ -23,8 +23,11 @@ const RETRY_BACKOFF_MS = 100
 const RESUME_WITHIN_MS = 10_000
 /** The partition works, and rejects the record because its administrator wants that. */
 const INTENDED_REJECTIONS: ReadonlySet<number> = new Set([
-  ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE, ErrorCode.INVALID_TIMESTAMP,
-  ErrorCode.TOPIC_AUTHORIZATION_FAILED])
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.INVALID_TIMESTAMP,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED
+])
 /** These do not tell an operator that writes fail. */
 const MINOR_PROBLEMS: ReadonlySet<string> = new Set(['under-replicated', 'controller-behind', 'controller-down'])
 
@@ -47,7 +50,9 @@ export class Prober {
   }
 
   /** True while a partition takes no writes although it could. */
-  get isWaiting(): boolean { return [...this.#progress.values()].some(({ isOverdue }) => isOverdue) }
+  get isWaiting(): boolean {
+    return [...this.#progress.values()].some(({ isOverdue }) => isOverdue)
+  }
 
   async run(): Promise<void> {
     const swarm = this.#swarm
@@ -71,22 +76,29 @@ export class Prober {
 
   async #probe(log: CommittedLog): Promise<void> {
     const swarm = this.#swarm
-    const { plan: { script }, world } = swarm
-    const progress = new WriteProgress(log.name, (what) => { world.fail('progress', what) })
+    const {
+      plan: { script },
+      world
+    } = swarm
+    const progress = new WriteProgress(log.name, (what) => {
+      world.fail('progress', what)
+    })
     const connections = new KafkaConnections(swarm, UNCOMPRESSED_WRITER, PROBE_TIMEOUT_MS)
     const random = script.randomFor(`probe ${log.name}`)
     this.#progress.set(log, progress)
     while (swarm.isRunning) {
       const [beganMs, endOffset] = [world.nowMs, log.endOffset]
       const isTaken = await this.#write(connections, log, random).then(
-        () => true, (error: unknown) => {
+        () => true,
+        (error: unknown) => {
           swarm.note(error)
           // A connection to a broker that has restarted since would fail a write that the partition could take.
           connections.closeIdle()
           script.tell(`prober ${log.name}`, String(error))
           // Over a slow link records are committed later than the prober waits.
           return log.endOffset > endOffset || (error instanceof Refused && INTENDED_REJECTIONS.has(error.code))
-        })
+        }
+      )
       const state = this.#stateOf(log)
       if (state === undefined) break
       const { topology } = this
@@ -114,7 +126,9 @@ export class Prober {
     if (state === undefined) return undefined
     const configs = this.#swarm.cluster.image!.configs.topics.get(log.identity.topicId) ?? NO_CONFIGS
     return {
-      replicas: state.replicas.map((id) => `b${id}`), isr: state.isr.map((id) => `b${id}`),
-      minIsr: Math.min(topicSetting(configs, 'min.insync.replicas'), replicationFactor(state)) }
+      replicas: state.replicas.map((id) => `b${id}`),
+      isr: state.isr.map((id) => `b${id}`),
+      minIsr: Math.min(topicSetting(configs, 'min.insync.replicas'), replicationFactor(state))
+    }
   }
 }

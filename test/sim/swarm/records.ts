@@ -23,8 +23,10 @@ export function drawContent(id: string, nowMs: number, random: Random): NewConte
   const key = isUnique ? id : `k${Math.floor(nowMs / KEY_LIFE_MS)}.${random.below(3)}`
   const isTombstone = !isUnique && random.below(3) === 0
   return {
-    key: Buffer.from(key), value: isTombstone ? null : Buffer.from(id.padEnd(random.below(60), '.')),
-    headers: [{ key: 'id', value: Buffer.from(id) }] }
+    key: Buffer.from(key),
+    value: isTombstone ? null : Buffer.from(id.padEnd(random.below(60), '.')),
+    headers: [{ key: 'id', value: Buffer.from(id) }]
+  }
 }
 
 type Stored = Pick<ConsumedRecord, 'key' | 'value' | 'headers'>

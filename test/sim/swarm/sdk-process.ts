@@ -25,17 +25,29 @@ export interface SdkProcess {
 
 /** Connects without contacting a node. */
 export function connectProcess(swarm: Swarm, lifetime: ProcessLifetime, timeoutMs = 8_000): Promise<Weir> {
-  const { cluster: { network, nodes }, world } = swarm
+  const {
+    cluster: { network, nodes },
+    world
+  } = swarm
   const random = world.random.fork(`client ${lifetime.node}`)
   const time = timePorts(world, lifetime, new SimClock(world, random))
   return connect({
-    bootstrap: nodes.map(({ address }) => address).toReversed(), timeoutMs, lazy: true,
-    ports: { ...time, random, network: network.port(lifetime.node, lifetime) } })
+    bootstrap: nodes.map(({ address }) => address).toReversed(),
+    timeoutMs,
+    lazy: true,
+    ports: { ...time, random, network: network.port(lifetime.node, lifetime) }
+  })
 }
 
 export async function runProcesses(
-  swarm: Swarm, name: string, program: (process: SdkProcess) => Promise<void>): Promise<void> {
-  const { plan: { script }, world } = swarm
+  swarm: Swarm,
+  name: string,
+  program: (process: SdkProcess) => Promise<void>
+): Promise<void> {
+  const {
+    plan: { script },
+    world
+  } = swarm
   for (let life = 0; !swarm.isStopping; life++) {
     const step = `${name} ${life}`
     const random = script.randomFor(step)
@@ -43,15 +55,23 @@ export async function runProcesses(
     const weir = await connectProcess(swarm, lifetime)
     const resources: { close(): Promise<void> }[] = [weir]
     let closing: Promise<void> | undefined
-    const close = () => closing ??= pick(random, resources).close().catch(swarm.note)
-    const signal = world.after(pick(random, [2_000, 8_000, 40_000]) * (1 + random.below(100)) / 100, lifetime, 'signal',
+    const close = () => (closing ??= pick(random, resources).close().catch(swarm.note))
+    const signal = world.after(
+      (pick(random, [2_000, 8_000, 40_000]) * (1 + random.below(100))) / 100,
+      lifetime,
+      'signal',
       () => {
         if (!swarm.isRunning) return
         script.tell(step, 'closes')
         void close()
-      })
+      }
+    )
     await program({
-      weir, random, get isClosing() { return closing !== undefined || swarm.isStopping },
+      weir,
+      random,
+      get isClosing() {
+        return closing !== undefined || swarm.isStopping
+      },
       own: (resource) => {
         resources.push(resource)
         return resource

@@ -1,7 +1,11 @@
 // The SDK programs of a swarm seed. Each process draws one of the shapes that the API allows.
 
 import type {
-  ConsumedRecord, Consumer, GroupConsumer, GroupConsumerOptions, Transaction
+  ConsumedRecord,
+  Consumer,
+  GroupConsumer,
+  GroupConsumerOptions,
+  Transaction
 } from '../../../src/client/types.ts'
 import type { Reading } from '../checkers/reading.ts'
 import type { Attempt } from '../checkers/write-history.ts'
@@ -18,9 +22,13 @@ const BATCH_BYTES = 1_024
 function memberOptions(swarm: Swarm, name: string, process: SdkProcess): Partial<GroupConsumerOptions> {
   const isStatic = swarm.plan.script.randomFor(`static ${name}`).below(4) === 0
   return {
-    sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: 3_000, onCommitError: swarm.note,
-    onCoordinatorTimeout: swarm.note, ...isStatic ? { instanceId: name } : {},
-    ...process.random.below(2) === 0 ? { onAssigned: () => process.work(), onRevoked: () => process.work() } : {} }
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    rebalanceTimeoutMs: 3_000,
+    onCommitError: swarm.note,
+    onCoordinatorTimeout: swarm.note,
+    ...(isStatic ? { instanceId: name } : {}),
+    ...(process.random.below(2) === 0 ? { onAssigned: () => process.work(), onRevoked: () => process.work() } : {})
+  }
 }
 
 /** An idempotent producer that leaves the choice of partitions to the SDK. */
@@ -28,14 +36,22 @@ export function produceRecords(swarm: Swarm): Promise<void> {
   const { topics, world, writes } = swarm
   return runProcesses(swarm, 'writer', async (process) => {
     const { random, weir } = process
-    const producer = process.own(weir.producer({
-      compression: pick(random, ['none', 'none', ...CODEC_NAMES] as const), lingerMs: pick(random, [0, 20]),
-      batchBytes: BATCH_BYTES, deliveryTimeoutMs: 8_000, maxBlockMs: 4_000, metadataMaxAgeMs: 2_000 }))
+    const producer = process.own(
+      weir.producer({
+        compression: pick(random, ['none', 'none', ...CODEC_NAMES] as const),
+        lingerMs: pick(random, [0, 20]),
+        batchBytes: BATCH_BYTES,
+        deliveryTimeoutMs: 8_000,
+        maxBlockMs: 4_000,
+        metadataMaxAgeMs: 2_000
+      })
+    )
     while (!process.isClosing) {
       for (let left = swarm.isRunning ? 1 + random.below(3) : 0; left > 0; left--) {
         const id = writes.add('writer')
-        producer.send({ topic: pick(random, topics), ...drawContent(id, world.nowMs, random) })
-          .then((delivery) => { writes.acknowledged(id, delivery) }, swarm.note)
+        producer.send({ topic: pick(random, topics), ...drawContent(id, world.nowMs, random) }).then((delivery) => {
+          writes.acknowledged(id, delivery)
+        }, swarm.note)
       }
       await world.sleep(50 + random.below(600))
     }
@@ -49,7 +65,9 @@ export function consumeAlone(swarm: Swarm): Promise<void> {
     const reading = swarm.reading('reader', { isolation, delivery: 'exactly-once' })
     swarm.goals.set('reader', () => reading.unread(swarm.topics))
     const consumer = process.own(process.weir.consumer({ topics: swarm.topics, from: 'start', isolation }))
-    return consume(swarm, process, consumer, (record) => { reading.see(readRecord(record)) })
+    return consume(swarm, process, consumer, (record) => {
+      reading.see(readRecord(record))
+    })
   })
 }
 
@@ -58,32 +76,56 @@ export async function consumeInGroup(swarm: Swarm): Promise<void> {
   const delivery = swarm.plan.script.randomFor('delivery').below(3) === 0 ? 'at-most-once' : 'at-least-once'
   const reading = swarm.reading('group sdk', { isolation: 'read_committed', delivery })
   swarm.goals.set('group sdk', () => reading.unread(swarm.topics))
-  await Promise.all(['member1', 'member2'].map((name) => runProcesses(swarm, name, (process) => {
-    const autoCommit = delivery === 'at-most-once' || process.random.below(3) > 0
-    const commitsWhenRevoked = !autoCommit && process.random.below(2) === 0
-    const onRevoked = async () => { if (!process.isClosing) await consumer.commit().catch(swarm.note) }
-    const consumer: GroupConsumer = process.own(process.weir.consumer({
-      ...memberOptions(swarm, name, process), ...commitsWhenRevoked ? { onRevoked } : {}, group: 'sdk',
-      topics: swarm.topics, delivery, autoCommit }))
-    // An offset of a deleted topic would skip records of its successor.
-    const maySeek = delivery === 'at-least-once' && !swarm.has('re-created topic')
-    return consume(swarm, process, consumer, (record) => {
-      reading.see(readRecord(record))
-      swarm.used('SDK group', record.topic)
-    }, async ({ offset, partition, topic }) => {
-      if (!autoCommit && (!commitsWhenRevoked || process.random.below(4) === 0)) await consumer.commit()
-      if (!maySeek || !swarm.isRunning || process.random.below(30) > 0) return
-      await consumer.seek(topic, partition, offset).catch(swarm.note)
-    })
-  })))
+  await Promise.all(
+    ['member1', 'member2'].map((name) =>
+      runProcesses(swarm, name, (process) => {
+        const autoCommit = delivery === 'at-most-once' || process.random.below(3) > 0
+        const commitsWhenRevoked = !autoCommit && process.random.below(2) === 0
+        const onRevoked = async () => {
+          if (!process.isClosing) await consumer.commit().catch(swarm.note)
+        }
+        const consumer: GroupConsumer = process.own(
+          process.weir.consumer({
+            ...memberOptions(swarm, name, process),
+            ...(commitsWhenRevoked ? { onRevoked } : {}),
+            group: 'sdk',
+            topics: swarm.topics,
+            delivery,
+            autoCommit
+          })
+        )
+        // An offset of a deleted topic would skip records of its successor.
+        const maySeek = delivery === 'at-least-once' && !swarm.has('re-created topic')
+        return consume(
+          swarm,
+          process,
+          consumer,
+          (record) => {
+            reading.see(readRecord(record))
+            swarm.used('SDK group', record.topic)
+          },
+          async ({ offset, partition, topic }) => {
+            if (!autoCommit && (!commitsWhenRevoked || process.random.below(4) === 0)) await consumer.commit()
+            if (!maySeek || !swarm.isRunning || process.random.below(30) > 0) return
+            await consumer.seek(topic, partition, offset).catch(swarm.note)
+          }
+        )
+      })
+    )
+  )
 }
 
 /**
  * Iterates or polls, and sometimes pauses a partition. A process that is closing drops the records that it has not
  * handled yet. `afterHandling` gets the first of the records that were just handled.
  */
-async function consume(swarm: Swarm, process: SdkProcess, consumer: Consumer, handle: (record: ConsumedRecord) => void,
-  afterHandling?: (first: ConsumedRecord) => Promise<void>): Promise<void> {
+async function consume(
+  swarm: Swarm,
+  process: SdkProcess,
+  consumer: Consumer,
+  handle: (record: ConsumedRecord) => void,
+  afterHandling?: (first: ConsumedRecord) => Promise<void>
+): Promise<void> {
   const handleAll = async (records: readonly ConsumedRecord[]) => {
     if (records.length === 0) return
     await process.work()
@@ -98,7 +140,9 @@ async function consume(swarm: Swarm, process: SdkProcess, consumer: Consumer, ha
     return
   }
   let isDone = false
-  const closing = swarm.world.until(() => isDone || swarm.isStopping, Infinity, 1_000).then(() => consumer.close())
+  const closing = swarm.world
+    .until(() => isDone || swarm.isStopping, Infinity, 1_000)
+    .then(() => consumer.close())
     .catch(swarm.note)
   try {
     for await (const record of consumer) {
@@ -112,7 +156,11 @@ async function consume(swarm: Swarm, process: SdkProcess, consumer: Consumer, ha
 }
 
 async function pauseBriefly(
-  swarm: Swarm, process: SdkProcess, consumer: Consumer, { partition, topic }: ConsumedRecord): Promise<void> {
+  swarm: Swarm,
+  process: SdkProcess,
+  consumer: Consumer,
+  { partition, topic }: ConsumedRecord
+): Promise<void> {
   try {
     consumer.pause(topic, partition)
     await swarm.world.sleep(process.random.below(1_500))
@@ -131,37 +179,61 @@ export async function copyExactlyOnce(swarm: Swarm): Promise<void> {
   const input = swarm.topics[0]!
   const reading = swarm.reading('group copy', { isolation: 'read_committed', delivery: 'at-least-once' })
   swarm.goals.set('group copy', () => swarm.writes.uncopied(input))
-  await Promise.all(['copier1', 'copier2'].map((name) => runProcesses(swarm, name, async (process) => {
-    const { random, weir } = process
-    const producer = process.own(weir.producer({
-      transactionalId: name, transactionTimeoutMs: 5_000, deliveryTimeoutMs: 5_000, maxBlockMs: 4_000,
-      batchBytes: BATCH_BYTES }))
-    const consumer = process.own(weir.consumer({
-      ...memberOptions(swarm, name, process), group: 'copy', topics: [input], autoCommit: false }))
-    const copier = { name, process, consumer, reading }
-    while (!process.isClosing) {
-      const attempt: Attempt = { state: 'uncommitted' }
-      try {
-        const count = await producer.transaction((transaction) => copyPolls(swarm, copier, transaction, attempt))
-        attempt.state = 'committed'
-        swarm.plan.script.tell(`${name} commits`, `${count} records`)
-        if (count > 0) swarm.used('SDK exactly-once')
-      } catch (error) {
-        swarm.plan.script.tell(`${name} aborts`, String(error))
-        if (error instanceof GivenUp) continue
-        // The API allows both: to continue with the next transaction, and to start again.
-        if (random.below(4) === 0) throw error
-        swarm.note(error)
-        await swarm.world.sleep(200)
-      }
-    }
-  })))
+  await Promise.all(
+    ['copier1', 'copier2'].map((name) =>
+      runProcesses(swarm, name, async (process) => {
+        const { random, weir } = process
+        const producer = process.own(
+          weir.producer({
+            transactionalId: name,
+            transactionTimeoutMs: 5_000,
+            deliveryTimeoutMs: 5_000,
+            maxBlockMs: 4_000,
+            batchBytes: BATCH_BYTES
+          })
+        )
+        const consumer = process.own(
+          weir.consumer({
+            ...memberOptions(swarm, name, process),
+            group: 'copy',
+            topics: [input],
+            autoCommit: false
+          })
+        )
+        const copier = { name, process, consumer, reading }
+        while (!process.isClosing) {
+          const attempt: Attempt = { state: 'uncommitted' }
+          try {
+            const count = await producer.transaction((transaction) => copyPolls(swarm, copier, transaction, attempt))
+            attempt.state = 'committed'
+            swarm.plan.script.tell(`${name} commits`, `${count} records`)
+            if (count > 0) swarm.used('SDK exactly-once')
+          } catch (error) {
+            swarm.plan.script.tell(`${name} aborts`, String(error))
+            if (error instanceof GivenUp) continue
+            // The API allows both: to continue with the next transaction, and to start again.
+            if (random.below(4) === 0) throw error
+            swarm.note(error)
+            await swarm.world.sleep(200)
+          }
+        }
+      })
+    )
+  )
 }
 
 /** The body of one transaction: up to four polls, with `commitOffsets` after each or only after the last. */
-async function copyPolls(swarm: Swarm, copier: {
-  readonly name: string; readonly process: SdkProcess; readonly consumer: GroupConsumer; readonly reading: Reading
-}, transaction: Transaction, attempt: Attempt): Promise<number> {
+async function copyPolls(
+  swarm: Swarm,
+  copier: {
+    readonly name: string
+    readonly process: SdkProcess
+    readonly consumer: GroupConsumer
+    readonly reading: Reading
+  },
+  transaction: Transaction,
+  attempt: Attempt
+): Promise<number> {
   const { consumer, name, process, reading } = copier
   const { random } = process
   const commitsEachPoll = random.below(3) === 0
@@ -172,8 +244,9 @@ async function copyPolls(swarm: Swarm, copier: {
       reading.see(record)
       const id = swarm.writes.add(name, attempt, record.id)
       swarm.plan.script.tell(`${name} copies`, `${record.id} at ${record.partition}@${record.offset} as ${id}`)
-      transaction.send({ topic: swarm.topics[1]!, ...drawContent(id, swarm.world.nowMs, random) })
-        .then((delivery) => { swarm.writes.acknowledged(id, delivery) }, swarm.note)
+      transaction.send({ topic: swarm.topics[1]!, ...drawContent(id, swarm.world.nowMs, random) }).then((delivery) => {
+        swarm.writes.acknowledged(id, delivery)
+      }, swarm.note)
     }
     count += records.length
     if (records.length > 0) await process.work()

@@ -36,7 +36,8 @@ const CLIENTS: readonly (readonly [string, Feature | undefined, (swarm: Swarm) =
   ['consumer', 'consumer group', (swarm) => runKafkaGroup(swarm, 'consumer')],
   ['members', 'SDK group', consumeInGroup],
   ['copiers', 'SDK exactly-once', copyExactlyOnce],
-  ['outsider', 'ACLs', trespass]]
+  ['outsider', 'ACLs', trespass]
+]
 
 /** `totalMs` defaults to 30000. */
 export async function simulateSwarm(seed: number, options: Omit<SimulateOptions, 'plan'> = {}): Promise<Report> {
@@ -44,10 +45,17 @@ export async function simulateSwarm(seed: number, options: Omit<SimulateOptions,
   for (const name of CODEC_NAMES) codecByName(name)!.compress(new Uint8Array(1))
   const world = new World(seed, { keepTrace: options.keepTrace ?? 2_000 })
   world.trace.onEvent = options.onEvent
-  const note = options.only && ((client: string, what: string) => { world.note(client, what) })
+  const note =
+    options.only &&
+    ((client: string, what: string) => {
+      world.note(client, what)
+    })
   const plan = drawSwarmPlan(seed, new Script(seed, options.only, note), options.totalMs ?? 30_000)
   const cluster = new SimCluster(world, {
-    ...plan, brokers: plan.features.has('added broker') ? 4 : 3, hasRacks: plan.features.has('follower fetch') })
+    ...plan,
+    brokers: plan.features.has('added broker') ? 4 : 3,
+    hasRacks: plan.features.has('follower fetch')
+  })
   cluster.network.highWaterBytes = plan.highWaterBytes
   cluster.network.links.baseMs = plan.latencyMs
   // With a low limit a broker accepts only a few Kafka connections.
@@ -61,10 +69,21 @@ export async function simulateSwarm(seed: number, options: Omit<SimulateOptions,
     violation = error instanceof Violation ? error : new Violation('crashed', String(error), world.nowMs, error)
   }
   return {
-    seed, hash: world.trace.hash, events: world.events, virtualMs: world.nowMs, faults: nemesis.faults,
-    acknowledged: swarm.writes.acknowledgements, sent: swarm.writes.size, reads: swarm.reads,
-    errors: Object.fromEntries(swarm.errors), coverage: {}, featureUse: swarm.featureUse, violation,
-    steps: plan.script.taken, diagram: world.trace.diagram() }
+    seed,
+    hash: world.trace.hash,
+    events: world.events,
+    virtualMs: world.nowMs,
+    faults: nemesis.faults,
+    acknowledged: swarm.writes.acknowledgements,
+    sent: swarm.writes.size,
+    reads: swarm.reads,
+    errors: Object.fromEntries(swarm.errors),
+    coverage: {},
+    featureUse: swarm.featureUse,
+    violation,
+    steps: plan.script.taken,
+    diagram: world.trace.diagram()
+  }
 }
 
 async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
@@ -99,20 +118,27 @@ async function runPhases(swarm: Swarm, nemesis: Nemesis): Promise<void> {
   await resumeAll(cluster)
   swarm.phase = 'draining'
   swarm.writes.check()
-  await expectNo(swarm, 'the administrator finishes', CAUGHT_UP_WITHIN_MS,
-    () => (running.has('admin') ? '' : undefined))
+  await expectNo(swarm, 'the administrator finishes', CAUGHT_UP_WITHIN_MS, () =>
+    running.has('admin') ? '' : undefined
+  )
   await expectNo(swarm, 'every replica is in sync', WHOLE_WITHIN_MS, () => outOfSync(cluster))
-  await expectNo(swarm, 'every client catches up', CAUGHT_UP_WITHIN_MS, () => openTransaction(swarm)
-    ?? [...swarm.goals.values()].map((goal) => goal()).find((left) => left !== undefined))
+  await expectNo(
+    swarm,
+    'every client catches up',
+    CAUGHT_UP_WITHIN_MS,
+    () => openTransaction(swarm) ?? [...swarm.goals.values()].map((goal) => goal()).find((left) => left !== undefined)
+  )
   swarm.phase = 'stopping'
-  await expectNo(swarm, 'every client closes', CLOSED_WITHIN_MS,
-    () => (running.size > 0 ? [...running].join() : undefined))
+  await expectNo(swarm, 'every client closes', CLOSED_WITHIN_MS, () =>
+    running.size > 0 ? [...running].join() : undefined
+  )
   await expectNo(swarm, 'every transaction ends', CLOSED_WITHIN_MS, () => openTransaction(swarm))
   swarm.writes.check()
   // A reading that overlaps with a compaction may miss a tombstone, so only a lasting problem counts.
   const connections = new KafkaConnections(swarm, 'last')
-  await expectNo(swarm, 'every replica has the same content', READABLE_WITHIN_MS,
-    () => readReplicas(swarm, connections))
+  await expectNo(swarm, 'every replica has the same content', READABLE_WITHIN_MS, () =>
+    readReplicas(swarm, connections)
+  )
   checkers.checkAtEnd()
 }
 
@@ -132,8 +158,12 @@ function openTransaction({ recorder }: Swarm): string | undefined {
 }
 
 /** Waits until `findProblem` returns undefined. */
-async function expectNo({ cluster, world }: Swarm, goal: string, limitMs: number,
-  findProblem: () => string | undefined | Promise<string | undefined>): Promise<void> {
+async function expectNo(
+  { cluster, world }: Swarm,
+  goal: string,
+  limitMs: number,
+  findProblem: () => string | undefined | Promise<string | undefined>
+): Promise<void> {
   let problem: string | undefined
   if (await world.until(async () => (problem = await findProblem()) === undefined, limitMs, 250)) return
   world.fail('liveness', `not within ${limitMs} ms: ${goal}: ${problem} (${cluster.detail})`)

@@ -17,14 +17,21 @@ export const CODEC_NAMES = ['snappy', 'lz4', 'zstd'] as const
 
 /** Settings that only their feature may touch. */
 const OWNERS: Readonly<Record<string, Feature>> = {
-  'cleanup.policy': 'compaction', 'retention.ms': 'retention', 'retention.bytes': 'retention',
-  'compression.type': 'recompression' }
+  'cleanup.policy': 'compaction',
+  'retention.ms': 'retention',
+  'retention.bytes': 'retention',
+  'compression.type': 'recompression'
+}
 /** Their other value allows the loss of acknowledged records. */
 const LOSSY_SETTINGS: ReadonlySet<string> = new Set(['flush.mode', 'unclean.leader.election.enable'])
 
-export interface SwarmPlan extends Plan { readonly features: ReadonlySet<Feature> }
+export interface SwarmPlan extends Plan {
+  readonly features: ReadonlySet<Feature>
+}
 
-export function pick<T>(random: Random, choices: readonly T[]): T { return choices[random.below(choices.length)]! }
+export function pick<T>(random: Random, choices: readonly T[]): T {
+  return choices[random.below(choices.length)]!
+}
 
 export function drawSwarmPlan(seed: number, script: Script, totalMs: number): SwarmPlan {
   const base = drawPlan(seed, script, totalMs)
@@ -33,10 +40,18 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number): Sw
   const weights = base.weights.filter(([fault]) => !OMITTED_FAULTS.has(fault))
   const prefix = features.has('compaction') ? COMPACTED_TOPIC : 'mixed'
   return {
-    ...base, features, warmupMs: totalMs / 10, faultsMs: totalMs * 0.4,
-    weights: weights.length > 0 ? weights : [['kill', 1]], faultEveryMs: Math.max(base.faultEveryMs, 800),
+    ...base,
+    features,
+    warmupMs: totalMs / 10,
+    faultsMs: totalMs * 0.4,
+    weights: weights.length > 0 ? weights : [['kill', 1]],
+    faultEveryMs: Math.max(base.faultEveryMs, 800),
     brokerConfig: {
-      ...base.brokerConfig, ...access, 'log.retention.check.interval.ms': '700', 'log.scrub.bytes.per.second': '0' },
+      ...base.brokerConfig,
+      ...access,
+      'log.retention.check.interval.ms': '700',
+      'log.scrub.bytes.per.second': '0'
+    },
     controllerConfig: { ...base.controllerConfig, ...access },
     topics: ['a', 'b'].map((suffix) => drawTopic(`${prefix}.${suffix}`, features, script.randomFor(`topic ${suffix}`)))
   }
@@ -44,13 +59,19 @@ export function drawSwarmPlan(seed: number, script: Script, totalMs: number): Sw
 
 function drawTopic(name: string, features: ReadonlySet<Feature>, random: Random): TopicPlan {
   const configs: Record<string, string> = {
-    'min.insync.replicas': pick(random, ['1', '2', '2']), 'segment.bytes': pick(random, ['1024', '2048', '8192']),
-    'segment.ms': pick(random, ['700', '2000']), 'delete.retention.ms': pick(random, ['0', '500', '2000']),
-    'min.cleanable.dirty.ratio': '0.01', 'file.delete.delay.ms': pick(random, ['0', '1000']) }
+    'min.insync.replicas': pick(random, ['1', '2', '2']),
+    'segment.bytes': pick(random, ['1024', '2048', '8192']),
+    'segment.ms': pick(random, ['700', '2000']),
+    'delete.retention.ms': pick(random, ['0', '500', '2000']),
+    'min.cleanable.dirty.ratio': '0.01',
+    'file.delete.delay.ms': pick(random, ['0', '1000'])
+  }
   if (features.has('compaction')) configs['cleanup.policy'] = features.has('retention') ? 'compact,delete' : 'compact'
   if (features.has('retention')) {
-    Object.assign(configs, pick(random, [{ 'retention.ms': '3000' }, { 'retention.ms': '8000' },
-      { 'retention.bytes': '3000' }]))
+    Object.assign(
+      configs,
+      pick(random, [{ 'retention.ms': '3000' }, { 'retention.ms': '8000' }, { 'retention.bytes': '3000' }])
+    )
   }
   if (features.has('recompression')) configs['compression.type'] = pick(random, CODEC_NAMES)
   return { name, partitions: 1 + random.below(2), configs }
@@ -58,10 +79,22 @@ function drawTopic(name: string, features: ReadonlySet<Feature>, random: Random)
 
 /** A value at one end of the range of any numeric topic setting, or any value of another one. */
 export function drawExtremeSetting(features: ReadonlySet<Feature>, random: Random): readonly [string, string] {
-  const [name, key] = pick(random, Object.entries<Key>(TOPIC_KEYS).filter(([one]) => (
-    !LOSSY_SETTINGS.has(one) && (OWNERS[one] === undefined || features.has(OWNERS[one])))))
+  const [name, key] = pick(
+    random,
+    Object.entries<Key>(TOPIC_KEYS).filter(
+      ([one]) => !LOSSY_SETTINGS.has(one) && (OWNERS[one] === undefined || features.has(OWNERS[one]))
+    )
+  )
   const values = 'min' in key ? [key.min, key.max] : 'values' in key ? key.values : [true, false]
-  return [name, String(pick<unknown>(random, values.filter((value) => value !== 'gzip')))]
+  return [
+    name,
+    String(
+      pick<unknown>(
+        random,
+        values.filter((value) => value !== 'gzip')
+      )
+    )
+  ]
 }
 
 /** An everyday change of a topic's settings. */

@@ -28,7 +28,10 @@ describe('swarm seeds', function () {
 describe('the table of features', () => {
   it('counts two features only where they met on one topic', () => {
     const table = new FeatureTable()
-    table.add([['compaction', 'trim'], ['compaction', 'quotas']])
+    table.add([
+      ['compaction', 'trim'],
+      ['compaction', 'quotas']
+    ])
     expect(table.toJSON()['trim']).to.include({ compaction: 1, trim: 1, quotas: 0 })
     expect(table.emptyCells).to.include('quotas × trim').and.not.include('trim × compaction')
     table.add([FEATURES])
@@ -38,12 +41,17 @@ describe('the table of features', () => {
 
 describe('the rules of a Kafka consumer', () => {
   const producer = { producerId: 7, producerEpoch: 0 }
-  const data = (baseOffset: number) => buildBatch([{ key: null, value: null, headers: [], timestamp: 0 }],
-    { ...producer, baseSequence: 0, transactional: true, baseOffset })
-  const marker = (baseOffset: number, type: 'ABORT' | 'COMMIT') => (
-    buildControlBatch({ ...producer, type, coordinatorEpoch: 0, timestamp: 0, baseOffset }))
-  const offsetsIn = (...batches: readonly Uint8Array[]) => (
-    applyFetchRules(Buffer.concat(batches), 0, [{ producerId: 7, firstOffset: 0 }]).records.map(({ offset }) => offset))
+  const data = (baseOffset: number) =>
+    buildBatch([{ key: null, value: null, headers: [], timestamp: 0 }], {
+      ...producer,
+      baseSequence: 0,
+      transactional: true,
+      baseOffset
+    })
+  const marker = (baseOffset: number, type: 'ABORT' | 'COMMIT') =>
+    buildControlBatch({ ...producer, type, coordinatorEpoch: 0, timestamp: 0, baseOffset })
+  const offsetsIn = (...batches: readonly Uint8Array[]) =>
+    applyFetchRules(Buffer.concat(batches), 0, [{ producerId: 7, firstOffset: 0 }]).records.map(({ offset }) => offset)
 
   it('drops the records of a listed producer up to its abort marker', () => {
     expect(offsetsIn(data(0), marker(1, 'ABORT'), data(2), marker(3, 'COMMIT'))).to.deep.equal([2])

@@ -34,22 +34,36 @@ export class Swarm {
     this.plan = plan
     this.topics = plan.topics.map(({ name }) => name)
     this.#used = new Map(this.topics.map((topic) => [topic, new Set()]))
-    this.recorder = new LogRecorder(cluster, plan, (feature, topic) => { this.used(feature, topic) })
-    this.writes = new WriteHistory(this.recorder.logs, (what) => { this.fail(what) })
+    this.recorder = new LogRecorder(cluster, plan, (feature, topic) => {
+      this.used(feature, topic)
+    })
+    this.writes = new WriteHistory(this.recorder.logs, (what) => {
+      this.fail(what)
+    })
   }
 
-  get isRunning(): boolean { return this.phase === 'running' }
-  get isStopping(): boolean { return this.phase === 'stopping' }
-  get featureUse(): FeatureUse { return [...this.#used.values()].map((features) => [...features]) }
+  get isRunning(): boolean {
+    return this.phase === 'running'
+  }
+  get isStopping(): boolean {
+    return this.phase === 'stopping'
+  }
+  get featureUse(): FeatureUse {
+    return [...this.#used.values()].map((features) => [...features])
+  }
 
-  has(feature: Feature): boolean { return this.plan.features.has(feature) }
+  has(feature: Feature): boolean {
+    return this.plan.features.has(feature)
+  }
 
   /** The feature has had an effect on the topic, or on all topics. */
   used(feature: Feature, topic?: string): void {
     for (const name of topic === undefined ? this.topics : [topic]) this.#used.get(name)?.add(feature)
   }
 
-  fail(what: string): void { this.world.fail('swarm', what) }
+  fail(what: string): void {
+    this.world.fail('swarm', what)
+  }
 
   /** Counts an error of the cluster or the network. Any other is a violation. */
   readonly note = (error: unknown): void => {
@@ -61,7 +75,9 @@ export class Swarm {
   }
 
   reading(name: string, rules: ReadingRules): Reading {
-    return new Reading(name, this.recorder.logs, rules, (what) => { this.fail(what) })
+    return new Reading(name, this.recorder.logs, rules, (what) => {
+      this.fail(what)
+    })
   }
 
   /** Throws WeirError while every topic is being re-created. */

@@ -7,8 +7,11 @@ import { repoPath } from '../../../support/paths.ts'
 
 /** A command that takes longer is given up. */
 const COMMAND_MS = 240_000
-const FLAGS = ['-Xmx512m', '-XX:+UseG1GC',
-  `-Dlog4j2.configurationFile=${repoPath('test/bench/peers/kafka/log4j2.xml')}`]
+const FLAGS = [
+  '-Xmx512m',
+  '-XX:+UseG1GC',
+  `-Dlog4j2.configurationFile=${repoPath('test/bench/peers/kafka/log4j2.xml')}`
+]
 const CLIENT = repoPath('test/bench/peers/kafka/Client.java')
 
 export type Figures = Readonly<Record<string, number>>
@@ -20,7 +23,11 @@ export interface Production {
   readonly properties: readonly string[]
 }
 
-interface Program { readonly process: ChildProcess; readonly lines: AsyncIterator<string, undefined>; said: string }
+interface Program {
+  readonly process: ChildProcess
+  readonly lines: AsyncIterator<string, undefined>
+  said: string
+}
 
 export class KafkaClients {
   readonly #classpath: string
@@ -42,16 +49,33 @@ export class KafkaClients {
 
   /** ProducerPerformance at full speed: its steady state, after the first quarter. */
   async produce(bootstrap: string, topic: string, of: Production): Promise<Figures> {
-    const out = await this.#command(['produce', '--bootstrap-server', bootstrap, '--topic', topic,
-      '--num-records', String(of.records), '--warmup-records', String(Math.floor(of.records / 4)),
-      '--record-size', String(of.bytes), '--throughput', '-1', '--command-property', ...of.properties])
-    const line = out.map((one) => /([\d.]+) records\/sec \(([\d.]+) MB\/sec\), [\d.]+ ms avg latency/.exec(one))
+    const out = await this.#command([
+      'produce',
+      '--bootstrap-server',
+      bootstrap,
+      '--topic',
+      topic,
+      '--num-records',
+      String(of.records),
+      '--warmup-records',
+      String(Math.floor(of.records / 4)),
+      '--record-size',
+      String(of.bytes),
+      '--throughput',
+      '-1',
+      '--command-property',
+      ...of.properties
+    ])
+    const line = out
+      .map((one) => /([\d.]+) records\/sec \(([\d.]+) MB\/sec\), [\d.]+ ms avg latency/.exec(one))
       .findLast((found) => found !== null)
     if (!line) throw new Error(`ProducerPerformance said nothing known: ${out.join('\n')}`)
     return { recordsPerSecond: Number(line[1]), mibPerSecond: Number(line[2]) }
   }
 
-  close(): void { for (const program of this.#programs) this.#end(program) }
+  close(): void {
+    for (const program of this.#programs) this.#end(program)
+  }
 
   #end(program: Program): void {
     program.process.kill('SIGKILL')
@@ -61,7 +85,9 @@ export class KafkaClients {
   /** In a process that has nothing else to do: what is warm stays in use. */
   async #command(words: readonly string[]): Promise<readonly string[]> {
     const program = this.#idle.pop() ?? this.#start()
-    const timer = setTimeout(() => { this.#end(program) }, COMMAND_MS)
+    const timer = setTimeout(() => {
+      this.#end(program)
+    }, COMMAND_MS)
     program.process.stdin!.write(`${words.join('\t')}\n`)
     const out: string[] = []
     try {
@@ -69,7 +95,8 @@ export class KafkaClients {
         const { value, done } = await program.lines.next()
         if (done === true) {
           throw new Error(
-            `Client.java ended, or was ended after ${COMMAND_MS / 1000} s, in ${words[0]}: ${program.said}`)
+            `Client.java ended, or was ended after ${COMMAND_MS / 1000} s, in ${words[0]}: ${program.said}`
+          )
         }
         const failed = value.startsWith('failed: ')
         if (failed || value === 'done') this.#idle.push(program)
@@ -88,8 +115,12 @@ export class KafkaClients {
     process.stderr.setEncoding('utf8').on('data', (text: string) => {
       program.said = `${program.said}${text}`.slice(-2_000)
     })
-    process.on('error', (error) => { program.said = error.message })
-    process.stdin.on('error', () => { /* it is gone: the end of its output says so */ })
+    process.on('error', (error) => {
+      program.said = error.message
+    })
+    process.stdin.on('error', () => {
+      /* it is gone: the end of its output says so */
+    })
     this.#programs.add(program)
     return program
   }

@@ -13,9 +13,16 @@ import { repoPath } from '../../../support/paths.ts'
 const HOST = '127.0.0.1'
 const LOG_CONFIG = `-Dlog4j2.configurationFile=${repoPath('test/bench/peers/kafka/log4j2.xml')}`
 /** Those of Kafka's own start script. */
-const NODE_FLAGS = ['-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20',
-  '-XX:InitiatingHeapOccupancyPercent=35', '-XX:+ExplicitGCInvokesConcurrent', '-XX:MaxInlineLevel=15',
-  '-Djava.awt.headless=true', LOG_CONFIG]
+const NODE_FLAGS = [
+  '-server',
+  '-XX:+UseG1GC',
+  '-XX:MaxGCPauseMillis=20',
+  '-XX:InitiatingHeapOccupancyPercent=35',
+  '-XX:+ExplicitGCInvokesConcurrent',
+  '-XX:MaxInlineLevel=15',
+  '-Djava.awt.headless=true',
+  LOG_CONFIG
+]
 const START_MS = 120_000
 const FORMAT_MS = 60_000
 const STOP_MS = 30_000
@@ -47,38 +54,72 @@ export class KafkaCluster {
   readonly #certificate: string | undefined
   readonly #flags: readonly string[]
   readonly #isMeasured: boolean
-  readonly #onExit = () => { this.#signal('SIGKILL') }
+  readonly #onExit = () => {
+    this.#signal('SIGKILL')
+  }
 
   /** `dir` is made. Brokers listen on `port` and those after it, controllers ten above, TLS twenty. */
-  constructor(classpath: string, dir: string, port: number,
-    { nodes = 3, settings = {}, certificate, heapMib = 512, isMeasured = true }: KafkaOptions = {}) {
+  constructor(
+    classpath: string,
+    dir: string,
+    port: number,
+    { nodes = 3, settings = {}, certificate, heapMib = 512, isMeasured = true }: KafkaOptions = {}
+  ) {
     this.#flags = [`-Xms${heapMib}m`, `-Xmx${heapMib}m`, ...(isMeasured ? [] : ['-XX:TieredStopAtLevel=1'])]
     this.#isMeasured = isMeasured
     this.classpath = classpath
     this.#settings = settings
     this.#certificate = certificate
-    this.nodes = Array.from({ length: nodes }, (_, index) => (
-      { id: index + 1, port: port + index, dir: join(dir, `node-${index + 1}`), process: undefined }))
+    this.nodes = Array.from({ length: nodes }, (_, index) => ({
+      id: index + 1,
+      port: port + index,
+      dir: join(dir, `node-${index + 1}`),
+      process: undefined
+    }))
     process.once('exit', this.#onExit)
   }
 
-  get bootstrap(): string { return this.nodes.map(({ port }) => `${HOST}:${port}`).join() }
-  get tlsBootstrap(): string { return this.nodes.map(({ port }) => `${HOST}:${port + 20}`).join() }
-  get pids(): number[] { return this.nodes.flatMap(({ process: child }) => child?.pid ?? []) }
+  get bootstrap(): string {
+    return this.nodes.map(({ port }) => `${HOST}:${port}`).join()
+  }
+  get tlsBootstrap(): string {
+    return this.nodes.map(({ port }) => `${HOST}:${port + 20}`).join()
+  }
+  get pids(): number[] {
+    return this.nodes.flatMap(({ process: child }) => child?.pid ?? [])
+  }
 
   /** Formats and starts all. Rejects when one does not serve within two minutes. */
   async start(): Promise<void> {
     const uuid = () => `k${randomBytes(16).toString('base64url').slice(1)}`.slice(0, 22)
     const clusterId = uuid()
     const voters = this.nodes.map(({ id, port }) => `${id}@${HOST}:${port + 10}:${uuid()}`).join()
-    await Promise.all(this.nodes.map(async (node) => {
-      mkdirSync(node.dir, { recursive: true })
-      writeFileSync(join(node.dir, 'server.properties'), this.#properties(node))
-      const formatted = await run('java', ['-Xmx256m', '-XX:TieredStopAtLevel=1', LOG_CONFIG, '-cp', this.classpath,
-        'kafka.tools.StorageTool', 'format', '-t', clusterId, '-c', join(node.dir, 'server.properties'),
-        '--initial-controllers', voters], { timeoutMs: FORMAT_MS })
-      if (formatted.code !== 0) throw new Error(`Kafka's node ${node.id} was not formatted:\n${tailOf(formatted)}`)
-    }))
+    await Promise.all(
+      this.nodes.map(async (node) => {
+        mkdirSync(node.dir, { recursive: true })
+        writeFileSync(join(node.dir, 'server.properties'), this.#properties(node))
+        const formatted = await run(
+          'java',
+          [
+            '-Xmx256m',
+            '-XX:TieredStopAtLevel=1',
+            LOG_CONFIG,
+            '-cp',
+            this.classpath,
+            'kafka.tools.StorageTool',
+            'format',
+            '-t',
+            clusterId,
+            '-c',
+            join(node.dir, 'server.properties'),
+            '--initial-controllers',
+            voters
+          ],
+          { timeoutMs: FORMAT_MS }
+        )
+        if (formatted.code !== 0) throw new Error(`Kafka's node ${node.id} was not formatted:\n${tailOf(formatted)}`)
+      })
+    )
     await Promise.all(this.nodes.map((node) => this.startNode(node)))
   }
 
@@ -86,43 +127,69 @@ export class KafkaCluster {
     const replicas = this.nodes.length
     const minIsr = Math.min(2, replicas)
     const certificate = this.#certificate
-    const addresses = `PLAINTEXT://${HOST}:${port},CONTROLLER://${HOST}:${port + 10}`
-      + (certificate === undefined ? '' : `,SSL://${HOST}:${port + 20}`)
-    const tls = certificate === undefined ? {} : {
-      'ssl.keystore.type': 'PEM', 'ssl.keystore.location': certificate,
-      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL' }
+    const addresses =
+      `PLAINTEXT://${HOST}:${port},CONTROLLER://${HOST}:${port + 10}` +
+      (certificate === undefined ? '' : `,SSL://${HOST}:${port + 20}`)
+    const tls =
+      certificate === undefined
+        ? {}
+        : {
+            'ssl.keystore.type': 'PEM',
+            'ssl.keystore.location': certificate,
+            'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL'
+          }
     return Object.entries({
-      'process.roles': 'broker,controller', 'node.id': id, 'listeners': addresses, 'advertised.listeners': addresses,
+      'process.roles': 'broker,controller',
+      'node.id': id,
+      listeners: addresses,
+      'advertised.listeners': addresses,
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.bootstrap.servers': this.nodes.map((one) => `${HOST}:${one.port + 10}`).join(),
-      'log.dirs': join(dir, 'data'), 'default.replication.factor': replicas, 'min.insync.replicas': minIsr,
-      'offsets.topic.replication.factor': replicas, 'transaction.state.log.replication.factor': replicas,
-      'transaction.state.log.min.isr': minIsr, 'group.initial.rebalance.delay.ms': 0, ...tls, ...this.#settings
-    }).map(([key, value]) => `${key}=${value}\n`).join('')
+      'log.dirs': join(dir, 'data'),
+      'default.replication.factor': replicas,
+      'min.insync.replicas': minIsr,
+      'offsets.topic.replication.factor': replicas,
+      'transaction.state.log.replication.factor': replicas,
+      'transaction.state.log.min.isr': minIsr,
+      'group.initial.rebalance.delay.ms': 0,
+      ...tls,
+      ...this.#settings
+    })
+      .map(([key, value]) => `${key}=${value}\n`)
+      .join('')
   }
 
   async startNode(node: KafkaNode): Promise<void> {
     const logFile = join(node.dir, 'log')
     const log = openSync(logFile, 'w')
     // A session of its own, as our nodes have: the scheduler shares the cores among sessions.
-    const child = spawn('java', [...this.#flags, ...NODE_FLAGS, '-cp', this.classpath, 'kafka.Kafka',
-      join(node.dir, 'server.properties')], { stdio: ['ignore', log, log], detached: this.#isMeasured })
+    const child = spawn(
+      'java',
+      [...this.#flags, ...NODE_FLAGS, '-cp', this.classpath, 'kafka.Kafka', join(node.dir, 'server.properties')],
+      { stdio: ['ignore', log, log], detached: this.#isMeasured }
+    )
     closeSync(log)
     node.process = child
-    child.once('exit', () => { if (node.process === child) node.process = undefined })
+    child.once('exit', () => {
+      if (node.process === child) node.process = undefined
+    })
     const endMs = performance.now() + START_MS
-    while (!readFileSync(logFile, 'utf8').includes('Kafka Server started') || !await answers(node.port)) {
+    while (!readFileSync(logFile, 'utf8').includes('Kafka Server started') || !(await answers(node.port))) {
       if (node.process !== child || performance.now() > endMs) {
         throw new Error(`Kafka's node ${node.id} did not start:\n${readFileSync(logFile, 'utf8').slice(-2_000)}`)
       }
-      await new Promise((resolve) => { setTimeout(resolve, 50) })
+      await new Promise((resolve) => {
+        setTimeout(resolve, 50)
+      })
     }
   }
 
   /** Kills what has not ended after `timeoutMs`. */
   async stop(signal: 'SIGTERM' | 'SIGKILL', timeoutMs = START_MS): Promise<void> {
     this.#signal(signal)
-    const late = setTimeout(() => { this.#signal('SIGKILL') }, timeoutMs)
+    const late = setTimeout(() => {
+      this.#signal('SIGKILL')
+    }, timeoutMs)
     await Promise.all(this.nodes.flatMap(({ process: child }) => (child === undefined ? [] : [once(child, 'exit')])))
     clearTimeout(late)
   }
@@ -132,13 +199,20 @@ export class KafkaCluster {
     process.off('exit', this.#onExit)
   }
 
-  #signal(name: NodeJS.Signals): void { for (const { process: child } of this.nodes) child?.kill(name) }
+  #signal(name: NodeJS.Signals): void {
+    for (const { process: child } of this.nodes) child?.kill(name)
+  }
 }
 
 function answers(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, HOST)
-    socket.once('connect', () => { socket.destroy(); resolve(true) })
-    socket.once('error', () => { resolve(false) })
+    socket.once('connect', () => {
+      socket.destroy()
+      resolve(true)
+    })
+    socket.once('error', () => {
+      resolve(false)
+    })
   })
 }

@@ -23,7 +23,11 @@ export interface Match {
   run(side: Side): Promise<Figures>
 }
 
-export interface Spread { readonly min: number; readonly median: number; readonly max: number }
+export interface Spread {
+  readonly min: number
+  readonly median: number
+  readonly max: number
+}
 
 export interface Verdict extends Goal {
   readonly title: string
@@ -34,8 +38,12 @@ export interface Verdict extends Goal {
   readonly rounds: number
 }
 
-export async function play(match: Match, sides: readonly [Side, Side], rounds: number,
-  say: (text: string) => void): Promise<Verdict[]> {
+export async function play(
+  match: Match,
+  sides: readonly [Side, Side],
+  rounds: number,
+  say: (text: string) => void
+): Promise<Verdict[]> {
   const [kafka, weir] = sides
   const taken: { readonly kafka: Figures; readonly weir: Figures }[] = []
   for (let round = 0; round < (match.isLong === true ? 1 : rounds); round++) {
@@ -52,8 +60,14 @@ export async function play(match: Match, sides: readonly [Side, Side], rounds: n
     const { ceiling = Infinity, ratio } = goal
     const hasRatio = 'least' in ratio ? measured.median >= ratio.least : measured.median <= ratio.most
     return {
-      ...goal, title: match.title, kafka: spread(of('kafka')), weir: spread(of('weir')), measured,
-      rounds: taken.length, met: hasRatio && median(of('weir')) <= ceiling }
+      ...goal,
+      title: match.title,
+      kafka: spread(of('kafka')),
+      weir: spread(of('weir')),
+      measured,
+      rounds: taken.length,
+      met: hasRatio && median(of('weir')) <= ceiling
+    }
   })
 }
 
@@ -63,5 +77,7 @@ export function spread(values: readonly number[]): Spread {
 }
 
 function shown(figures: Figures): string {
-  return Object.entries(figures).map(([key, value]) => `${key} ${Number(value.toPrecision(4))}`).join(', ')
+  return Object.entries(figures)
+    .map(([key, value]) => `${key} ${Number(value.toPrecision(4))}`)
+    .join(', ')
 }

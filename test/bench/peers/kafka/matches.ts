@@ -42,48 +42,101 @@ type Bytes = keyof typeof GUESS
 
 export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
   const all: Readonly<Record<string, Match>> = {
-    'rf3-default': produce(clients, 'RF 3, acks=all, client defaults: flush before ack against page cache',
-      { weir: 'fsync', kafka: 'page cache' }, { properties: DEFAULTS, replicas: 3, bytes: 1024, least: 1.5, cpu: 0.5 }),
-    'rf3-tuned': produce(clients, 'RF 3, acks=all, 128 KiB batches: flush before ack against page cache',
-      { weir: 'fsync', kafka: 'page cache' }, { properties: TUNED, replicas: 3, bytes: 1024, least: 1.5, cpu: 0.4 }),
-    'rf3-fsync-default': produce(clients, 'RF 3, acks=all, client defaults: both flush before ack',
-      { weir: 'fsync', kafka: 'fsync' }, { properties: DEFAULTS, replicas: 3, bytes: 1024, least: 5 }),
-    'rf3-fsync-tuned': produce(clients, 'RF 3, acks=all, 128 KiB batches: both flush before ack',
-      { weir: 'fsync', kafka: 'fsync' }, { properties: TUNED, replicas: 3, bytes: 1024, least: 2.5 }),
-    'rf1-acks1-100': produce(clients, 'RF 1, acks=1, 100 B, page cache both',
-      { weir: 'page cache', kafka: 'page cache' }, { properties: ['acks=1'], replicas: 1, bytes: 100, least: 1 }),
-    'rf1-acks1-1024': produce(clients, 'RF 1, acks=1, 1 KiB, page cache both',
-      { weir: 'page cache', kafka: 'page cache' }, { properties: ['acks=1'], replicas: 1, bytes: 1024, least: 1 }),
-    'rf1-all-100': produce(clients, 'RF 1, acks=all, 100 B, page cache both',
-      { weir: 'page cache', kafka: 'page cache' }, { properties: DEFAULTS, replicas: 1, bytes: 100, least: 1 }),
-    'rf1-all-1024': produce(clients, 'RF 1, acks=all, 1 KiB, page cache both',
-      { weir: 'page cache', kafka: 'page cache' }, { properties: DEFAULTS, replicas: 1, bytes: 1024, least: 1 }),
-    'rf1-fsync-default': produce(clients, 'RF 1, acks=all, client defaults: both flush before ack',
-      { weir: 'fsync', kafka: 'fsync' }, { properties: DEFAULTS, replicas: 1, bytes: 1024, least: 5 }),
-    'rf1-fsync-tuned': produce(clients, 'RF 1, acks=all, 128 KiB batches: both flush before ack',
-      { weir: 'fsync', kafka: 'fsync' }, { properties: TUNED, replicas: 1, bytes: 1024, least: 1.5 }),
-    'consume': consume(clients),
+    'rf3-default': produce(
+      clients,
+      'RF 3, acks=all, client defaults: flush before ack against page cache',
+      { weir: 'fsync', kafka: 'page cache' },
+      { properties: DEFAULTS, replicas: 3, bytes: 1024, least: 1.5, cpu: 0.5 }
+    ),
+    'rf3-tuned': produce(
+      clients,
+      'RF 3, acks=all, 128 KiB batches: flush before ack against page cache',
+      { weir: 'fsync', kafka: 'page cache' },
+      { properties: TUNED, replicas: 3, bytes: 1024, least: 1.5, cpu: 0.4 }
+    ),
+    'rf3-fsync-default': produce(
+      clients,
+      'RF 3, acks=all, client defaults: both flush before ack',
+      { weir: 'fsync', kafka: 'fsync' },
+      { properties: DEFAULTS, replicas: 3, bytes: 1024, least: 5 }
+    ),
+    'rf3-fsync-tuned': produce(
+      clients,
+      'RF 3, acks=all, 128 KiB batches: both flush before ack',
+      { weir: 'fsync', kafka: 'fsync' },
+      { properties: TUNED, replicas: 3, bytes: 1024, least: 2.5 }
+    ),
+    'rf1-acks1-100': produce(
+      clients,
+      'RF 1, acks=1, 100 B, page cache both',
+      { weir: 'page cache', kafka: 'page cache' },
+      { properties: ['acks=1'], replicas: 1, bytes: 100, least: 1 }
+    ),
+    'rf1-acks1-1024': produce(
+      clients,
+      'RF 1, acks=1, 1 KiB, page cache both',
+      { weir: 'page cache', kafka: 'page cache' },
+      { properties: ['acks=1'], replicas: 1, bytes: 1024, least: 1 }
+    ),
+    'rf1-all-100': produce(
+      clients,
+      'RF 1, acks=all, 100 B, page cache both',
+      { weir: 'page cache', kafka: 'page cache' },
+      { properties: DEFAULTS, replicas: 1, bytes: 100, least: 1 }
+    ),
+    'rf1-all-1024': produce(
+      clients,
+      'RF 1, acks=all, 1 KiB, page cache both',
+      { weir: 'page cache', kafka: 'page cache' },
+      { properties: DEFAULTS, replicas: 1, bytes: 1024, least: 1 }
+    ),
+    'rf1-fsync-default': produce(
+      clients,
+      'RF 1, acks=all, client defaults: both flush before ack',
+      { weir: 'fsync', kafka: 'fsync' },
+      { properties: DEFAULTS, replicas: 1, bytes: 1024, least: 5 }
+    ),
+    'rf1-fsync-tuned': produce(
+      clients,
+      'RF 1, acks=all, 128 KiB batches: both flush before ack',
+      { weir: 'fsync', kafka: 'fsync' },
+      { properties: TUNED, replicas: 1, bytes: 1024, least: 1.5 }
+    ),
+    consume: consume(clients),
     'commits-fsync': commits(clients, 'both flush before ack', { kafka: 'fsync', least: 2 }),
-    'commits': commits(clients, 'flush before ack against page cache', { kafka: 'page cache', least: 1 }),
-    'transactions': transactions(clients, 10, 'flush before ack against page cache',
-      { kafka: 'page cache', least: 1.5 }),
-    'transactions-100': transactions(clients, 100, 'flush before ack against page cache',
-      { kafka: 'page cache', least: 1.5 }),
+    commits: commits(clients, 'flush before ack against page cache', { kafka: 'page cache', least: 1 }),
+    transactions: transactions(clients, 10, 'flush before ack against page cache', { kafka: 'page cache', least: 1.5 }),
+    'transactions-100': transactions(clients, 100, 'flush before ack against page cache', {
+      kafka: 'page cache',
+      least: 1.5
+    }),
     'transactions-fsync': transactions(clients, 10, 'both flush before ack', { kafka: 'fsync', least: 4 }),
     'transactions-100-fsync': transactions(clients, 100, 'both flush before ack', { kafka: 'fsync', least: 4 }),
-    'transactions-many': transactions(clients, 100, 'flush before ack against page cache',
-      { kafka: 'page cache', least: 1.5, producers: MANY_PRODUCERS }),
-    'transactions-many-fsync': transactions(clients, 100, 'both flush before ack',
-      { kafka: 'fsync', least: 4, producers: MANY_PRODUCERS }),
-    'latency-linger0': pace(clients, 0), 'latency-linger5': pace(clients, 5),
+    'transactions-many': transactions(clients, 100, 'flush before ack against page cache', {
+      kafka: 'page cache',
+      least: 1.5,
+      producers: MANY_PRODUCERS
+    }),
+    'transactions-many-fsync': transactions(clients, 100, 'both flush before ack', {
+      kafka: 'fsync',
+      least: 4,
+      producers: MANY_PRODUCERS
+    }),
+    'latency-linger0': pace(clients, 0),
+    'latency-linger5': pace(clients, 5),
     'end-to-end': endToEnd(clients, 'flush before ack against page cache', 'fsync'),
     'end-to-end-cached': endToEnd(clients, 'page cache both', 'page cache'),
-    'sdk': sdk(clients), 'idle': idle(), 'tls': tls(clients),
+    sdk: sdk(clients),
+    idle: idle(),
+    tls: tls(clients),
     // After all that measure speed: a restarted node has lost its warm-up, which slows Kafka most.
     'kill-coordinator': killCoordinator(),
-    'kill-leader': kill(clients, 'leader'), 'kill-follower': kill(clients, 'follower'),
+    'kill-leader': kill(clients, 'leader'),
+    'kill-follower': kill(clients, 'follower'),
     'kill-leader-and-controller': kill(clients, 'leader and controller'),
-    'start': start(clients), 'many-partitions': manyPartitions(clients), 'many-leaders': manyLeaders(clients)
+    start: start(clients),
+    'many-partitions': manyPartitions(clients),
+    'many-leaders': manyLeaders(clients)
   }
   return new Map(Object.entries(all))
 }
@@ -100,7 +153,9 @@ export function warmUp(clients: KafkaClients, side: Side): Promise<void> {
 }
 
 /** What the run before left in the page cache goes to the disk now, and not under the syncs of the next one. */
-async function diskAtRest(): Promise<void> { await promisify(execFile)('sync') }
+async function diskAtRest(): Promise<void> {
+  await promisify(execFile)('sync')
+}
 
 async function withTopic<T>(side: Side, shape: TopicShape, use: (topic: string) => Promise<T>): Promise<T> {
   const topic = `bench-${Date.now()}`
@@ -117,27 +172,41 @@ function durabilityOf(side: Side, of: { readonly weir: Durability; readonly kafk
   return side.name === 'Kafka' ? of.kafka : of.weir
 }
 
-function produce(clients: KafkaClients, title: string, durability: { readonly weir: Durability
-  readonly kafka: Durability }, of: { readonly properties: readonly string[]; readonly replicas: number
-  readonly bytes: Bytes; readonly least: number; readonly cpu?: number }): Match {
+function produce(
+  clients: KafkaClients,
+  title: string,
+  durability: { readonly weir: Durability; readonly kafka: Durability },
+  of: {
+    readonly properties: readonly string[]
+    readonly replicas: number
+    readonly bytes: Bytes
+    readonly least: number
+    readonly cpu?: number
+  }
+): Match {
   const { properties, replicas, bytes } = of
   const rates = new Map<Side, number>()
   return {
     title,
     goals: [
       { key: 'mibPerSecond', unit: 'MiB/s', ratio: { least: of.least } },
-      ...(of.cpu === undefined ? [] : [{ key: 'cpuPerGb', unit: 'broker CPU-s/GB', ratio: { most: of.cpu } }])],
-    run: (side) => withTopic(side, { partitions: PARTITIONS, replicas, durability: durabilityOf(side, durability) },
-      async (topic) => {
-        const produced = (records: number) => clients.produce(side.bootstrap, topic, { records, bytes, properties })
-        // So that each run takes about as long, whoever is faster.
-        const rate = rates.get(side) ?? (await produced(GUESS[bytes]))['recordsPerSecond']!
-        const records = Math.round(rate * RUN_SECONDS)
-        const before = cpuOf(side)
-        const figures = await produced(records)
-        rates.set(side, figures['recordsPerSecond']!)
-        return { ...figures, cpuPerGb: (cpuOf(side) - before) / (records * bytes / 1e9) }
-      })
+      ...(of.cpu === undefined ? [] : [{ key: 'cpuPerGb', unit: 'broker CPU-s/GB', ratio: { most: of.cpu } }])
+    ],
+    run: (side) =>
+      withTopic(
+        side,
+        { partitions: PARTITIONS, replicas, durability: durabilityOf(side, durability) },
+        async (topic) => {
+          const produced = (records: number) => clients.produce(side.bootstrap, topic, { records, bytes, properties })
+          // So that each run takes about as long, whoever is faster.
+          const rate = rates.get(side) ?? (await produced(GUESS[bytes]))['recordsPerSecond']!
+          const records = Math.round(rate * RUN_SECONDS)
+          const before = cpuOf(side)
+          const figures = await produced(records)
+          rates.set(side, figures['recordsPerSecond']!)
+          return { ...figures, cpuPerGb: (cpuOf(side) - before) / ((records * bytes) / 1e9) }
+        }
+      )
   }
 }
 
@@ -145,29 +214,32 @@ function produce(clients: KafkaClients, title: string, durability: { readonly we
 function consume(clients: KafkaClients): Match {
   return {
     title: 'consume 1 KiB by assignment, RF 3, from the page cache',
-    goals: [{ key: 'mbPerSecond', unit: 'MB/s', ratio: { least: 1.2 } },
-      { key: 'cpuPerGb', unit: 'broker CPU-s/GB', ratio: { most: 1.5 } }],
-    run: (side) => withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
-      await clients.produce(side.bootstrap, topic, { records: READ_RECORDS, bytes: 1024, properties: TUNED })
-      await diskAtRest()
-      const read = () => clients.client('read', side.bootstrap, topic, String(READ_RECORDS))
-      await read()
-      const before = cpuOf(side)
-      let megabytes = 0
-      let seconds = 0
-      for (let pass = 0; pass < READ_PASSES; pass++) {
-        const figures = await read()
-        megabytes += figures['records']! * 1024 / 1e6
-        seconds += figures['seconds']!
-      }
-      return { mbPerSecond: megabytes / seconds, cpuPerGb: (cpuOf(side) - before) / (megabytes / 1000) }
-    })
+    goals: [
+      { key: 'mbPerSecond', unit: 'MB/s', ratio: { least: 1.2 } },
+      { key: 'cpuPerGb', unit: 'broker CPU-s/GB', ratio: { most: 1.5 } }
+    ],
+    run: (side) =>
+      withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
+        await clients.produce(side.bootstrap, topic, { records: READ_RECORDS, bytes: 1024, properties: TUNED })
+        await diskAtRest()
+        const read = () => clients.client('read', side.bootstrap, topic, String(READ_RECORDS))
+        await read()
+        const before = cpuOf(side)
+        let megabytes = 0
+        let seconds = 0
+        for (let pass = 0; pass < READ_PASSES; pass++) {
+          const figures = await read()
+          megabytes += (figures['records']! * 1024) / 1e6
+          seconds += figures['seconds']!
+        }
+        return { mbPerSecond: megabytes / seconds, cpuPerGb: (cpuOf(side) - before) / (megabytes / 1000) }
+      })
   }
 }
 
 /** How much of its own rate each keeps. */
 function tls(clients: KafkaClients): Match {
-  const rates = (side: Side, settings: readonly string[]) => (
+  const rates = (side: Side, settings: readonly string[]) =>
     withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
       const load = { records: TLS_RECORDS, bytes: 1024, properties: [...TUNED, ...settings] }
       const read = () => clients.client('read', side.bootstrap, topic, String(TLS_RECORDS), ...settings)
@@ -176,11 +248,13 @@ function tls(clients: KafkaClients): Match {
       const { mibPerSecond } = await clients.produce(side.bootstrap, topic, load)
       const { mbPerSecond } = await read()
       return { produce: mibPerSecond!, consume: mbPerSecond! }
-    }))
+    })
   return {
     title: 'with TLS, as part of the rate without, RF 3, page cache, 128 KiB batches',
-    goals: [{ key: 'produce', unit: 'produced', ratio: { least: 1 } },
-      { key: 'consume', unit: 'consumed', ratio: { least: 1 } }],
+    goals: [
+      { key: 'produce', unit: 'produced', ratio: { least: 1 } },
+      { key: 'consume', unit: 'consumed', ratio: { least: 1 } }
+    ],
     run: async (side) => {
       const plain = await rates(side, [])
       const secure = await side.withTls(rates)
@@ -189,50 +263,65 @@ function tls(clients: KafkaClients): Match {
   }
 }
 
-function commits(clients: KafkaClients, title: string,
-  of: { readonly kafka: Durability; readonly least: number }): Match {
+function commits(
+  clients: KafkaClients,
+  title: string,
+  of: { readonly kafka: Durability; readonly least: number }
+): Match {
   const warm = new Set<Side>()
   return {
     title: `committed offsets, ${COMMITTING_GROUPS} groups one commit at a time, RF 3: ${title}`,
     goals: [{ key: 'commitsPerSecond', unit: 'commits/s', ratio: { least: of.least } }],
-    run: (side) => withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
-      const commit = (seconds: number) => (
-        clients.client('commit', side.bootstrap, topic, String(COMMITTING_GROUPS), String(seconds)))
-      // The first one makes the topic of committed offsets. `warmUp` has no groups.
-      await commit(warm.has(side) ? 1 : COMMIT_WARM_UP_SECONDS)
-      warm.add(side)
-      if (side.name === 'Kafka') {
-        const flush = of.kafka === 'fsync' ? '1' : ''
-        await clients.client('alter', side.bootstrap, OFFSETS_TOPIC, `flush.messages=${flush}`)
-      }
-      return commit(RUN_SECONDS)
-    })
+    run: (side) =>
+      withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
+        const commit = (seconds: number) =>
+          clients.client('commit', side.bootstrap, topic, String(COMMITTING_GROUPS), String(seconds))
+        // The first one makes the topic of committed offsets. `warmUp` has no groups.
+        await commit(warm.has(side) ? 1 : COMMIT_WARM_UP_SECONDS)
+        warm.add(side)
+        if (side.name === 'Kafka') {
+          const flush = of.kafka === 'fsync' ? '1' : ''
+          await clients.client('alter', side.bootstrap, OFFSETS_TOPIC, `flush.messages=${flush}`)
+        }
+        return commit(RUN_SECONDS)
+      })
   }
 }
 
 const warmForTransactions = new Set<Side>()
 
-function transactions(clients: KafkaClients, intervalMs: number, title: string,
-  of: { readonly kafka: Durability; readonly least: number; readonly producers?: number }): Match {
+function transactions(
+  clients: KafkaClients,
+  intervalMs: number,
+  title: string,
+  of: { readonly kafka: Durability; readonly least: number; readonly producers?: number }
+): Match {
   const { producers = 1 } = of
   const who = producers === 1 ? 'one after the other' : `by ${producers} producers`
   return {
     title: `transactions of 10 records, ${who}, each committed after ${intervalMs} ms, RF 3: ${title}`,
     goals: [{ key: 'transactionsPerSecond', unit: 'transactions/s', ratio: { least: of.least } }],
-    run: (side) => withTopic(side, {
-      partitions: PARTITIONS, replicas: 3, durability: durabilityOf(side, { weir: 'fsync', kafka: of.kafka })
-    }, async (topic) => {
-      const transact = (ms: number, seconds: number) => (
-        clients.client('transact', side.bootstrap, topic, String(ms), String(seconds), String(producers)))
-      // The first one makes the topic of all transactions. `warmUp` has none.
-      if (!warmForTransactions.has(side)) await transact(0, COMMIT_WARM_UP_SECONDS)
-      warmForTransactions.add(side)
-      if (side.name === 'Kafka') {
-        const flush = of.kafka === 'fsync' ? '1' : ''
-        await clients.client('alter', side.bootstrap, TRANSACTIONS_TOPIC, `flush.messages=${flush}`)
-      }
-      return transact(intervalMs, RUN_SECONDS)
-    })
+    run: (side) =>
+      withTopic(
+        side,
+        {
+          partitions: PARTITIONS,
+          replicas: 3,
+          durability: durabilityOf(side, { weir: 'fsync', kafka: of.kafka })
+        },
+        async (topic) => {
+          const transact = (ms: number, seconds: number) =>
+            clients.client('transact', side.bootstrap, topic, String(ms), String(seconds), String(producers))
+          // The first one makes the topic of all transactions. `warmUp` has none.
+          if (!warmForTransactions.has(side)) await transact(0, COMMIT_WARM_UP_SECONDS)
+          warmForTransactions.add(side)
+          if (side.name === 'Kafka') {
+            const flush = of.kafka === 'fsync' ? '1' : ''
+            await clients.client('alter', side.bootstrap, TRANSACTIONS_TOPIC, `flush.messages=${flush}`)
+          }
+          return transact(intervalMs, RUN_SECONDS)
+        }
+      )
   }
 }
 
@@ -240,23 +329,27 @@ function killCoordinator(): Match {
   return {
     title: `SIGKILL of a coordinator of ${MANY_GROUPS} groups: until the last of its groups has one again`,
     goals: [{ key: 'ms', unit: 'ms', ratio: { most: 0.15 } }],
-    run: (side) => withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
-      const brokers = side.bootstrap.split(',')
-      const groups = new ManyGroups(brokers[0]!, MANY_GROUPS)
-      try {
-        await groups.make((coordinator, groupId) => (
-          commitFirst(coordinator, { groupId, topic, partitions: 1, memberId: '', epoch: -1 })))
-        const victims = await side.victims(OFFSETS_TOPIC, 'leader')
-        const ofFirst = groups.groupIds.find((groupId) => partitionOfId(groupId, OFFSETS_PARTITIONS) === 0)!
-        const [killed, groupIds] = [...await groups.coordinators()].find(([, ids]) => ids.includes(ofFirst))!
-        const others = brokers.filter((address) => address !== killed)
-        const ms = await takenOverMs({ groupIds, topic, others }, () => { victims.kill() })
-        await victims.revive()
-        return { ms }
-      } finally {
-        groups.close()
-      }
-    })
+    run: (side) =>
+      withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
+        const brokers = side.bootstrap.split(',')
+        const groups = new ManyGroups(brokers[0]!, MANY_GROUPS)
+        try {
+          await groups.make((coordinator, groupId) =>
+            commitFirst(coordinator, { groupId, topic, partitions: 1, memberId: '', epoch: -1 })
+          )
+          const victims = await side.victims(OFFSETS_TOPIC, 'leader')
+          const ofFirst = groups.groupIds.find((groupId) => partitionOfId(groupId, OFFSETS_PARTITIONS) === 0)!
+          const [killed, groupIds] = [...(await groups.coordinators())].find(([, ids]) => ids.includes(ofFirst))!
+          const others = brokers.filter((address) => address !== killed)
+          const ms = await takenOverMs({ groupIds, topic, others }, () => {
+            victims.kill()
+          })
+          await victims.revive()
+          return { ms }
+        } finally {
+          groups.close()
+        }
+      })
   }
 }
 
@@ -264,24 +357,42 @@ function pace(clients: KafkaClients, lingerMs: number): Match {
   return {
     title: `1,000 records/s of 1 KiB, RF 3, acks=all, linger ${lingerMs}: flush before ack against page cache`,
     goals: ['p50', 'p99', 'p999'].map((key) => ({ key, unit: `ms, ${key}`, ratio: { most: 1 } })),
-    run: (side) => paced(clients, side, { partitions: PARTITIONS, seconds: PACE_SECONDS,
-      properties: [`linger.ms=${lingerMs}`] }, () => Promise.resolve())
+    run: (side) =>
+      paced(
+        clients,
+        side,
+        { partitions: PARTITIONS, seconds: PACE_SECONDS, properties: [`linger.ms=${lingerMs}`] },
+        () => Promise.resolve()
+      )
   }
 }
 
 /** A steady stream of records while `disturb` does something; then all that was acknowledged is looked for. */
-function paced(clients: KafkaClients, side: Side, of: { readonly partitions: number; readonly seconds: number
-  readonly properties: readonly string[] }, disturb: (topic: string) => Promise<void>): Promise<Figures> {
+function paced(
+  clients: KafkaClients,
+  side: Side,
+  of: { readonly partitions: number; readonly seconds: number; readonly properties: readonly string[] },
+  disturb: (topic: string) => Promise<void>
+): Promise<Figures> {
   const durability = durabilityOf(side, { weir: 'fsync', kafka: 'page cache' })
   return withTopic(side, { partitions: of.partitions, replicas: 3, durability }, async (topic) => {
     const dir = makeTempDir('bench')
     try {
       const acknowledged = `${dir.path}/acknowledged`
       const [figures] = await Promise.all([
-        clients.client('pace', side.bootstrap, topic, '1000', String(of.seconds), '1024', acknowledged,
-          ...of.properties),
-        disturb(topic)])
-      return { ...figures, ...await clients.client('check', side.bootstrap, topic, acknowledged) }
+        clients.client(
+          'pace',
+          side.bootstrap,
+          topic,
+          '1000',
+          String(of.seconds),
+          '1024',
+          acknowledged,
+          ...of.properties
+        ),
+        disturb(topic)
+      ])
+      return { ...figures, ...(await clients.client('check', side.bootstrap, topic, acknowledged)) }
     } finally {
       dir.remove()
     }
@@ -291,27 +402,36 @@ function paced(clients: KafkaClients, side: Side, of: { readonly partitions: num
 function endToEnd(clients: KafkaClients, title: string, weir: Durability): Match {
   return {
     title: `sent, acknowledged and read, one at a time, RF 3: ${title}`,
-    goals: [{ key: 'average', unit: 'ms, average', ratio: { most: 1 } },
-      { key: 'p50', unit: 'ms, p50', ratio: { most: 1 } }, { key: 'p99', unit: 'ms, p99', ratio: { most: 1 } }],
-    run: (side) => withTopic(side, { partitions: 1, replicas: 3,
-      durability: durabilityOf(side, { weir, kafka: 'page cache' }) },
-    (topic) => clients.client('trip', side.bootstrap, topic, String(TRIPS), '1024'))
+    goals: [
+      { key: 'average', unit: 'ms, average', ratio: { most: 1 } },
+      { key: 'p50', unit: 'ms, p50', ratio: { most: 1 } },
+      { key: 'p99', unit: 'ms, p99', ratio: { most: 1 } }
+    ],
+    run: (side) =>
+      withTopic(
+        side,
+        { partitions: 1, replicas: 3, durability: durabilityOf(side, { weir, kafka: 'page cache' }) },
+        (topic) => clients.client('trip', side.bootstrap, topic, String(TRIPS), '1024')
+      )
   }
 }
 
 function kill(clients: KafkaClients, prey: Prey): Match {
   return {
     title: `SIGKILL of the ${prey} under 1,000 records/s: the longest time without an acknowledgement`,
-    goals: [{ key: 'gapMs', unit: 'ms', ratio: { most: 0.15 } },
+    goals: [
+      { key: 'gapMs', unit: 'ms', ratio: { most: 0.15 } },
       { key: 'missing', unit: 'records lost', ratio: { most: 0 } },
-      { key: 'duplicates', unit: 'records twice', ratio: { most: 0 } }],
-    run: (side) => paced(clients, side, { partitions: 1, seconds: FAULT_SECONDS, properties: [] }, async (topic) => {
-      const victims = await side.victims(topic, prey)
-      await sleep(FAULT_AFTER_MS)
-      victims.kill()
-      await sleep(FAULT_SECONDS * 1000 - FAULT_AFTER_MS)
-      await victims.revive()
-    })
+      { key: 'duplicates', unit: 'records twice', ratio: { most: 0 } }
+    ],
+    run: (side) =>
+      paced(clients, side, { partitions: 1, seconds: FAULT_SECONDS, properties: [] }, async (topic) => {
+        const victims = await side.victims(topic, prey)
+        await sleep(FAULT_AFTER_MS)
+        victims.kill()
+        await sleep(FAULT_SECONDS * 1000 - FAULT_AFTER_MS)
+        await victims.revive()
+      })
   }
 }
 
@@ -319,28 +439,46 @@ function kill(clients: KafkaClients, prey: Prey): Match {
 function sdk(clients: KafkaClients): Match {
   return {
     title: 'our own client library with Weir, the Java client with Kafka, RF 3, page cache, 128 KiB batches',
-    goals: [{ key: 'produce', unit: 'MB/s produced', ratio: { least: 0.7 } },
-      { key: 'consume', unit: 'MB/s consumed', ratio: { least: 0.7 } }],
-    run: (side) => withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
-      const { grpc } = side
-      if (grpc === undefined) {
-        const { mibPerSecond } = await clients.produce(side.bootstrap, topic, {
-          records: SDK_RECORDS, bytes: 1024, properties: TUNED })
-        const { mbPerSecond } = await clients.client('read', side.bootstrap, topic, String(SDK_RECORDS))
-        return { produce: mibPerSecond! * 1.048576, consume: mbPerSecond! }
-      }
-      const records = ['--records', String(SDK_RECORDS)]
-      return {
-        produce: await benchSdk('produce', grpc, topic, ...records, '--record-bytes', '1024', '--batch-bytes', '131072',
-          '--linger', '5'),
-        consume: await benchSdk('fetch', grpc, topic, ...records) }
-    })
+    goals: [
+      { key: 'produce', unit: 'MB/s produced', ratio: { least: 0.7 } },
+      { key: 'consume', unit: 'MB/s consumed', ratio: { least: 0.7 } }
+    ],
+    run: (side) =>
+      withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
+        const { grpc } = side
+        if (grpc === undefined) {
+          const { mibPerSecond } = await clients.produce(side.bootstrap, topic, {
+            records: SDK_RECORDS,
+            bytes: 1024,
+            properties: TUNED
+          })
+          const { mbPerSecond } = await clients.client('read', side.bootstrap, topic, String(SDK_RECORDS))
+          return { produce: mibPerSecond! * 1.048576, consume: mbPerSecond! }
+        }
+        const records = ['--records', String(SDK_RECORDS)]
+        return {
+          produce: await benchSdk(
+            'produce',
+            grpc,
+            topic,
+            ...records,
+            '--record-bytes',
+            '1024',
+            '--batch-bytes',
+            '131072',
+            '--linger',
+            '5'
+          ),
+          consume: await benchSdk('fetch', grpc, topic, ...records)
+        }
+      })
   }
 }
 
 function idle(): Match {
   return {
-    title: 'nobody does anything', goals: [{ key: 'cpuPercent', unit: '% of a core', ratio: { most: 0.7 } }],
+    title: 'nobody does anything',
+    goals: [{ key: 'cpuPercent', unit: '% of a core', ratio: { most: 0.7 } }],
     run: async (side) => ({ cpuPercent: await idleCpuPercent(side.pids()) })
   }
 }

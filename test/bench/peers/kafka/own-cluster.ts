@@ -29,8 +29,13 @@ export function withOwnKafka(classpath: string, parent: string): WithOwnCluster 
     try {
       await cluster.start()
       return await use({
-        bootstrap: cluster.bootstrap, pids: () => cluster.pids, stop: (signal) => cluster.stop(signal),
-        start: async () => { await Promise.all(cluster.nodes.map((node) => cluster.startNode(node))) } })
+        bootstrap: cluster.bootstrap,
+        pids: () => cluster.pids,
+        stop: (signal) => cluster.stop(signal),
+        start: async () => {
+          await Promise.all(cluster.nodes.map((node) => cluster.startNode(node)))
+        }
+      })
     } finally {
       await cluster.stop('SIGKILL')
       await cluster.close()
@@ -44,8 +49,11 @@ export function withOwnWeir(parent: string): WithOwnCluster {
     const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free', data })
     try {
       return await use({
-        bootstrap: cluster.kafkaBootstrap.join(), pids: () => pidsOf(cluster),
-        stop: (signal) => stopAll(cluster, signal), start: () => startAll(cluster) })
+        bootstrap: cluster.kafkaBootstrap.join(),
+        pids: () => pidsOf(cluster),
+        stop: (signal) => stopAll(cluster, signal),
+        start: () => startAll(cluster)
+      })
     } finally {
       cluster.killAll()
       await cluster.close()

@@ -22,7 +22,10 @@ export interface TopicShape {
 }
 
 /** What is to die, all at once. */
-export interface Victims { kill(): void; revive(): Promise<void> }
+export interface Victims {
+  kill(): void
+  revive(): Promise<void>
+}
 
 export interface Side {
   readonly name: 'Kafka' | 'Weir'
@@ -45,25 +48,48 @@ export interface Side {
 export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: string): Side {
   const { bootstrap } = cluster
   return {
-    name: 'Kafka', bootstrap, grpc: undefined, pids: () => cluster.pids,
+    name: 'Kafka',
+    bootstrap,
+    grpc: undefined,
+    pids: () => cluster.pids,
     withOwnCluster: withOwnKafka(cluster.classpath, DIR),
     withTls(run) {
       return run({ ...this, bootstrap: cluster.tlsBootstrap }, [
-        'security.protocol=SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${ca}`])
+        'security.protocol=SSL',
+        'ssl.truststore.type=PEM',
+        `ssl.truststore.location=${ca}`
+      ])
     },
     createTopic: async (name, { partitions, replicas, durability }) => {
-      await clients.client('create', bootstrap, name, String(partitions), String(replicas),
-        `min.insync.replicas=${Math.min(replicas, 2)}`, ...(durability === 'fsync' ? ['flush.messages=1'] : []))
+      await clients.client(
+        'create',
+        bootstrap,
+        name,
+        String(partitions),
+        String(replicas),
+        `min.insync.replicas=${Math.min(replicas, 2)}`,
+        ...(durability === 'fsync' ? ['flush.messages=1'] : [])
+      )
     },
-    deleteTopic: async (name) => { await clients.client('delete', bootstrap, name) },
+    deleteTopic: async (name) => {
+      await clients.client('delete', bootstrap, name)
+    },
     victims: async (topic, prey) => {
       const { leader, controller } = await clients.client('leaders', bootstrap, topic)
-      const ids = prey === 'follower' ? [1, 2, 3].filter((id) => id !== leader && id !== controller).slice(0, 1)
-        : prey === 'leader' ? [leader] : [...new Set([leader, controller])]
+      const ids =
+        prey === 'follower'
+          ? [1, 2, 3].filter((id) => id !== leader && id !== controller).slice(0, 1)
+          : prey === 'leader'
+            ? [leader]
+            : [...new Set([leader, controller])]
       const nodes = cluster.nodes.filter(({ id }) => ids.includes(id))
       return {
-        kill: () => { for (const node of nodes) node.process?.kill('SIGKILL') },
-        revive: async () => { await Promise.all(nodes.map((node) => cluster.startNode(node))) }
+        kill: () => {
+          for (const node of nodes) node.process?.kill('SIGKILL')
+        },
+        revive: async () => {
+          await Promise.all(nodes.map((node) => cluster.startNode(node)))
+        }
       }
     }
   }
@@ -72,13 +98,22 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
 export function weirSide(cluster: LocalCluster, weir: Weir): Side {
   const { admin } = weir
   return {
-    name: 'Weir', bootstrap: cluster.kafkaBootstrap.join(), grpc: cluster.bootstrap, pids: () => pidsOf(cluster),
-    withTls: (run) => onSecureCluster(run), withOwnCluster: withOwnWeir(DIR),
+    name: 'Weir',
+    bootstrap: cluster.kafkaBootstrap.join(),
+    grpc: cluster.bootstrap,
+    pids: () => pidsOf(cluster),
+    withTls: (run) => onSecureCluster(run),
+    withOwnCluster: withOwnWeir(DIR),
     createTopic: async (name, { partitions, replicas, durability }) => {
       await admin.createTopic({
-        name, partitions, replicationFactor: replicas, configs: {
+        name,
+        partitions,
+        replicationFactor: replicas,
+        configs: {
           'min.insync.replicas': String(Math.min(replicas, 2)),
-          'flush.mode': durability === 'fsync' ? 'sync' : 'replicated' } })
+          'flush.mode': durability === 'fsync' ? 'sync' : 'replicated'
+        }
+      })
       await admin.waitForTopic(name, 30_000)
     },
     deleteTopic: (name) => admin.deleteTopic(name),
@@ -112,8 +147,12 @@ async function onSecureCluster<T>(run: (side: Side, settings: readonly string[])
   const weir = await connect(file)
   try {
     return await run(weirSide(cluster, weir), [
-      'security.protocol=SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${file.tls!.ca}`,
-      'ssl.keystore.type=PEM', `ssl.keystore.location=${file.tls!.cert}`])
+      'security.protocol=SSL',
+      'ssl.truststore.type=PEM',
+      `ssl.truststore.location=${file.tls!.ca}`,
+      'ssl.keystore.type=PEM',
+      `ssl.keystore.location=${file.tls!.cert}`
+    ])
   } finally {
     await weir.close()
     await cluster.close()

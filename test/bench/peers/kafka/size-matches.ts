@@ -12,12 +12,17 @@ const TOPICS = 10
 const PARTITIONS = 1_000
 const REST_MS = 15_000
 
-function atMost(key: string, unit: string, most = 1): Goal { return { key, unit, ratio: { most } } }
-function within(ceiling: number, key: string, unit: string): Goal { return { ...atMost(key, unit), ceiling } }
+function atMost(key: string, unit: string, most = 1): Goal {
+  return { key, unit, ratio: { most } }
+}
+function within(ceiling: number, key: string, unit: string): Goal {
+  return { ...atMost(key, unit), ceiling }
+}
 
 export function start(clients: KafkaClients): Match {
   return {
-    title: 'a new cluster, from nothing to the first acknowledged record', goals: [atMost('seconds', 's', 0.15)],
+    title: 'a new cluster, from nothing to the first acknowledged record',
+    goals: [atMost('seconds', 's', 0.15)],
     run: (side) => {
       const beganMs = performance.now()
       return side.withOwnCluster(async ({ bootstrap }) => {
@@ -41,8 +46,14 @@ async function untilServed(clients: KafkaClients, { bootstrap }: OwnCluster, act
 async function fill(clients: KafkaClients, cluster: OwnCluster, replicas: number): Promise<number> {
   const seconds = await untilServed(clients, cluster, async () => {
     for (let topic = 0; topic < TOPICS; topic++) {
-      await clients.client('create', cluster.bootstrap, `many-${topic}`, String(PARTITIONS), String(replicas),
-        `min.insync.replicas=${Math.min(replicas, 2)}`)
+      await clients.client(
+        'create',
+        cluster.bootstrap,
+        `many-${topic}`,
+        String(PARTITIONS),
+        String(replicas),
+        `min.insync.replicas=${Math.min(replicas, 2)}`
+      )
     }
   })
   await clients.client('touch', cluster.bootstrap, String(TOPICS), String(PARTITIONS))
@@ -51,42 +62,74 @@ async function fill(clients: KafkaClients, cluster: OwnCluster, replicas: number
 }
 
 function brokerRssMib(cluster: OwnCluster): number {
-  return Math.max(...cluster.pids().slice(0, 3).map((pid) => rssMib(pid) ?? NaN))
+  return Math.max(
+    ...cluster
+      .pids()
+      .slice(0, 3)
+      .map((pid) => rssMib(pid) ?? NaN)
+  )
 }
 
 export function manyPartitions(clients: KafkaClients): Match {
   return {
-    title: '10,000 partitions, RF 1', isLong: true,
-    goals: [within(5, 'create', 's to create'), within(5, 'clean', 's to start after a clean stop'),
-      within(8, 'killed', 's to start after SIGKILL'), atMost('empty', '% of a core, idle before'),
-      atMost('idle', '% of a core, idle'), within(200, 'rss', 'MiB of a broker')],
-    run: (side) => side.withOwnCluster(async (cluster) => {
-      const restart = async (signal: 'SIGTERM' | 'SIGKILL') => {
-        await cluster.stop(signal)
-        return untilServed(clients, cluster, () => cluster.start())
-      }
-      await sleep(REST_MS)
-      const empty = await idleCpuPercent(cluster.pids())
-      const create = await fill(clients, cluster, 1)
-      return {
-        empty, create, idle: await idleCpuPercent(cluster.pids()), rss: brokerRssMib(cluster),
-        killed: await restart('SIGKILL'), clean: await restart('SIGTERM') }
-    })
+    title: '10,000 partitions, RF 1',
+    isLong: true,
+    goals: [
+      within(5, 'create', 's to create'),
+      within(5, 'clean', 's to start after a clean stop'),
+      within(8, 'killed', 's to start after SIGKILL'),
+      atMost('empty', '% of a core, idle before'),
+      atMost('idle', '% of a core, idle'),
+      within(200, 'rss', 'MiB of a broker')
+    ],
+    run: (side) =>
+      side.withOwnCluster(async (cluster) => {
+        const restart = async (signal: 'SIGTERM' | 'SIGKILL') => {
+          await cluster.stop(signal)
+          return untilServed(clients, cluster, () => cluster.start())
+        }
+        await sleep(REST_MS)
+        const empty = await idleCpuPercent(cluster.pids())
+        const create = await fill(clients, cluster, 1)
+        return {
+          empty,
+          create,
+          idle: await idleCpuPercent(cluster.pids()),
+          rss: brokerRssMib(cluster),
+          killed: await restart('SIGKILL'),
+          clean: await restart('SIGTERM')
+        }
+      })
   }
 }
 
 export function manyLeaders(clients: KafkaClients): Match {
   return {
-    title: '10,000 partitions, RF 3', isLong: true,
-    goals: [atMost('create', 's to create'), atMost('rss', 'MiB of a broker'),
-      within(1_500, 'p99', 'ms from SIGKILL of a broker to a record in each partition that it led, p99')],
-    run: (side) => side.withOwnCluster(async (cluster) => {
-      const create = await fill(clients, cluster, 3)
-      const rss = brokerRssMib(cluster)
-      const { controller } = await clients.client('leaders', cluster.bootstrap, 'many-0')
-      const victim = controller === 1 ? 2 : 1
-      return { create, rss, ...await clients.client('touch', cluster.bootstrap, String(TOPICS), String(PARTITIONS),
-        String(victim), String(cluster.pids()[victim - 1])) }
-    })
+    title: '10,000 partitions, RF 3',
+    isLong: true,
+    goals: [
+      atMost('create', 's to create'),
+      atMost('rss', 'MiB of a broker'),
+      within(1_500, 'p99', 'ms from SIGKILL of a broker to a record in each partition that it led, p99')
+    ],
+    run: (side) =>
+      side.withOwnCluster(async (cluster) => {
+        const create = await fill(clients, cluster, 3)
+        const rss = brokerRssMib(cluster)
+        const { controller } = await clients.client('leaders', cluster.bootstrap, 'many-0')
+        const victim = controller === 1 ? 2 : 1
+        return {
+          create,
+          rss,
+          ...(await clients.client(
+            'touch',
+            cluster.bootstrap,
+            String(TOPICS),
+            String(PARTITIONS),
+            String(victim),
+            String(cluster.pids()[victim - 1])
+          ))
+        }
+      })
   }
 }

@@ -22,7 +22,8 @@ interface OptionLike {
 }
 
 const { Command } = createRequire(realpathSync(process.argv[1]!))('commander') as {
-  readonly Command: { readonly prototype: { parseAsync: unknown } } }
+  readonly Command: { readonly prototype: { parseAsync: unknown } }
+}
 
 Command.prototype.parseAsync = function print(this: CommandLike): void {
   process.stdout.write(`${linesOf('weir', this).join('\n')}\n`)
@@ -32,20 +33,25 @@ Command.prototype.parseAsync = function print(this: CommandLike): void {
 function linesOf(path: string, command: CommandLike): string[] {
   return [
     `${path} = command`,
-    ...command.registeredArguments.map(({ required, variadic }, index) => (
-      `${path} argument ${index + 1} = ${required ? 'required' : 'optional'}${variadic ? ', and more' : ''}`)),
+    ...command.registeredArguments.map(
+      ({ required, variadic }, index) =>
+        `${path} argument ${index + 1} = ${required ? 'required' : 'optional'}${variadic ? ', and more' : ''}`
+    ),
     ...command.options.flatMap((option) => optionLines(path, option)),
-    ...command.commands.flatMap((child) => linesOf(`${path} ${child.name()}`, child))]
+    ...command.commands.flatMap((child) => linesOf(`${path} ${child.name()}`, child))
+  ]
 }
 
 function optionLines(path: string, option: OptionLike): string[] {
   const { short, long, defaultValue, envVar } = option
   const facts = [
     option.required ? 'with a value' : option.optional ? 'with or without a value' : 'a switch',
-    ...option.mandatory ? ['required'] : [],
-    ...defaultValue === undefined ? [] : [`default ${JSON.stringify(defaultValue)}`],
-    ...envVar === undefined ? [] : [`or ${envVar}`]]
+    ...(option.mandatory ? ['required'] : []),
+    ...(defaultValue === undefined ? [] : [`default ${JSON.stringify(defaultValue)}`]),
+    ...(envVar === undefined ? [] : [`or ${envVar}`])
+  ]
   return [
-    ...long === undefined ? [] : [`${path} ${long} = ${facts.join(', ')}`],
-    ...short === undefined ? [] : [`${path} ${short} = as ${long}`]]
+    ...(long === undefined ? [] : [`${path} ${long} = ${facts.join(', ')}`]),
+    ...(short === undefined ? [] : [`${path} ${short} = as ${long}`])
+  ]
 }

@@ -7,7 +7,9 @@ import { pathToFileURL } from 'node:url'
 const [node, , program, commands] = process.argv
 const exit = process.exit.bind(process)
 const codes: (number | string | null | undefined)[] = []
-process.exit = ((code?: number | string | null) => { codes.push(code) }) as typeof process.exit
+process.exit = ((code?: number | string | null) => {
+  codes.push(code)
+}) as typeof process.exit
 syncBuiltinESMExports()
 
 for (const [index, args] of (JSON.parse(commands!) as readonly (readonly string[])[]).entries()) {
