@@ -18,7 +18,7 @@ interface Report {
   readonly number_of_files: number
 }
 
-const LONG = `export function long(): number {\n  let sum = 0\n${'  sum += 1\n'.repeat(70)}  return sum\n}\n`
+const LONG = `export function long(): number {\n  let sum = 0\n${'  sum += 1\n'.repeat(100)}  return sum\n}\n`
 const SWITCH = "export function f(k: 'a' | 'b') {\n  switch (k) {\n    case 'a': return 1\n"
 
 // [file, text, the rule that must refuse it]

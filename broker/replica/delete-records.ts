@@ -70,7 +70,7 @@ function deleteOnLeader(
       fail(
         fault(
           'REQUEST_TIMED_OUT',
-          `the in-sync replicas did not confirm within ${timeoutMs} ms that records ` + `before ${offset} are deleted`,
+          `the in-sync replicas did not confirm within ${timeoutMs} ms that records before ${offset} are deleted`,
           'ask again; `weir partition list --unhealthy` shows replicas that lag'
         )
       )

@@ -43,14 +43,12 @@ export async function describeLogDir({ access, replicas, disk, dir }: LogDirNeed
   return {
     path: dir,
     ...space,
-    replicas: replicas
-      .partitions()
-      .map(({ topic, index, log, offsetLag }) => ({
-        topic,
-        partition: index,
-        sizeBytes: log.sizeBytes,
-        offsetLag,
-        compaction: log.compaction.progress ?? null
-      }))
+    replicas: replicas.partitions().map(({ topic, index, log, offsetLag }) => ({
+      topic,
+      partition: index,
+      sizeBytes: log.sizeBytes,
+      offsetLag,
+      compaction: log.compaction.progress ?? null
+    }))
   }
 }

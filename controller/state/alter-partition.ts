@@ -101,7 +101,7 @@ function checkEpochs(old: PartitionImage, proposal: IsrProposal, senderId: numbe
   if (leaderEpoch > old.leaderEpoch || partitionEpoch > old.partitionEpoch) {
     return fault(
       'NOT_CONTROLLER',
-      `epochs (${leaderEpoch}, ${partitionEpoch}) are ahead of ` + `(${old.leaderEpoch}, ${old.partitionEpoch}) here`,
+      `epochs (${leaderEpoch}, ${partitionEpoch}) are ahead of (${old.leaderEpoch}, ${old.partitionEpoch}) here`,
       'ask the active controller'
     )
   }

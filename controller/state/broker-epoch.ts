@@ -11,7 +11,7 @@ export function checkBrokerEpoch(image: MetadataImage, brokerId: number, brokerE
   if (broker.epoch !== brokerEpoch) {
     return fault(
       'STALE_BROKER_EPOCH',
-      `broker epoch ${brokerEpoch} of broker ${brokerId} is not the current ` + `${broker.epoch}`,
+      `broker epoch ${brokerEpoch} of broker ${brokerId} is not the current ${broker.epoch}`,
       'another process registered under this id; register again'
     )
   }

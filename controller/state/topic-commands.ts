@@ -257,7 +257,7 @@ function reservePartitions(batch: CreationBatch, partitions: number): Fault | un
   if (batch.clusterPartitions + partitions > batch.clusterMax) {
     return fault(
       'POLICY_VIOLATION',
-      `${batch.clusterPartitions} partitions and ${partitions} more are above ` + `max.partitions=${batch.clusterMax}`,
+      `${batch.clusterPartitions} partitions and ${partitions} more are above max.partitions=${batch.clusterMax}`,
       'delete topics, or raise max.partitions on the controllers'
     )
   }
@@ -366,7 +366,7 @@ function checkIncrease(batch: CreationBatch, topic: TopicImage, total: number): 
   if (total <= now || total > PARTITIONS_MAX) {
     return fault(
       'INVALID_PARTITIONS',
-      `topic ${topic.name} has ${now} partitions, asked for ${total}: more than it ` + `has, up to ${PARTITIONS_MAX}`,
+      `topic ${topic.name} has ${now} partitions, asked for ${total}: more than it has, up to ${PARTITIONS_MAX}`,
       'partitions cannot be taken away'
     )
   }

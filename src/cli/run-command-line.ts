@@ -76,15 +76,14 @@ function rootCommand(output: Output): Command {
         .default(parseAddresses(BOOTSTRAP), BOOTSTRAP)
     )
     .addOption(
-      new Option(
-        '--client <file>',
-        'addresses and certificate of this client, as `weir secure init` writes ' + 'them'
-      ).env('WEIR_CLIENT')
+      new Option('--client <file>', 'addresses and certificate of this client, as `weir secure init` writes them').env(
+        'WEIR_CLIENT'
+      )
     )
     .addOption(
       new Option(
         '--timeout <duration>',
-        'how long to wait for an answer, like 500ms, 5s or 2m; when given, ' + 'also for a cluster that still starts'
+        'how long to wait for an answer, like 500ms, 5s or 2m; when given, also for a cluster that still starts'
       )
         .argParser(option(parseDuration))
         .default(5_000, '5s')

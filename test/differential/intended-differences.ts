@@ -223,8 +223,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'A rebalance waits 0.5 s for a new member that was given an id and has not joined with it',
     kafka: "until that member's session timeout",
     why: 'a consumer that crashes in a loop does not stall the group',
-    cost:
-      'a member that takes longer between its two JoinGroup requests causes a second rebalance; its id stays ' + 'valid'
+    cost: 'a member that takes longer between its two JoinGroup requests causes a second rebalance; its id stays valid'
   },
   {
     here:

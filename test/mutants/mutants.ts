@@ -161,7 +161,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'controller/store/raft-store.ts',
-        find: '      if (!await this.#guarded(() => this.#hasSpaceFor(snapshot))) return false\n',
+        find: 'if (!(await this.#guarded(() => this.#hasSpaceFor(snapshot)))) return false',
         replace: ''
       },
       {
@@ -311,9 +311,9 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/log/segment/batch-scan.ts',
-        find: ': checkBatch(buffer, at, got) ?? offsetFault',
+        find: ': (checkBatch(buffer, at, got) ?? offsetFault',
         replace:
-          ': (batchBytes(buffer, at) >= left || buffer[at + batchBytes(buffer, at) + 16] !== 2 ?' +
+          ': ((batchBytes(buffer, at) >= left || buffer[at + batchBytes(buffer, at) + 16] !== 2 ?' +
           ' undefined : checkBatch(buffer, at, got)) ?? offsetFault'
       }
     ]
@@ -433,8 +433,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${REPLICA}/transaction-admission.ts`,
-        find: 'return this.#asking.has(producerId) || !this.#log.transactions.has(producerId)',
-        replace: 'return this.#asking.has(producerId) || producerId < 0'
+        find: 'this.#asking.has(producerId) || !this.#log.transactions.has(producerId)',
+        replace: 'this.#asking.has(producerId) || producerId < 0'
       }
     ]
   },

@@ -109,7 +109,7 @@ describe('compression: data of others', () => {
     [
       'gzip of two members',
       'gzip',
-      hex('1f8b08000000000002032b4fcd2c520000e00749e005000000' + '1f8b0800000000000203cbc94f0700c5683f8f03000000'),
+      hex('1f8b08000000000002032b4fcd2c520000e00749e0050000001f8b0800000000000203cbc94f0700c5683f8f03000000'),
       text('weir log')
     ],
     ['raw snappy', 'snappy', hex('05 10 6865 6c6c 6f'), text('hello')],

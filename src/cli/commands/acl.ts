@@ -16,7 +16,7 @@ const TYPES = new Map([
 ])
 const RESOURCES = 'topic:NAME, group:NAME, transactional-id:NAME or cluster; NAME* for all that begin so'
 const OPERATIONS =
-  'read, write, create, delete, alter, describe, describe-configs, alter-configs, … or all; several ' + 'with commas'
+  'read, write, create, delete, alter, describe, describe-configs, alter-configs, … or all; several with commas'
 
 interface RuleOptions {
   readonly deny?: true

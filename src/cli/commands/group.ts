@@ -36,7 +36,7 @@ export function addGroup(program: Command, cli: CommandLine): void {
     )
     .option(
       '--topic <name>',
-      'this topic, or TOPIC:P for one partition, may be repeated ' + '(default: all that the group has committed)',
+      'this topic, or TOPIC:P for one partition, may be repeated (default: all that the group has committed)',
       option(collectText)
     )
     .option('--execute', 'do it')

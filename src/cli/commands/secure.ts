@@ -41,7 +41,7 @@ export function addSecure(program: Command, cli: CommandLine): void {
     .command('init')
     .argument('<dir>', 'for the authority and all certificates', option(parseDirectory))
     .description(
-      'make an authority and a certificate for each node and for a client `admin`; run it again to renew ' + 'them'
+      'make an authority and a certificate for each node and for a client `admin`; run it again to renew them'
     )
     .requiredOption(...clusterId)
     .requiredOption(

@@ -127,7 +127,7 @@ export class GroupOffsets {
       if (this.#reader.isAssigned(partition) || (this.#of(partition).committed ?? -1) >= offset) continue
       throw weirError(
         'STALE_MEMBER_EPOCH',
-        `${partition.topic}-${partition.partition} was revoked before its offset ` + 'was committed',
+        `${partition.topic}-${partition.partition} was revoked before its offset was committed`,
         'its uncommitted records are redelivered to its next owner'
       )
     }

@@ -333,13 +333,11 @@ function findEpochEnd(scene: Scene) {
     replicaId: -1,
     topics: [...new Set(scene.someNames(2))].map((topic) => ({
       topic,
-      partitions: scene
-        .somePartitions()
-        .map((partition) => ({
-          partition,
-          currentLeaderEpoch: leaderEpoch(scene),
-          leaderEpoch: scene.c.dice.mostly(0, [-1, 1], 0.3)
-        }))
+      partitions: scene.somePartitions().map((partition) => ({
+        partition,
+        currentLeaderEpoch: leaderEpoch(scene),
+        leaderEpoch: scene.c.dice.mostly(0, [-1, 1], 0.3)
+      }))
     }))
   })
 }

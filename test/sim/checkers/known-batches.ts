@@ -35,7 +35,7 @@ export class KnownBatches {
     if (known === undefined) this.#written.set(key, batch)
     else if (known.sum !== batch.sum) {
       this.#fail(
-        `${who}: the batch at ${batch.base} of epoch ${batch.epoch} differs from the one that ${known.from} ` + 'has'
+        `${who}: the batch at ${batch.base} of epoch ${batch.epoch} differs from the one that ${known.from} has`
       )
     }
   }
@@ -122,7 +122,7 @@ export class ReplicaLogReader {
     const { next, rest } = this.#walk
     if (next === end && rest === 0) return
     this.#fail(
-      `${this.#who}: restarted with a log up to ${end}, its files have batches up to ${next} and ${rest} ` + 'bytes'
+      `${this.#who}: restarted with a log up to ${end}, its files have batches up to ${next} and ${rest} bytes`
     )
   }
 }
